@@ -1,4 +1,8 @@
+#include "net/certificates/files.hpp"
+#include "policies/cluster/join/restoration.hpp"
 #include "tools/troupe/master.hpp"
+#include "tools/troupe/node_placement.hpp"
+#include "tools/troupe/settings.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -93,6 +97,18 @@ int remove_nodes(const member_settings& s) {
   return 0;
 }
 
+int readdress_nodes(const std::string& data_dir, const std::vector<std::string>& assignments) {
+  const auto known = saved_roster(data_dir);
+  if (known.empty()) return complain(fmt::format("cannot read the nodes in {}/roster.json", data_dir));
+  const auto nodes = unwrap(policies::joining::with_addresses(known, assignments));
+  unwrap(net::certificates::save_public(data_dir + "/roster.json", policies::cluster::encode(nodes)));
+  std::vector<std::vector<std::string>> rows{{"CONTROL-PLANE NODE", "ADDRESS"}};
+  for (const auto& node : nodes)
+    if (node.control_plane && !node.removed) rows.push_back({node.name, node.address});
+  fmt::print("{}\nRestart this node to use these addresses.\n", table_of(rows));
+  return 0;
+}
+
 } // namespace
 
 command_runner declare_node_members(CLI::App& node) {
@@ -111,7 +127,13 @@ command_runner declare_node_members(CLI::App& node) {
       "The node loses its vote in the store, its certificate and its API objects, and its pods are recreated on other\n"
       "nodes. 'kubectl delete node' has the same effect. To join the machine again, run 'troupe node reset' on it and\n"
       "then 'troupe node --join TOKEN'.\n\nExamples:\n  troupe node remove host3");
+  auto* readdressing = node.add_subcommand("readdress", "Tell this node the new addresses of the control-plane nodes");
+  readdressing->add_option("addresses", s->names, "Nodes and their addresses, as NAME=ADDRESS")->required();
+  readdressing->add_option("--data-dir", s->data_dir, "Data directory of this node")->envname("TROUPE_DATA_DIR");
+  readdressing->footer("Use this command on each node if all control-plane nodes have changed their addresses.\n\n"
+                       "Examples:\n  troupe node readdress host1=10.1.0.1 host2=10.1.0.2 host3=10.1.0.3");
   return [=]() -> std::optional<int> {
+    if (*readdressing) return readdress_nodes(s->data_dir.empty() ? local_data_dir() : s->data_dir, s->names);
     if (*listing) return list_nodes(*s);
     if (*removing) return remove_nodes(*s);
     return std::nullopt;

@@ -1,6 +1,7 @@
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/proxy/interface/subnet.hpp"
+#include "policies/text/address.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -87,6 +88,21 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   out.own = std::move(own);
   out.nodes = std::move(nodes);
   return out;
+}
+
+tl::expected<std::vector<node_record>, std::string> with_addresses(std::vector<node_record> nodes,
+                                                                   const std::vector<std::string>& assignments) {
+  for (const auto& assignment : assignments) {
+    const auto separator = assignment.find('=');
+    const auto name = assignment.substr(0, separator), address = assignment.substr(separator + 1);
+    if (separator == std::string::npos || text::parse_ipv4(address).value_or(0) == 0)
+      return tl::make_unexpected(
+          fmt::format("\"{}\" is not a node name with an IPv4 address, such as host1=10.1.0.1", assignment));
+    const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
+    if (node == nodes.end()) return tl::make_unexpected(fmt::format("this node knows no node \"{}\"", name));
+    node->address = address;
+  }
+  return nodes;
 }
 
 cluster::shard_map restore_shards(cluster::shard_map map) {

@@ -41,6 +41,10 @@ struct restored_members {
 /// Makes all placements newer than any that a host may have saved since the store's data was current.
 void overtake_placements(std::vector<cluster::node_record>& nodes);
 
+/// Returns the nodes with the addresses in `assignments`, each of which has the form NAME=ADDRESS.
+[[nodiscard]] tl::expected<std::vector<cluster::node_record>, std::string>
+with_addresses(std::vector<cluster::node_record> nodes, const std::vector<std::string>& assignments);
+
 /// Volatile shards begin empty: what a backup has of them goes into shard 0. All shards are on all hosts again.
 [[nodiscard]] cluster::shard_map restore_shards(cluster::shard_map map);
 

@@ -27,6 +27,15 @@ std::string told(const tl::expected<restored_members, std::string>& r) {
 
 const std::string cidr = "10.244.0.0/16";
 
+TEST(restoration, new_addresses_apply_only_to_members) {
+  const std::vector nodes{record(1, "a", true, true), record(2, "a", true)};
+  const auto changed = with_addresses(nodes, {"a=10.1.0.1"}).value();
+  EXPECT_EQ(changed[0].address, "10.0.0.1");
+  EXPECT_EQ(changed[1].address, "10.1.0.1");
+  for (const auto* wrong : {"b=10.1.0.1", "a", "10.1.0.1", "a=", "a=0.0.0.0", "a=10.1.0.1:6443"})
+    EXPECT_FALSE(with_addresses(nodes, {wrong}).has_value()) << wrong;
+}
+
 TEST(restoration, the_node_gets_what_only_the_removed_hosts_ran) {
   using cluster::component;
   auto store = record(1, "store", true), api = record(2, "api", true), scheduler = record(3, "scheduler", false);
