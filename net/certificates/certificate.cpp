@@ -50,6 +50,12 @@ void read_alternative_names(X509* certificate, certificate_facts& facts) {
   }
 }
 
+bool add_authority_extensions(X509* certificate, X509* issuer) {
+  return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE") &&
+         add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature,keyCertSign,cRLSign") &&
+         add_extension(certificate, issuer, NID_subject_key_identifier, "hash");
+}
+
 } // namespace
 
 result<credential> make_authority(const std::string& common_name, const validity& when, const random_source& random) {
@@ -62,13 +68,26 @@ result<credential> make_authority(const std::string& common_name, const key& own
   auto* subject = X509_get_subject_name(certificate.get());
   if (!prepare(certificate.get(), own, when, random) || !add_name(subject, NID_commonName, common_name) ||
       X509_set_issuer_name(certificate.get(), subject) != 1 ||
-      !add_extension(certificate.get(), certificate.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
-      !add_extension(certificate.get(), certificate.get(), NID_key_usage,
-                     "critical,digitalSignature,keyCertSign,cRLSign") ||
-      !add_extension(certificate.get(), certificate.get(), NID_subject_key_identifier, "hash") ||
+      !add_authority_extensions(certificate.get(), certificate.get()) ||
       X509_sign(certificate.get(), own.native(), EVP_sha256()) <= 0)
     return crypto_failure("create a certificate authority");
   return credential{to_pem(certificate.get()), own};
+}
+
+result<std::string> cross_sign(const credential& authority, const credential& successor, const validity& when,
+                               const random_source& random) {
+  const auto issuer = parse_certificate(authority.certificate_pem);
+  const auto model = parse_certificate(successor.certificate_pem);
+  if (!issuer || !model) return crypto_failure("read a CA certificate", errc::malformed);
+  const x509_ptr certificate(X509_new());
+  if (!prepare(certificate.get(), successor.key, when, random) ||
+      X509_set_subject_name(certificate.get(), X509_get_subject_name(model.get())) != 1 ||
+      X509_set_issuer_name(certificate.get(), X509_get_subject_name(issuer.get())) != 1 ||
+      !add_authority_extensions(certificate.get(), issuer.get()) ||
+      !add_extension(certificate.get(), issuer.get(), NID_authority_key_identifier, "keyid") ||
+      X509_sign(certificate.get(), authority.key.native(), EVP_sha256()) <= 0)
+    return crypto_failure("sign the new CA");
+  return to_pem(certificate.get());
 }
 
 result<std::string> issue_for(const credential& authority, const key& subject, const certificate_request& what,
@@ -123,6 +142,7 @@ result<certificate_facts> inspect(std::string_view certificate_pem) {
   facts.not_after = to_time(X509_get0_notAfter(certificate.get()));
   const auto flags = X509_get_extension_flags(certificate.get());
   facts.authority = (flags & EXFLAG_CA) != 0;
+  facts.signs_authorities = facts.authority && X509_get_pathlen(certificate.get()) < 0;
   const auto usage = (flags & EXFLAG_XKUSAGE) != 0 ? X509_get_extended_key_usage(certificate.get()) : 0U;
   facts.server = (usage & XKU_SSL_SERVER) != 0;
   facts.client = (usage & XKU_SSL_CLIENT) != 0;
@@ -135,7 +155,10 @@ result<void> verify(std::string_view certificate_pem, std::string_view authority
   if (!leaf || !authority) return crypto_failure("read a certificate", errc::malformed);
   const std::unique_ptr<X509_STORE, releaser<X509_STORE_free>> store(X509_STORE_new());
   const std::unique_ptr<X509_STORE_CTX, releaser<X509_STORE_CTX_free>> context(X509_STORE_CTX_new());
-  X509_STORE_add_cert(store.get(), authority.get());
+  const auto bundle = reader(authority_pem);
+  while (const x509_ptr trusted{PEM_read_bio_X509(bundle.get(), nullptr, nullptr, nullptr)})
+    X509_STORE_add_cert(store.get(), trusted.get());
+  ERR_clear_error();
   if (X509_STORE_CTX_init(context.get(), store.get(), leaf.get(), nullptr) != 1) return crypto_failure("verify");
   X509_STORE_CTX_set_purpose(context.get(), use == purpose::server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT);
   X509_STORE_CTX_set_time(context.get(), 0, std::chrono::system_clock::to_time_t(now));

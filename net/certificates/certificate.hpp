@@ -21,12 +21,17 @@ struct validity {
   std::chrono::seconds lifetime{std::chrono::hours(24 * 365)};
 };
 
-/// A self-signed authority, allowed to sign certificates, with no intermediate authorities below.
+/// A self-signed authority. It has no path length limit, so that it can sign its successors.
 [[nodiscard]] result<credential> make_authority(const std::string& common_name, const validity& when,
                                                 const random_source& random);
 /// The same with a key that is there. What it signs counts for every such certificate of that name and key.
 [[nodiscard]] result<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
                                                 const random_source& random);
+
+/// Returns a certificate for `successor` that `authority` has signed. A server that adds it to its chain stays
+/// acceptable to clients that trust only `authority`.
+[[nodiscard]] result<std::string> cross_sign(const credential& authority, const credential& successor,
+                                             const validity& when, const random_source& random);
 
 struct certificate_request {
   std::string common_name;
@@ -49,12 +54,13 @@ struct certificate_facts {
   std::vector<std::string> organizations, dns_names, ip_addresses;
   time_point not_before, not_after;
   bool authority = false, server = false, client = false;
+  bool signs_authorities = false; ///< It is a CA without a path length limit.
 };
 /// Reads the first certificate of a PEM text.
 [[nodiscard]] result<certificate_facts> inspect(std::string_view certificate_pem);
 
 enum class purpose { server, client };
-/// Checks chain, time and purpose of the first certificate, as a TLS peer would.
+/// Checks chain, time and purpose of the first certificate, as a TLS peer would. `authority_pem` can be a bundle.
 [[nodiscard]] result<void> verify(std::string_view certificate_pem, std::string_view authority_pem, purpose use,
                                   time_point now);
 

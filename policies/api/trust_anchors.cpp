@@ -1,5 +1,6 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
+#include <algorithm>
 #include <memory>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -27,12 +28,26 @@ std::vector<pem_block> parse_pem(std::string_view pem) {
   return out;
 }
 
-std::string certificate_pem(std::string_view der) {
+std::string encode_pem(std::string_view type, std::string_view content) {
   constexpr std::size_t line_bytes = 48;
-  std::string out = "-----BEGIN CERTIFICATE-----\n";
-  for (std::size_t at = 0; at < der.size(); at += line_bytes)
-    out.append(troupe::text::encode_base64(der.substr(at, line_bytes))).push_back('\n');
-  return out.append("-----END CERTIFICATE-----\n");
+  std::string out = "-----BEGIN " + std::string(type) + "-----\n";
+  for (std::size_t at = 0; at < content.size(); at += line_bytes)
+    out.append(troupe::text::encode_base64(content.substr(at, line_bytes))).push_back('\n');
+  return out.append("-----END ").append(type).append("-----\n");
+}
+
+std::string certificate_pem(std::string_view der) { return encode_pem("CERTIFICATE", der); }
+
+std::vector<std::string> certificates_in(std::string_view bundle) {
+  std::vector<std::string> out;
+  for (const auto& block : parse_pem(bundle))
+    if (block.type == "CERTIFICATE") out.push_back(certificate_pem(block.der));
+  return out;
+}
+
+bool bundles_overlap(std::string_view first, std::string_view second) {
+  const auto certificates = certificates_in(first);
+  return first == second || std::ranges::find_first_of(certificates, certificates_in(second)) != certificates.end();
 }
 
 std::string anchor_error(const pem_block& block) {

@@ -17,7 +17,12 @@ struct pem_block {
 
 /// Skips malformed blocks and the text between blocks.
 [[nodiscard]] std::vector<pem_block> parse_pem(std::string_view pem);
+[[nodiscard]] std::string encode_pem(std::string_view type, std::string_view content);
 [[nodiscard]] std::string certificate_pem(std::string_view der);
+/// Splits a bundle into the PEM text of each certificate.
+[[nodiscard]] std::vector<std::string> certificates_in(std::string_view bundle);
+/// Whether two bundles are equal or have a certificate in common, as those before and after a rotation step do.
+[[nodiscard]] bool bundles_overlap(std::string_view first, std::string_view second);
 /// Returns why the block cannot be a trust anchor, in Kubernetes' words, or an empty string.
 [[nodiscard]] std::string anchor_error(const pem_block& block);
 

@@ -33,6 +33,9 @@ json::object document_of(const node_record& r) {
     out["disabled"] = to_text(r.placed->disabled);
     out["generation"] = r.placed->generation;
   }
+  if (const auto& keys = r.keys)
+    out["keys"] = {{"running", keys->running.number}, {"runningStep", keys->running.step},
+                   {"wanted", keys->wanted.number}, {"wantedStep", keys->wanted.step}, {"creates", keys->creates}};
   return out;
 }
 
@@ -66,6 +69,10 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   if (o->contains("components"))
     r.placed = placement{known_components(text("components")), known_components(text("disabled")),
                          static_cast<std::uint64_t>(api::int_at(*o, {"generation"}))};
+  if (const auto* keys = api::object_at(*o, {"keys"}))
+    r.keys = {{api::int_at(*keys, {"running"}), std::string(api::string_at(*keys, {"runningStep"}))},
+              {api::int_at(*keys, {"wanted"}), std::string(api::string_at(*keys, {"wantedStep"}))},
+              api::bool_at(*keys, {"creates"})};
   return r;
 }
 

@@ -18,6 +18,20 @@ struct placement {
   bool operator==(const placement&) const = default;
 };
 
+/// A version of the cluster's keys. Each step of a rotation creates one, and a cluster starts with number 0.
+struct key_version {
+  std::int64_t number = 0;
+  std::string step;
+  bool operator==(const key_version&) const = default;
+};
+
+struct key_status {
+  key_version running;  ///< As the node has reported it
+  key_version wanted;   ///< If this is newer, the node must get it and restart.
+  bool creates = false; ///< The node creates the wanted version, instead of requesting it from an API server.
+  bool operator==(const key_status&) const = default;
+};
+
 /// What the cluster knows of a node, kept in the store beside the API's objects: how to reach it, and what it is
 /// allowed to be. Kept after the removal, so that an id is never given twice.
 struct node_record {
@@ -37,6 +51,7 @@ struct node_record {
   std::int64_t leaving = 0;       ///< Unix seconds when its removal began: it gives its vote away; 0: it stays
   /// Unset while the node runs a release without placement. It then has the components of its roles.
   std::optional<placement> placed{};
+  std::optional<key_status> keys{}; ///< Unset while the node runs a release without key rotation
 
   [[nodiscard]] component_set components() const {
     return placed ? placed->components : components_of_roles(control_plane, worker);

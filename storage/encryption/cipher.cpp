@@ -1,4 +1,5 @@
 #include "storage/encryption/cipher.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cstring>
 #include <fmt/format.h>
@@ -14,7 +15,7 @@ namespace {
 
 /// No JSON begins like that.
 constexpr std::string_view prefix = "encrypted:1:";
-constexpr std::size_t id_size = 16, nonce_size = 12, tag_size = 16;
+constexpr std::size_t id_size = 16, secret_name_size = 8, nonce_size = 12, tag_size = 16;
 constexpr std::size_t head_size = prefix.size() + id_size + 1;
 constexpr std::size_t known_max = 1024; ///< keys; more than that are only in values that somebody made up
 
@@ -57,8 +58,26 @@ bool is_key_id(std::string_view text) noexcept {
   return text.size() == id_size && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+std::string root_of(std::string_view secret) { return std::string(view(hmac("troupe", {secret}))); }
+
+cipher::cipher(std::string legacy_root, const std::vector<std::string>& secrets)
+    : legacy_root_(std::move(legacy_root)) {
+  for (const auto& secret : secrets) {
+    newest_name_ = text::to_hex(view(hmac(secret, {"troupe secret name"}))).substr(0, secret_name_size);
+    roots_.emplace(newest_name_, root_of(secret));
+  }
+}
+
+std::string cipher::new_key_id(std::uint64_t random) const {
+  return newest_name_ + key_id(random).substr(newest_name_.size());
+}
+
+bool cipher::is_independent(std::string_view id) const { return roots_.contains(id.substr(0, secret_name_size)); }
+
 cipher::~cipher() {
-  OPENSSL_cleanse(secret_.data(), secret_.size());
+  OPENSSL_cleanse(legacy_root_.data(), legacy_root_.size());
+  for (auto& [name, root] : roots_)
+    OPENSSL_cleanse(root.data(), root.size());
   for (auto& each : known_)
     OPENSSL_cleanse(&each.second, sizeof each.second);
 }
@@ -70,8 +89,9 @@ cipher::keys cipher::keys_of(std::string_view id) const {
     if (auto found = known_.find(id); found != known_.end()) return found->second;
   }
   const auto info = "troupe store value " + std::string(id);
-  const auto extracted = hmac("troupe", {secret_});
-  const auto first = hmac(view(extracted), {info, "\x01"}), second = hmac(view(extracted), {view(first), info, "\x02"});
+  const auto named = roots_.find(id.substr(0, secret_name_size));
+  const auto& root = named == roots_.end() ? legacy_root_ : named->second;
+  const auto first = hmac(root, {info, "\x01"}), second = hmac(root, {view(first), info, "\x02"});
   const keys made{first, second};
   const std::unique_lock lock(mutex_);
   if (known_.size() < known_max) known_.emplace(std::string(id), made);

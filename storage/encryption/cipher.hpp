@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
 
 /// Values that lie encrypted in the store (docs/reference/formats/storage.md).
 namespace troupe::storage::encryption {
@@ -17,13 +18,23 @@ namespace troupe::storage::encryption {
 [[nodiscard]] std::string key_id(std::uint64_t number);
 [[nodiscard]] bool is_key_id(std::string_view text) noexcept;
 
-/// Encrypts by AES-256-GCM with any number of keys, which are derived from one secret and their ids: who has the secret
-/// needs nothing else to read all values. Thread safe.
+/// Returns the pseudorandom key of HKDF for a secret. It yields the same encryption keys, but not the secret.
+[[nodiscard]] std::string root_of(std::string_view secret);
+
+/// Encrypts by AES-256-GCM with any number of keys. Each key derives from its ID and from the secret that the first
+/// half of the ID names. An ID that names no secret uses the legacy root. Thread safe.
 class cipher {
 public:
-  explicit cipher(std::string secret) : secret_(std::move(secret)) {}
+  explicit cipher(std::string_view legacy_secret) : cipher(root_of(legacy_secret), {}) {}
+  cipher(std::string legacy_root, const std::vector<std::string>& secrets);
   ~cipher();
   cipher(const cipher&) = delete;
+
+  [[nodiscard]] bool has_secrets() const noexcept { return !roots_.empty(); }
+  /// Returns the ID of a key that derives from the last secret, if there is one.
+  [[nodiscard]] std::string new_key_id(std::uint64_t random) const;
+  /// Whether the key derives from one of the secrets.
+  [[nodiscard]] bool is_independent(std::string_view id) const;
 
   /// `place` is the value's key in the store; the value can be read nowhere else. The same input gives the same output.
   [[nodiscard]] std::string seal(std::string_view id, std::string_view place, std::string_view plain) const;
@@ -36,7 +47,8 @@ private:
   };
   [[nodiscard]] keys keys_of(std::string_view id) const;
 
-  std::string secret_;
+  std::string legacy_root_, newest_name_;
+  std::map<std::string, std::string, std::less<>> roots_; ///< By the name of their secret
   mutable std::shared_mutex mutex_;
   mutable std::map<std::string, keys, std::less<>> known_; // guarded by mutex_
 };

@@ -2,6 +2,7 @@
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/framework/node_record.hpp"
 #include "tools/backup/backup_file.hpp"
@@ -10,6 +11,7 @@
 #include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/instance.hpp"
+#include "tools/troupe/key_files.hpp"
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/store_directories.hpp"
 #include <charconv>
@@ -64,37 +66,43 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   return node;
 }
 
-struct pki_files {
-  std::string authority, authority_key, service_account_key;
-};
-
-/// The keys that the node will use: its own, those of --pki, or those of the backup. They must be those of the cluster.
-pki_files keys_for(const snapshot_settings& s, const joining::cluster_identity& c) {
-  auto own = fs::path(s.data_dir) / "pki";
-  auto from = fs::exists(own / "ca.key") ? own : fs::path(s.pki);
+/// Returns the keys that the node will use: the newest among its own, those of --pki and those of the backup. Later
+/// keys can decrypt everything that earlier ones can.
+key_files keys_for(const snapshot_settings& s, const cluster_facts& known) {
+  const auto& c = known.identity;
+  const key_files saved{c.authority, c.authority_key, c.service_account_key};
+  const auto own = fs::path(s.data_dir) / "pki";
+  const auto from = fs::exists(own / "ca.key") ? own : fs::path(s.pki);
   if (from.empty()) {
-    if (c.has_keys()) return {c.authority, c.authority_key, c.service_account_key};
+    if (c.has_keys()) return saved;
     throw command_error("the backup was saved without the cluster's keys: pass a copy of an API server host's pki "
                         "directory with --pki");
   }
-  pki_files found;
-  found.authority = unwrap(certificates::load(from / "ca.crt"));
-  found.authority_key = unwrap(certificates::load(from / "ca.key"));
-  found.service_account_key = unwrap(certificates::load(from / "sa.key"));
-  auto theirs = certificates::public_key_hash(found.authority), wanted = certificates::public_key_hash(c.authority);
-  if (!theirs || !wanted || *theirs != *wanted)
+  auto found = load_key_files(from);
+  const auto& encrypted = known.shards.encrypted;
+  const bool needs_secret = encrypted && encrypted->needs_keyring && !encrypted->key.empty();
+  const bool has_secret = needs_secret && cipher_of(found)->is_independent(encrypted->key);
+  // The CA may have been rotated since the backup. A shared secret or the cluster ID then identifies the cluster.
+  const bool is_same_cluster = has_secret || policies::trust::bundles_overlap(found.authority, c.authority) ||
+                               (from == own && fs::exists(fs::path(s.data_dir) / "cluster.json") &&
+                                unwrap(load_instance(s.data_dir)).cluster_id == c.settings.id);
+  if (!is_same_cluster)
     throw command_error(fmt::format("the CA in {} does not match the cluster in the backup", from.string()));
+  const bool lacks_secret = needs_secret && !has_secret;
+  if (c.has_keys() && (lacks_secret || keyring_in(saved).version.number > keyring_in(found).version.number))
+    return saved;
+  if (lacks_secret)
+    throw command_error(fmt::format("the keys in {} cannot decrypt the backup, because the encryption key was rotated "
+                                    "after they were copied: use a newer copy", from.string()));
   return found;
 }
 
-void write_beside_store(const cluster_config& c, const pki_files& keys, const joining::restored_members& members) {
+void write_beside_store(const cluster_config& c, const key_files& keys, const joining::restored_members& members) {
   auto folder = fs::path(c.data_dir) / "pki";
   std::error_code error;
   fs::create_directories(folder, error);
   if (error) throw command_error(fmt::format("cannot create {}: {}", folder.string(), error.message()));
-  unwrap(certificates::save_public(folder / "ca.crt", keys.authority));
-  unwrap(certificates::save_private(folder / "ca.key", keys.authority_key));
-  unwrap(certificates::save_private(folder / "sa.key", keys.service_account_key));
+  save_key_files(folder, keys);
   // With this roster, former members that still run are rejected from the start.
   unwrap(certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(members.nodes)));
   unwrap(save_instance(c));
@@ -211,7 +219,7 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
     throw command_error(
         fmt::format("{} already contains a store: restore into a new directory, or move the store aside with --replace",
                     s.data_dir));
-  const auto keys = keys_for(s, known.identity);
+  const auto keys = keys_for(s, known);
   restored_cluster out;
   passing_folder whole(s.data_dir, fs::exists(s.data_dir));
   out.node = node_for(s, known);

@@ -3,6 +3,7 @@
 #include "net/process/fd.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/yaml_writer.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
@@ -51,8 +52,9 @@ void erase_entry(json::object& kubeconfig, std::string_view section, const std::
 
 bool has_authority(json::object& kubeconfig, const std::string& name, const std::string& authority_pem) {
   const auto* cluster = find_entry(kubeconfig, "clusters", name);
-  return cluster != nullptr &&
-         api::string_at(*cluster, {"cluster", "certificate-authority-data"}) == text::encode_base64(authority_pem);
+  if (cluster == nullptr) return false;
+  const auto trusted = text::decode_base64(api::string_at(*cluster, {"cluster", "certificate-authority-data"}));
+  return trusted && policies::trust::bundles_overlap(*trusted, authority_pem);
 }
 
 /// Removes the cluster and the context with this name, unless they belong to another CA.

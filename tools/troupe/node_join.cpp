@@ -153,9 +153,7 @@ joining::join_reply find_and_join(const joining::join_string& s, const joining::
 
 void save_credentials(const fs::path& data_dir, const joining::join_reply& r, const certificates::key& own) {
   const auto directory = data_dir / "pki";
-  unwrap(certificates::save_public(directory / "ca.crt", r.authority));
-  if (!r.authority_key.empty()) unwrap(certificates::save_private(directory / "ca.key", r.authority_key));
-  if (!r.service_account_key.empty()) unwrap(certificates::save_private(directory / "sa.key", r.service_account_key));
+  save_key_files(directory, {r.authority, r.authority_key, r.service_account_key});
   unwrap(certificates::replace({r.certificate, own}, directory, "node"));
   unwrap(certificates::save_public(data_dir / "roster.json", policies::cluster::encode(r.nodes)));
 }

@@ -36,8 +36,14 @@ join_cluster(actors::cluster::cluster_config wanted, const join_options& options
 /// Whether the node's certificate and keys are those that its components need.
 [[nodiscard]] bool has_credentials_for(const actors::cluster::cluster_config& config);
 
-/// Saves the certificate and the keys that the node's record allows, and the newest records. Blocks.
-[[nodiscard]] tl::expected<void, std::string> fetch_credentials(const actors::cluster::cluster_config& config);
+/// Saves the certificate and the keys that the node's record allows, and the newest records. Only API servers with at
+/// least the key version `oldest_keys` respond. Blocks.
+[[nodiscard]] tl::expected<void, std::string> fetch_credentials(const actors::cluster::cluster_config& config,
+                                                                std::int64_t oldest_keys = 0);
+
+/// Records in the cluster that this node serves with that version of the keys. Blocks.
+[[nodiscard]] tl::expected<void, std::string> report_key_version(const actors::cluster::cluster_config& config,
+                                                                 const policies::cluster::key_version& version);
 
 /// Whether the record shows that the node supports placement, and has its --disable flag.
 [[nodiscard]] bool is_recorded(const actors::cluster::cluster_config& config,

@@ -84,6 +84,7 @@ tl::expected<joining::renew_reply, renewal_failure> ask_renewal(const cluster_co
     }
     auto reply = joining::decode_renew_reply(answer->body);
     if (!reply) return tl::make_unexpected(renewal_failure{reply.error()});
+    if (request.signing_request.empty()) return std::move(*reply);
     if (auto ok = certificates::verify(reply->certificate, how->authority_pem, certificates::purpose::client,
                                        std::chrono::system_clock::now());
         !ok)
@@ -158,21 +159,31 @@ bool has_credentials_for(const cluster_config& c) {
   return identity && identity->control_plane == c.control_plane;
 }
 
-tl::expected<void, std::string> fetch_credentials(const cluster_config& c) try {
+tl::expected<void, std::string> fetch_credentials(const cluster_config& c, std::int64_t oldest_keys) try {
   const auto directory = fs::path(c.data_dir) / "pki";
   const auto key = unwrap(certificates::load_credential(directory, "node")).key;
   auto request = request_of(c);
   request.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
   request.wants_keys = true;
+  request.oldest_keys = oldest_keys;
   const auto reply = unwrap(ask_renewal(c, servers(c, false), request, 2 * ask_limit));
-  if (!reply.authority_key.empty()) unwrap(certificates::save_private(directory / "ca.key", reply.authority_key));
-  if (!reply.service_account_key.empty())
-    unwrap(certificates::save_private(directory / "sa.key", reply.service_account_key));
   unwrap(certificates::replace({reply.certificate, key}, directory, "node"));
+  // The version comes last, so that the node repeats all of this after a crash.
+  save_key_files(directory, {reply.authority, reply.authority_key, reply.service_account_key});
+  if (reply.key_version.number != 0) unwrap(save_key_version(c.data_dir, reply.key_version));
   unwrap(save_roster(c, reply.nodes));
   return {};
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
+}
+
+tl::expected<void, std::string> report_key_version(const cluster_config& c,
+                                                   const policies::cluster::key_version& version) {
+  auto request = request_of(c);
+  request.running_keys = version;
+  const auto reply = ask_renewal(c, servers(c, true), request, ask_limit);
+  if (!reply) return tl::make_unexpected(reply.error().message);
+  return {};
 }
 
 bool is_recorded(const cluster_config& c, const policies::cluster::node_record& record) {

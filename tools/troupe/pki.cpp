@@ -1,6 +1,7 @@
 #include "tools/troupe/pki.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/proxy/interface/subnet.hpp"
@@ -21,7 +22,6 @@ namespace fs = std::filesystem;
 using actors::cluster::cluster_config;
 using std::chrono::hours;
 
-constexpr auto authority_life = hours(24 * 365 * 10);
 constexpr auto renew_before = hours(24 * 30);
 
 template <class T> T loaded(certificates::result<T> result, std::string_view name) {
@@ -85,20 +85,36 @@ certificates::credential open_leaf(const fs::path& directory, const std::string&
   return issued;
 }
 
-certificates::credential open_authority(const fs::path& directory, bool founder, certificates::time_point now) {
-  if (fs::exists(directory / "ca.key") || !founder)
-    return loaded(certificates::load_credential(directory, "ca"), "the cluster's CA");
-  auto ca = unwrap(certificates::make_authority("troupe-ca", {now, authority_life}, certificates::system_random()));
-  unwrap(certificates::save(ca, directory, "ca"));
-  return ca;
+/// Keeps a CA or a token key that the administrator has provided.
+void create_missing_keys(const fs::path& directory, certificates::time_point now) {
+  if (!fs::exists(directory / "ca.key")) {
+    const auto created = new_authority(now);
+    unwrap(certificates::save_public(directory / "ca.crt", created.authority));
+    unwrap(certificates::save_private(directory / "ca.key", created.authority_key));
+  }
+  if (!fs::exists(directory / "sa.key"))
+    unwrap(certificates::save_private(directory / "sa.key", unwrap(certificates::key::make_ec()).private_pem()));
 }
 
-certificates::key open_signing_key(const fs::path& file, bool founder) {
-  if (fs::exists(file) || !founder)
-    return loaded(certificates::key::from_pem(unwrap(certificates::load(file))), file.string());
-  auto created = unwrap(certificates::key::make_ec());
-  unwrap(certificates::save_private(file, created.private_pem()));
-  return created;
+void open_shared_keys(const fs::path& directory, pki& out) {
+  out.files = load_key_files(directory);
+  out.ring = keyring_in(out.files);
+  out.version = out.ring.version;
+  out.authority_pem = out.files.authority;
+  const auto trusted = policies::trust::certificates_in(out.authority_pem);
+  if (trusted.empty()) throw command_error(fmt::format("{}/ca.crt has no certificate", directory.string()));
+  out.authority = {trusted.front(), loaded(certificates::key::from_pem(out.files.authority_key), "the cluster's CA")};
+  out.service_account = loaded(certificates::key::from_pem(out.files.service_account_key), "sa.key");
+  if (const auto other = certificates::key::from_pem(out.ring.other_service_account_key))
+    out.other_service_account_keys = {*other};
+  out.cipher = cipher_of(out.files);
+}
+
+policies::cluster::key_version saved_key_version(const fs::path& directory) {
+  const auto line = certificates::load(directory / "version").value_or("");
+  const auto words = text::split(text::trim(line), ' ');
+  if (words.size() != 2) return {};
+  return {text::parse_integer<std::int64_t>(words[0]).value_or(0), std::string(words[1])};
 }
 
 } // namespace
@@ -124,36 +140,49 @@ tl::expected<pki, std::string> open_pki(const cluster_config& config) try {
   if (!config.components().has(policies::cluster::component::apiserver)) {
     out.authority_pem = loaded(certificates::load(folder / "ca.crt"), "the cluster's CA");
     out.node = loaded(certificates::load_credential(folder, "node"), "the node's certificate");
+    out.version = saved_key_version(folder);
     return out;
   }
   const auto now = std::chrono::system_clock::now();
   const auto node = policies::cluster::subject_of({config.node_id, config.node_name, config.control_plane});
-  out.authority = open_authority(folder, config.founder, now);
-  out.authority_pem = out.authority.certificate_pem;
+  if (config.founder) create_missing_keys(folder, now);
+  open_shared_keys(folder, out);
   out.server = open_leaf(folder, "apiserver", out.authority, server_request(config), now);
   out.admin = open_leaf(folder, "admin", out.authority, admin_request(), now);
   out.node = open_leaf(folder, "node", out.authority,
                        {node.common_name, node.organizations, node.dns_names, {}, true, true}, now);
-  out.service_account = open_signing_key(folder / "sa.key", config.founder);
   return out;
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
 
-storage::encryption::cipher_ptr cipher_of(const pki& keys) {
-  return std::make_shared<const storage::encryption::cipher>(keys.authority.key.secret_number());
+certificates::credential pki::with_chain(certificates::credential leaf) const {
+  for (const auto& certificate : ring.cross_certificates) leaf.certificate_pem += certificate;
+  return leaf;
+}
+
+certificates::result<void> save_key_version(const std::string& data_dir,
+                                            const policies::cluster::key_version& version) {
+  return certificates::save_public(fs::path(data_dir) / "pki/version",
+                                   fmt::format("{} {}\n", version.number, version.step));
 }
 
 tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys) {
   const certificates::validity when{std::chrono::system_clock::now(), authority_life};
   const auto random = certificates::system_random();
-  auto authority = keys.authority.key.derived("front-proxy-ca").and_then([&](const certificates::key& own) {
-    return certificates::make_authority("front-proxy-ca", own, when, random);
-  });
+  const auto derived_from = [&](const certificates::key& authority_key) {
+    return authority_key.derived("front-proxy-ca").and_then([&](const certificates::key& own) {
+      return certificates::make_authority("front-proxy-ca", own, when, random);
+    });
+  };
+  auto authority = derived_from(keys.authority.key);
   auto client = authority.and_then([&](const certificates::credential& signer) {
     return certificates::issue(signer, {.common_name = "front-proxy-client", .client = true}, when, random);
   });
   if (!client) return tl::make_unexpected(client.error().message);
+  // During a rotation, other API servers sign with the other key.
+  if (const auto other = certificates::key::from_pem(keys.ring.other_authority_key).and_then(derived_from))
+    authority->certificate_pem += other->certificate_pem;
   return front_proxy{std::move(authority->certificate_pem), std::move(*client)};
 }
 
@@ -166,8 +195,8 @@ policies::joining::cluster_settings requested_settings(const cluster_config& c) 
 }
 
 policies::joining::cluster_identity identity_of(const cluster_config& config, const pki& keys) {
-  return {settings_of(config), program_version(), keys.authority.certificate_pem, keys.authority.key.private_pem(),
-          keys.service_account.private_pem()};
+  return {settings_of(config), program_version(), keys.files.authority, keys.files.authority_key,
+          keys.files.service_account_key};
 }
 
 } // namespace troupe::tools

@@ -2,7 +2,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/join/identity.hpp"
-#include "storage/encryption/cipher.hpp"
+#include "tools/troupe/key_files.hpp"
 #include <chrono>
 #include <string>
 #include <tl/expected.hpp>
@@ -12,14 +12,22 @@ namespace troupe::tools {
 /// How long the certificates count that an API server host makes for itself.
 constexpr auto leaf_life = std::chrono::hours(24 * 365);
 
-/// The certificates and keys of a node, under `<data-dir>/pki`. Only an API server host has more than the first two.
+/// The certificates and keys of a node, under `<data-dir>/pki`. Only an API server host has more than the first three.
 struct pki {
-  std::string authority_pem;                ///< ca.crt: the cluster's CA
+  std::string authority_pem;                ///< ca.crt: the trusted CAs
+  policies::cluster::key_version version;   ///< From the keyring, or from the file `version`
   net::certificates::credential node;       ///< node.crt, node.key: what this node shows to others
   net::certificates::credential authority;  ///< with ca.key
   net::certificates::credential server;     ///< apiserver.crt, apiserver.key
   net::certificates::credential admin;      ///< admin.crt, admin.key: system:masters
   net::certificates::key service_account;   ///< sa.key: signs tokens
+  std::vector<net::certificates::key> other_service_account_keys; ///< Their tokens are accepted too.
+  key_files files;
+  policies::joining::keyring ring;
+  storage::encryption::cipher_ptr cipher;
+
+  /// Adds the cross certificates to an API server's certificate, for clients that trust only an earlier CA.
+  [[nodiscard]] net::certificates::credential with_chain(net::certificates::credential leaf) const;
 };
 
 /// Loads what is there. The first node makes what is missing; so do other API server hosts, except for what only the
@@ -27,8 +35,9 @@ struct pki {
 /// its end, is made anew. The error is a sentence for the operator.
 [[nodiscard]] tl::expected<pki, std::string> open_pki(const actors::cluster::cluster_config& config);
 
-/// For values of the store: all control-plane nodes of a cluster have the key of its CA, and nobody else has.
-[[nodiscard]] storage::encryption::cipher_ptr cipher_of(const pki& keys);
+/// Records on a host without an API server which version of the cluster's keys its certificates come from.
+[[nodiscard]] net::certificates::result<void> save_key_version(const std::string& data_dir,
+                                                               const policies::cluster::key_version& version);
 
 /// By which the servers of API services know the API servers of this cluster, which tell them who a user is.
 struct front_proxy {

@@ -148,7 +148,7 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
   constexpr std::uint32_t seats_of_a_server = 600; // As many as kube-apiserver has.
   auto issuer = "https://kubernetes.default.svc." + config.domain;
   auto tokens = std::make_shared<apiserver::service_tokens>(
-      issuer, keys.service_account, std::vector<net::certificates::key>{}, net::certificates::system_random());
+      issuer, keys.service_account, keys.other_service_account_keys, net::certificates::system_random());
   auto network = policies::strategy::service_network::parse(config.service_cidr);
   return std::make_shared<const apiserver::server_context>(apiserver::server_context{
     .env = env,
@@ -164,7 +164,7 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
         },
     .removed = removed,
     .audit = audit.journal,
-    .cipher = cipher_of(keys),
+    .cipher = keys.cipher,
     .seats = static_cast<int>(seats_of_a_server / std::clamp(config.workers, 1U, seats_of_a_server)),
     .providers = providers,
     .admission_plugins = config.access.admission_plugins,
@@ -206,10 +206,13 @@ std::function<caf::actor(caf::event_based_actor*)> cluster_process::impl::regist
   actors::join::registrar_config c;
   c.node_id = config.node_id;
   c.authority = keys.authority;
-  c.service_account_key_pem = keys.service_account.private_pem();
+  c.trusted_authorities = keys.authority_pem;
+  c.authority_key_pem = keys.files.authority_key;
+  c.service_account_key_pem = keys.files.service_account_key;
+  c.key_version = keys.version;
   c.settings = settings_of(config);
   c.program = program_version();
-  c.cipher = cipher_of(keys);
+  c.cipher = keys.cipher;
   c.removed = removed;
   return [this, c](caf::event_based_actor* parent) {
     return caf::actor_cast<caf::actor>(
@@ -242,7 +245,8 @@ void cluster_process::impl::spawn_renewal(const pki& keys) {
 void cluster_process::impl::spawn_server_renewal(const pki& keys) {
   note_certificate("apiserver", keys.server.certificate_pem);
   auto c = local_renewal(config, keys, local_certificate::server);
-  c.use = [this, ca = keys.authority_pem](const net::certificates::credential& fresh) {
+  c.use = [this, keys, ca = keys.authority_pem](const net::certificates::credential& leaf) {
+    const auto fresh = keys.with_chain(leaf);
     auto context = api_context(fresh, ca);
     if (!context) return spdlog::error("troupe: api_certificate_not_used why=\"{}\"", context.error());
     server->use(std::move(*context));

@@ -12,6 +12,7 @@
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/instance.hpp"
+#include "tools/troupe/key_watch.hpp"
 #include "tools/troupe/late_network.hpp"
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_join.hpp"
@@ -136,12 +137,14 @@ int stop_on_signal(cluster_process& cluster) {
 struct restart_triggers {
   late_network network;
   placement_watch placement;
+  key_watch keys;
   restarter process;
 
   /// If a restart is due, this returns only after a failure, with the exit status.
-  std::optional<int> restart_if_due(cluster_process& cluster, bool check_network, int ready_fd) {
+  std::optional<int> restart_if_due(cluster_process& cluster, bool serving, int ready_fd) {
     if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
-    else if (check_network && network.came()) spdlog::info("troupe: network_came address={}", host_address());
+    else if (keys.restart_due(serving)) spdlog::info("troupe: restarting why=\"the cluster's keys changed\"");
+    else if (serving && network.came()) spdlog::info("troupe: network_came address={}", host_address());
     else return std::nullopt;
     cluster.stop();
     return process.restart(ready_fd);
@@ -344,7 +347,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   const auto context = publish_admin_access(running, s, *keys);
   if (!context) return fail(s, context.error());
   keep_admin_access_valid(**cluster, s, *keys);
-  restart_triggers triggers{late_network(s, config), placement_watch(running), process};
+  restart_triggers triggers{late_network(s, config), placement_watch(running), key_watch(running, keys->version),
+                            process};
   const auto warnings = wait_until_ready(**cluster, ready, signals, triggers, s, manager);
   if (!warnings) return warnings.error();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;

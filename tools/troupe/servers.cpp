@@ -71,7 +71,7 @@ tl::expected<net::tls::context, std::string> api_context(const net::certificates
 tl::expected<std::unique_ptr<net::http::server>, std::string>
 serve_api(const actors::cluster::cluster_config& config, const pki& keys,
           std::shared_ptr<actors::apiserver::entrance> entry) {
-  auto context = api_context(keys.server, keys.authority.certificate_pem);
+  auto context = api_context(keys.with_chain(keys.server), keys.authority_pem);
   if (!context) return tl::make_unexpected(context.error());
   net::http::server_config c;
   c.address = config.api_address;
@@ -193,7 +193,8 @@ serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<ac
   net::etcd::server_config c;
   c.host = where->host;
   c.port = where->port;
-  c.tls = net::etcd::server_tls{keys.server.certificate_pem, keys.server.key.private_pem(), keys.authority_pem};
+  c.tls = net::etcd::server_tls{keys.with_chain(keys.server).certificate_pem, keys.server.key.private_pem(),
+                                keys.authority_pem};
   c.admits = store::is_master;
   auto started = net::etcd::server::start(c, *entry);
   if (!started) return tl::make_unexpected("--etcd-listen: " + started.error());

@@ -1,3 +1,4 @@
+#include "tools/troupe/store_encryption.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -92,6 +93,12 @@ int run_encryption(const encryption_settings& s, const std::string& action) {
 
 } // namespace
 
+void reencrypt(api_client& cluster) {
+  if (!api::bool_at(unwrap(cluster.get(encryption_path)), {"enabled"})) return;
+  for (const auto& type : types_in(unwrap(cluster.post(encryption_path, R"({"do":"rotate"})"))))
+    rewrite_type(cluster, type, true);
+}
+
 command_runner declare_store_encryption(CLI::App& store) {
   auto s = std::make_shared<encryption_settings>();
   auto* all = store.add_subcommand("encryption", "Manage encryption at rest");
@@ -112,9 +119,11 @@ command_runner declare_store_encryption(CLI::App& store) {
   enabling->footer("Examples:\n  troupe store encryption enable\n  troupe store encryption enable --type configmaps");
   auto* rotating = all->add_subcommand("rotate", "Switch to a new encryption key and rewrite all encrypted objects");
   declare_choice(*rotating, s);
-  rotating->footer("Clients can read and write during the rotation.\n\n"
-                   "Examples:\n"
-                   "  troupe store encryption rotate");
+  rotating->footer(
+      "Clients can read and write during the rotation. The new key derives from the same secret. To replace\n"
+      "the secret, use 'troupe rotate encryption-key'.\n\n"
+      "Examples:\n"
+      "  troupe store encryption rotate");
   auto* disabling = all->add_subcommand(
       "disable", "Disable encryption and rewrite all objects unencrypted, so that older versions can read them");
   declare_choice(*disabling, s);

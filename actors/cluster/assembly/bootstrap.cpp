@@ -71,6 +71,12 @@ json::object extension_authentication(const trusted_authorities& trusted) {
                     {"requestheader-extra-headers-prefix", R"(["X-Remote-Extra-"])"}}}};
 }
 
+/// Whether a rotation has changed the CAs in the ConfigMap of `extension_authentication`.
+bool has_other_authorities(const api::object& stored, const api::object& wanted) {
+  const auto clients_of = [](const api::object& o) { return api::string_at(o.body(), {"data", "client-ca-file"}); };
+  return clients_of(stored) != clients_of(wanted);
+}
+
 /// The CA of the API servers' serving certificates. As in Kubernetes, the name ends with a hash of the content.
 json::object serving_trust_bundle(const std::string& pem) {
   return {{"apiVersion", "certificates.k8s.io/v1beta1"}, {"kind", "ClusterTrustBundle"},
@@ -82,7 +88,7 @@ const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", 
   endpoints{"", "v1", "endpoints"}, endpoint_slices{"discovery.k8s.io", "v1", "endpointslices"},
   priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
   service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"},
-  ingress_classes{"networking.k8s.io", "v1", "ingressclasses"};
+  ingress_classes{"networking.k8s.io", "v1", "ingressclasses"}, config_maps{"", "v1", "configmaps"};
 
 std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trusted_authorities& trusted) {
   using apiserver::create;
@@ -100,7 +106,7 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
   out.push_back(create(who, services, kubernetes_service(c)));
   if (!c.disables(component::dns)) out.push_back(create(who, services, policies::traffic::dns_service(c.dns_address)));
   if (!trusted.front_proxy.empty())
-    out.push_back(create(who, {"", "v1", "configmaps"}, extension_authentication(trusted)));
+    out.push_back(create(who, config_maps, extension_authentication(trusted)));
   if (!policies::trust::parse_pem(trusted.clients).empty())
     out.push_back(
         create(who, {"certificates.k8s.io", "v1beta1", "clustertrustbundles"}, serving_trust_bundle(trusted.clients)));
@@ -131,6 +137,12 @@ task<bool> bootstrap_state::ensure_first() {
   read.object = {};
   const auto get = share(std::move(read));
   const auto existing = co_await self->request(api, call_timeout, call_atom::value, get);
+  if (existing->ok() && has_other_authorities(*existing->object, *calls.front()->object)) {
+    const auto update = apiserver::update(apiserver::admin(), config_maps, calls.front()->object->body());
+    const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
+    if (!updated->ok()) spdlog::error("bootstrap: authorities_not_published message=\"{}\"", updated->message());
+    co_return updated->code < 500;
+  }
   if (existing->code != 404) co_return existing->ok();
 
   // If there is another default class, the StorageClass is skipped and the IngressClass is not made the default.
@@ -185,7 +197,8 @@ json::object describe(const bootstrap_state& s) {
 } // namespace
 
 caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
-                        std::function<void()> done, environment_ptr env, trusted_authorities trusted) {
+                        std::function<void()> done, environment_ptr env, storage::encryption::cipher_ptr cipher,
+                        trusted_authorities trusted) {
   self->state.calls = calls_of(config, trusted);
   self->state.done = std::move(done);
   dependencies(self, directory).watch("apiserver", [self](const caf::strong_actor_ptr& provider) {
@@ -193,11 +206,11 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
     self->state.api = caf::actor_cast<apiserver::apiserver_actor>(provider);
     if (first) start_task(self->state.run());
   });
-  self->state.started = !env;
+  self->state.started = !cipher;
   auto begin = [to = caf::actor_cast<caf::actor_addr>(self)] {
     if (auto me = caf::actor_cast<caf::actor>(to)) actors::notify(me, start_atom::value);
   };
-  if (env) self->spawn<caf::linked>(new_store, env, directory, begin);
+  if (cipher) self->spawn<caf::linked>(new_store, env, directory, cipher, begin);
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](retry_atom) { start_task(self->state.run()); },

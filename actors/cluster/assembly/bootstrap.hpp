@@ -4,6 +4,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "storage/encryption/cipher.hpp"
 #include <deque>
 #include <functional>
 
@@ -20,7 +21,7 @@ struct trusted_authorities {
 
 /// Makes the objects that every cluster has: the system namespaces, the `kubernetes` service with its endpoints, the
 /// `kube-dns` service, the system priority classes, the ingress class, and a default storage class unless there is
-/// another one. Existing ones stay as they are. Ends when all are there.
+/// another one. Existing ones stay as they are, except for the published CAs. Ends when all are there.
 struct bootstrap_state {
   static inline const char* name = "bootstrap";
   using self_pointer = stateful<bootstrap_state>*;
@@ -35,8 +36,9 @@ struct bootstrap_state {
   std::function<void()> done;
 };
 
-/// With an environment it first decides on encryption, if the cluster is new.
+/// With a cipher it first decides on encryption, if the cluster is new.
 caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
-                        std::function<void()> done, environment_ptr env, trusted_authorities trusted);
+                        std::function<void()> done, environment_ptr env, storage::encryption::cipher_ptr cipher,
+                        trusted_authorities trusted);
 
 } // namespace troupe::actors::cluster

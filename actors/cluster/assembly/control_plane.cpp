@@ -165,8 +165,7 @@ void add_api_server(std::vector<child_spec>& out, const cluster_config& config, 
   if (p.make_registrar) out.push_back({.name = "registrar", .make = p.make_registrar});
   out.push_back(child_of("apiserver", apiserver::pool, p.context, p.directory, std::size_t(config.workers), p.entry));
   out.push_back({.name = "bootstrap", .make = [p, config, ready](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(bootstrap, config, p.directory, ready,
-                                                   p.context->cipher ? p.env : nullptr,
+                   return caf::actor(parent->spawn(bootstrap, config, p.directory, ready, p.env, p.context->cipher,
                                                    trusted_authorities{p.authority_pem, p.front_proxy.authority}));
                  },
                  .restart = {.rule = policies::supervision::restart_rule::on_failure}});
@@ -190,7 +189,8 @@ policies::cluster::node_record record_of(const cluster_config& c) {
           .version = c.version,
           .encryption = true,
           .etcd_url = c.etcd_url,
-          .placed = {{c.components(), c.disabled, std::max<std::uint64_t>(c.generation, 1)}}};
+          .placed = {{c.components(), c.disabled, std::max<std::uint64_t>(c.generation, 1)}},
+          .keys = policies::cluster::key_status{}};
 }
 
 } // namespace

@@ -29,6 +29,7 @@ node_record announced(node_record record, const node_record& self) {
   record.version = self.version;
   record.etcd_url = self.etcd_url;
   record.encryption = self.encryption;
+  if (!record.keys) record.keys = self.keys;
   return record;
 }
 

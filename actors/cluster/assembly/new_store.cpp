@@ -47,7 +47,8 @@ task<> new_store_state::run() {
     if (stored->map.encrypted) co_return confirm();
 
     const std::set<std::string> types{"secrets"};
-    const auto next = policies::cluster::with_encryption(stored->map, storage::encryption::key_id(random()), types);
+    const auto key = cipher->new_key_id(random());
+    const auto next = policies::cluster::with_encryption(stored->map, key, types, cipher->is_independent(key));
     const auto update = share(shards::map_update(next, stored->revision));
     const auto written = co_await self->request(store, timeout, write_atom::value, update);
     if (!written->succeeded) co_return again();
@@ -73,7 +74,8 @@ api::json::object describe(const new_store_state& s) {
 } // namespace
 
 caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                        std::function<void()> done) {
+                        shards::cipher_ptr cipher, std::function<void()> done) {
+  self->state.cipher = std::move(cipher);
   self->state.random = env->random();
   self->state.done = std::move(done);
   const dependencies needs(self, directory);

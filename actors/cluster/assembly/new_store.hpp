@@ -4,6 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/store/interface/interface.hpp"
 #include "actors/store/interface/shards.hpp"
+#include "actors/store/interface/values.hpp"
 #include <functional>
 
 namespace troupe::actors::cluster {
@@ -23,12 +24,12 @@ struct new_store_state {
   store::store_actor store;
   shards::shards_actor shards;
   random_source random;
+  shards::cipher_ptr cipher;
   bool busy = false;
   std::function<void()> done;
 };
 
-/// `new_store(self, env, directory, done)`.
 caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                        std::function<void()> done);
+                        shards::cipher_ptr cipher, std::function<void()> done);
 
 } // namespace troupe::actors::cluster

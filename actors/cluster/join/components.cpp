@@ -88,18 +88,6 @@ void ask_pods(registrar_state& r, const survey_ptr& s, const registrar_state::jo
           [fail](caf::error& e) { fail(text_of(e)); });
 }
 
-/// Two concurrent changes could each remove what the other relies on, so no node record may have changed.
-void require_unchanged_nodes(store::mvcc::txn_request& txn, const registry& all) {
-  store::mvcc::revision newest = 0;
-  for (const auto& node : all.nodes)
-    newest = std::max(newest, node.revision);
-  txn.compares.push_back({store::mvcc::key_range::prefix(std::string(policies::cluster::node_records_prefix)),
-                          store::mvcc::compare_target::mod_revision,
-                          store::mvcc::compare_operator::less,
-                          newest + 1,
-                          {}});
-}
-
 void finish_change(registrar_state& r, const registrar_state::job_ptr& j, const joining::placement_change& change,
                    const node_record& node) {
   const answer done{200,
@@ -122,6 +110,7 @@ void apply_change(registrar_state& r, const registrar_state::job_ptr& j, const j
   view.nodes = all.records();
   const auto planned = joining::plan_change(change, view);
   if (!planned) return j->done(refusal(planned.error()));
+  if (const auto able = all.check_release(*planned); !able) return j->done(refusal(able.error()));
   const auto& entry = *all.node(planned->id);
   if (*planned == entry.value) return finish_change(r, j, change, *planned);
   if (!store_is_ready && !entry.value.has(component::store) && planned->has(component::store))
@@ -132,7 +121,7 @@ void apply_change(registrar_state& r, const registrar_state::job_ptr& j, const j
       apply_change(r, same, change, view, fresh, true);
     });
   store::mvcc::txn_request txn;
-  require_unchanged_nodes(txn, all);
+  require_unchanged_nodes(txn, all); // Two concurrent changes could each remove what the other relies on.
   replace(txn, policies::cluster::node_record_key(planned->id), entry.revision, policies::cluster::encode(*planned));
   r.commit(j, std::move(txn), [&r, j, change, node = *planned] {
     spdlog::info("registrar: placement_changed name={} components={}", node.name,

@@ -3,6 +3,7 @@
 #include "actors/store/interface/stores.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include <caf/actor_cast.hpp>
 
 // Encryption of the store: which types, with which key, and the values that are still as they were.
@@ -27,10 +28,10 @@ json::object describe(const cluster::shard_map& map) {
 }
 
 /// Control-plane nodes whose programs could not read what the others write.
-std::string unable(const registry& all) {
+std::string unable(const registry& all, const cluster::encryption& wanted) {
   std::string out;
   for (auto& n : all.nodes)
-    if (!n.value.removed && n.value.control_plane && !n.value.encryption)
+    if (!n.value.removed && n.value.control_plane && (!n.value.encryption || (wanted.needs_keyring && !n.value.keys)))
       out += (out.empty() ? "" : ", ") + n.value.name;
   return out;
 }
@@ -67,13 +68,13 @@ void registrar_state::ask_encryption(const job_ptr& j) {
       if (type.empty()) return j->done(refusal(api::bad_request("there is no stored resource type \"" + said + "\"")));
       types.insert(type);
     }
-  change_encryption(j, [=, fresh = storage::encryption::key_id(env->random()())](cluster::shard_map map) {
+  change_encryption(j, [=, this, fresh = config.cipher->new_key_id(env->random()())](cluster::shard_map map) {
     auto now = map.encrypted.value_or(cluster::encryption{});
     // What is encrypted already stays so until somebody disables it.
     now.types.insert(types.begin(), types.end());
     if (now.types.empty()) now.types.insert("secrets");
     auto key = wanted == "rotate" || now.key.empty() ? fresh : now.key;
-    return cluster::with_encryption(std::move(map), key, std::move(now.types));
+    return cluster::with_encryption(std::move(map), key, std::move(now.types), config.cipher->is_independent(key));
   });
 }
 
@@ -83,9 +84,14 @@ void registrar_state::change_encryption(const job_ptr& j,
     const auto next = change ? change(stored.map) : stored.map;
     const auto finish = [same, text = json::serialize(describe(next))] { same->done({200, text}); };
     if (next == stored.map) return finish();
-    if (const auto outdated = unable(all); next.encrypted && !outdated.empty())
+    if (const auto outdated = next.encrypted ? unable(all, *next.encrypted) : ""; !outdated.empty())
       return same->done(refusal(api::bad_request(
           "these control-plane nodes run a version without encryption support; upgrade them first: " + outdated)));
+    const auto rollout = policies::joining::rollout_of(all.records());
+    const auto* last_step = policies::joining::find_step(rollout.version.step);
+    if (last_step && last_step->key == policies::joining::key_kind::encryption && !rollout.pending.empty())
+      return same->done(refusal(api::bad_request(
+          "not all API servers have the newest encryption secret; finish with 'troupe rotate encryption-key'")));
     commit(same, shards::map_update(next, stored.revision), finish);
   });
 }

@@ -37,19 +37,10 @@ void note_key(store::mvcc::txn_request& txn, const registry& all, std::uint64_t 
     replace(txn, joined_key(key), there == all.joined.end() ? 0 : there->second.revision, std::to_string(node));
 }
 
-bool can_read_shard_map(const policies::cluster::node_record& node, const registry& all) {
-  return !all.has_placed_shards || !node.control_plane || node.placed;
-}
-
-api::status too_old_for_placed_shards() {
-  return api::bad_request("troupe on this host is too old for a control-plane node of this cluster, whose shards are "
-                          "placed on chosen hosts: install the version that the cluster runs");
-}
-
 } // namespace
 
 void registrar_state::authority(const job_ptr& j) {
-  api::json::object out{{"authority", config.authority.certificate_pem},
+  api::json::object out{{"authority", config.trusted_authorities},
                         {"clock", now()},
                         {"program", config.program},
                         {"placement", true}};
@@ -118,20 +109,21 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
                               j->node_objects.value_or(std::vector<api::object_ptr>())},
                              known ? &known->value : nullptr);
   if (!node) return j->done(refusal(node.error()));
-  if (!can_read_shard_map(*node, all)) return j->done(refusal(too_old_for_placed_shards()));
+  if (const auto able = all.check_release(*node); !able) return j->done(refusal(able.error()));
   if (all.encrypted && node->control_plane && !r.encryption)
     return j->done(refusal(api::bad_request(
       "troupe on this host is too old for a control-plane node of this cluster, whose Secrets are encrypted: install "
       "the version that the cluster runs")));
+  const bool again = known && known->value == *node;
+  if (node->keys && !again) node->keys->running = config.key_version;
   auto certificate = sign(*node, *holder);
   if (!certificate) return j->done(refusal(certificate.error()));
-  joining::join_reply reply{*node, config.settings, *certificate, config.authority.certificate_pem, {},
+  joining::join_reply reply{*node, config.settings, *certificate, config.trusted_authorities, {},
                             {},    all.records()};
   if (node->has(joining::component::apiserver)) {
-    reply.authority_key = config.authority.key.private_pem();
+    reply.authority_key = config.authority_key_pem;
     reply.service_account_key = config.service_account_key_pem;
   }
-  bool again = known && known->value == *node;
   if (!again) reply.nodes.push_back(*node);
   auto finish = [=, text = joining::encode(reply)] {
     spdlog::info("registrar: node_joined id={} name={} address={} components={} again={}", node->id, node->name,
@@ -168,10 +160,13 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
   const auto updated = joining::renewed_record(found->value, r);
   if (!updated) return j->done(refusal(updated.error()));
   const auto& node = *updated;
-  if (!can_read_shard_map(node, all)) return j->done(refusal(too_old_for_placed_shards()));
-  joining::renew_reply reply{node, {}, config.authority.certificate_pem, all.records()};
+  if (const auto able = all.check_release(node); !able) return j->done(refusal(able.error()));
+  if (r.oldest_keys > config.key_version.number)
+    return j->done(refusal(api::service_unavailable("this API server does not have the new keys yet")));
+  joining::renew_reply reply{node, {}, config.trusted_authorities, all.records()};
+  reply.key_version = config.key_version;
   if (r.wants_keys && node.has(joining::component::apiserver)) {
-    reply.authority_key = config.authority.key.private_pem();
+    reply.authority_key = config.authority_key_pem;
     reply.service_account_key = config.service_account_key_pem;
     spdlog::info("registrar: keys_sent id={} name={}", node.id, node.name);
   }

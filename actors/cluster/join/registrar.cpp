@@ -51,7 +51,7 @@ void registrar_state::ask(const question& q, std::function<void(answer)> done) {
   if (what == "inspect" || what == "chaos")
     return j->done(
         refusal(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node")));
-  if (what != "tokens" && what != "nodes" && what != "store" && what != "components")
+  if (what != "tokens" && what != "nodes" && what != "store" && what != "components" && what != "keys")
     return j->done(refusal(api::unknown_resource()));
   if (!q.allowed) return j->done(refusal(q.allowed.error()));
   if (is("GET", "tokens", false)) return start(j, [this](auto& same, auto& all) { list_tokens(same, all); });
@@ -61,6 +61,7 @@ void registrar_state::ask(const question& q, std::function<void(answer)> done) {
   if (is("DELETE", "nodes", true)) return remove_node(j, item);
   if (is("GET", "components", false)) return start(j, [this](auto& same, auto& all) { list_components(same, all); });
   if (is("POST", "components", false)) return change_components(j);
+  if (is("GET", "keys", false) || is("POST", "keys", false)) return ask_keys(j);
   if (is("GET", "store", false)) {
     j->stale = true;
     return start(j, [this](auto& same, auto& all) { show_store(same, all); });

@@ -22,7 +22,10 @@ namespace troupe::actors::join {
 struct registrar_config {
   std::uint64_t node_id = 1;                   ///< of this process; its address comes first in join strings
   net::certificates::credential authority;     ///< the cluster's CA
+  std::string trusted_authorities;             ///< The content of ca.crt
+  std::string authority_key_pem;               ///< The content of ca.key, for API server hosts
   std::string service_account_key_pem;         ///< for API server hosts
+  policies::cluster::key_version key_version;  ///< Of these files
   policies::joining::cluster_settings settings;
   std::string program;                         ///< version
   shards::cipher_ptr cipher;                   ///< for values of the store; null: none are encrypted
@@ -122,6 +125,9 @@ struct registrar_state {
     store::store_actor in;
   };
   void renew_some(const job_ptr& j, const renewal_step& what);
+
+  // keys.cpp
+  void ask_keys(const job_ptr& j);
 
   // nodes.cpp
   void list_nodes(const job_ptr& j, const registry& all);

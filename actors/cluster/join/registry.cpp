@@ -56,6 +56,15 @@ const registry::entry<cluster::node_record>* registry::member(const std::string&
   return at == nodes.end() ? nullptr : &*at;
 }
 
+api::result<void> registry::check_release(const cluster::node_record& node) const {
+  std::string feature;
+  if (needs_keyring && !node.keys) feature = "encryption keys come from a keyring";
+  if (has_placed_shards && !node.placed) feature = "shards are placed on chosen hosts";
+  if (!node.control_plane || feature.empty()) return {};
+  return api::failure(api::bad_request("troupe on this host is too old for a control-plane node of this cluster, "
+                                       "whose " + feature + ": install the version that the cluster runs"));
+}
+
 registry read_registry(const mvcc::range_response& found) {
   registry out;
   for (auto& kv : found.kvs) {
@@ -81,6 +90,8 @@ registry read_registry(const mvcc::range_response& found) {
     } else if (key == cluster::shard_map_key) {
       auto map = cluster::decode_shard_map(value);
       out.encrypted = map && map->encrypted;
+      out.needs_keyring = out.encrypted && map->encrypted->needs_keyring;
+      if (out.encrypted) out.encryption_key = map->encrypted->key;
       out.has_placed_shards = map && std::ranges::any_of(map->shards, [](auto& s) { return !s.hosts.empty(); });
     } else if (key == cluster::wanted_voters_key) {
       out.wanted_voters = {cluster::parse_wanted_voters(value).value_or(out.wanted_voters.value), kv->mod_revision};
@@ -123,6 +134,17 @@ void replace(mvcc::txn_request& txn, const std::string& key, mvcc::revision seen
   put.key = key;
   put.value = mvcc::make_bytes(std::move(value));
   txn.success.emplace_back(std::move(put));
+}
+
+void require_unchanged_nodes(mvcc::txn_request& txn, const registry& all) {
+  mvcc::revision newest = 0;
+  for (const auto& node : all.nodes)
+    newest = std::max(newest, node.revision);
+  txn.compares.push_back({mvcc::key_range::prefix(std::string(cluster::node_records_prefix)),
+                          mvcc::compare_target::mod_revision,
+                          mvcc::compare_operator::less,
+                          newest + 1,
+                          {}});
 }
 
 void erase(mvcc::txn_request& txn, const std::string& key, mvcc::revision seen) {

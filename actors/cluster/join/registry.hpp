@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/store/interface/messages.hpp"
 #include "net/certificates/random.hpp"
+#include "policies/api/status.hpp"
 #include "policies/cluster/join/join_string.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/node_record.hpp"
@@ -25,7 +26,11 @@ struct registry {
   entry<std::uint32_t> wanted_voters{3, 0};                          ///< of the store
   bool encrypted = false; ///< the store has values that programs without encryption can't read
   bool has_placed_shards = false; ///< Releases without placement cannot read the shard map.
+  bool needs_keyring = false;     ///< Releases without key rotation cannot read the shard map.
+  std::string encryption_key;     ///< The ID of the key for new values, or empty
 
+  /// Fails for a control-plane node whose release cannot read the shard map.
+  [[nodiscard]] api::result<void> check_release(const policies::cluster::node_record& node) const;
   [[nodiscard]] std::vector<policies::cluster::node_record> records() const;
   [[nodiscard]] const entry<policies::cluster::node_record>* node(std::uint64_t id) const;
   /// The node of that name, unless it was taken out.
@@ -53,5 +58,7 @@ api_addresses(const std::vector<policies::cluster::node_record>& nodes, std::uin
 void replace(store::mvcc::txn_request& txn, const std::string& key, store::mvcc::revision seen, std::string value);
 /// Adds to a transaction: the key must still be as it was read, and goes.
 void erase(store::mvcc::txn_request& txn, const std::string& key, store::mvcc::revision seen);
+/// Adds to a transaction that no node record may have changed, for a decision that depends on all of them.
+void require_unchanged_nodes(store::mvcc::txn_request& txn, const registry& all);
 
 } // namespace troupe::actors::join

@@ -56,7 +56,8 @@ registrar_of(const cluster::cluster_config& node, environment_ptr env, directory
   join::registrar_config c;
   c.node_id = node.node_id;
   c.authority = authority();
-  c.service_account_key_pem = "simulated";
+  c.trusted_authorities = c.authority.certificate_pem;
+  c.authority_key_pem = c.service_account_key_pem = "simulated";
   c.settings = {node.cluster_id, node.cluster_cidr, node.service_cidr, node.dns_address, node.domain};
   c.program = "0.1.0";
   return [=](caf::event_based_actor* parent) {

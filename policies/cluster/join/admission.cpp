@@ -219,6 +219,7 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
   out.version = r.program;
   out.joined = c.now;
   out.encryption = out.control_plane && r.encryption;
+  if (r.key_rotation) out.keys.emplace();
   return out;
 }
 
@@ -230,6 +231,9 @@ api::result<node_record> renewed_record(node_record node, const renew_request& r
   if (r.link_port != 0) node.link_port = r.link_port;
   if (node.has(component::apiserver) && r.api_port != 0) node.api_port = r.api_port;
   node.version = r.program;
+  auto keys = node.keys.value_or(cluster::key_status{});
+  if (r.running_keys.number > keys.running.number) keys.running = r.running_keys;
+  node.keys = r.key_rotation ? std::optional(keys) : std::nullopt;
   if (!r.placed) {
     node.placed.reset();
     return node;

@@ -43,6 +43,12 @@ std::optional<cluster::placement> read_placement(const json::object& request) {
                             static_cast<std::uint64_t>(generation)};
 }
 
+json::object version_document(const cluster::key_version& v) { return {{"number", v.number}, {"step", v.step}}; }
+
+cluster::key_version version_at(const json::object& o, std::string_view name) {
+  return {api::int_at(o, {name, "number"}), std::string(api::string_at(o, {name, "step"}))};
+}
+
 /// Replies contain node records in the format of the store.
 tl::expected<void, std::string> read_nodes(const json::object& reply, cluster::node_record& node,
                                            std::vector<cluster::node_record>& nodes) {
@@ -81,6 +87,7 @@ std::string encode(const join_request& r) {
                    {"apiPort", r.api_port},
                    {"request", r.signing_request},
                    {"encryption", r.encryption},
+                   {"keyRotation", r.key_rotation},
                    {"expected", document(r.expected)}};
   write_placement(out, r.placed);
   return json::serialize(out);
@@ -99,6 +106,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.address = text_of(*o, "address");
   r.signing_request = text_of(*o, "request");
   r.encryption = api::bool_at(*o, {"encryption"});
+  r.key_rotation = api::bool_at(*o, {"keyRotation"});
   if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);
   r.placed = read_placement(*o);
   r.worker = false;
@@ -161,6 +169,9 @@ std::string encode(const renew_request& r) {
                    {"apiPort", r.api_port}};
   if (!r.signing_request.empty()) out["request"] = r.signing_request;
   if (r.wants_keys) out["keys"] = true;
+  if (r.key_rotation) out["keyRotation"] = true;
+  if (r.running_keys.number != 0) out["keyVersion"] = version_document(r.running_keys);
+  if (r.oldest_keys != 0) out["oldestKeys"] = r.oldest_keys;
   write_placement(out, r.placed);
   return json::serialize(out);
 }
@@ -175,6 +186,9 @@ tl::expected<renew_request, std::string> decode_renew_request(std::string_view t
   r.signing_request = text_of(*o, "request");
   r.placed = read_placement(*o);
   r.wants_keys = api::bool_at(*o, {"keys"});
+  r.key_rotation = api::bool_at(*o, {"keyRotation"});
+  r.running_keys = version_at(*o, "keyVersion");
+  r.oldest_keys = api::int_at(*o, {"oldestKeys"});
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
     return tl::make_unexpected(std::string("a port is out of range"));
   return r;
@@ -186,6 +200,7 @@ std::string encode(const renew_reply& r) {
                    {"authority", r.authority},
                    {"roster", parsed(cluster::encode(r.nodes))}};
   if (!r.certificate.empty()) out["certificate"] = r.certificate;
+  if (r.key_version.number != 0) out["keyVersion"] = version_document(r.key_version);
   if (!r.authority_key.empty()) out["authorityKey"] = r.authority_key;
   if (!r.service_account_key.empty()) out["serviceAccountKey"] = r.service_account_key;
   return json::serialize(out);
@@ -200,6 +215,7 @@ tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text)
   r.authority = text_of(*o, "authority");
   r.authority_key = text_of(*o, "authorityKey");
   r.service_account_key = text_of(*o, "serviceAccountKey");
+  r.key_version = version_at(*o, "keyVersion");
   return r;
 }
 

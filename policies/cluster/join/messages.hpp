@@ -37,6 +37,7 @@ struct join_request {
   bool encryption = true;      ///< its program can read encrypted values of the store
   cluster_settings expected{}; ///< from the flags of the node; an empty field matches any value
   std::optional<cluster::placement> placed{}; ///< Replaces the roles. Older releases do not send it.
+  bool key_rotation = true;                   ///< Its release supports key rotation.
   [[nodiscard]] cluster::component_set components() const {
     return placed ? placed->components : cluster::components_of_roles(control_plane, worker);
   }
@@ -63,6 +64,9 @@ struct renew_request {
   std::string signing_request; ///< empty: none is wanted
   std::optional<cluster::placement> placed{}; ///< As the node knows it. Older releases do not send it.
   bool wants_keys = false;                    ///< The cluster's keys, if the node's record has the API server
+  bool key_rotation = true;                   ///< Its release supports key rotation.
+  cluster::key_version running_keys{};        ///< The node serves with this version. Number 0 reports nothing.
+  std::int64_t oldest_keys = 0;               ///< An API server with an older version must not respond.
 };
 [[nodiscard]] std::string encode(const renew_request& r);
 [[nodiscard]] tl::expected<renew_request, std::string> decode_renew_request(std::string_view text);
@@ -73,6 +77,7 @@ struct renew_reply {
   std::string authority;
   std::vector<cluster::node_record> nodes;
   std::string authority_key{}, service_account_key{}; ///< PEM; empty unless an API server host asked for them
+  cluster::key_version key_version{};                 ///< Of the CA and the keys in this response
 };
 [[nodiscard]] std::string encode(const renew_reply& r);
 [[nodiscard]] tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text);

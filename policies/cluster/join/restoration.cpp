@@ -55,6 +55,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   bool known = false;
   for (auto& n : nodes) {
     if (n.removed) continue;
+    if (n.keys) n.keys->wanted = {}; // The restored cluster may not have that version.
     if (n.id == own.id && n.name == own.name) {
       known = true;
       own.pod_cidr = n.pod_cidr;

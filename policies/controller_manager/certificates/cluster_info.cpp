@@ -1,5 +1,6 @@
 #include "policies/controller_manager/certificates/cluster_info.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/apiserver/interface/bootstrap_secret.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/text/base64.hpp"
@@ -21,6 +22,17 @@ std::string discovery_kubeconfig(std::string_view server, std::string_view autho
   return fmt::format("apiVersion: v1\nkind: Config\nclusters:\n- name: \"\"\n  cluster:\n"
                      "    certificate-authority-data: {}\n    server: {}\n",
                      text::encode_base64(authority), server);
+}
+
+/// A generated kubeconfig can still have the CAs from before a rotation step.
+bool is_generated_kubeconfig(std::string_view kubeconfig, std::string_view server, std::string_view authority) {
+  constexpr std::string_view field = "certificate-authority-data: ";
+  const auto at = kubeconfig.find(field);
+  if (at == std::string_view::npos) return false;
+  const auto value = kubeconfig.substr(at + field.size());
+  const auto embedded = text::decode_base64(value.substr(0, value.find('\n')));
+  return embedded && kubeconfig == discovery_kubeconfig(server, *embedded) &&
+         trust::bundles_overlap(*embedded, authority);
 }
 
 std::string oldest_api_server(std::span<const cluster::node_record> members) {
@@ -51,7 +63,7 @@ plan plan_cluster_info(const cluster_info_view& view, api::time_point now) {
   const auto before = current ? corev1::config_map(*current).data() : api::string_map();
   std::string kubeconfig(before["kubeconfig"]);
   const bool edited = current && !kubeconfig.empty() &&
-                      kubeconfig != discovery_kubeconfig(annotation_of(*current, generated_server), view.authority);
+                      !is_generated_kubeconfig(kubeconfig, annotation_of(*current, generated_server), view.authority);
   if (!edited) {
     const auto server = oldest_api_server(view.members);
     if (server.empty()) return out;

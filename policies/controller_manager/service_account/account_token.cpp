@@ -1,5 +1,6 @@
 #include "policies/controller_manager/service_account/account_token.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/text/base64.hpp"
@@ -13,6 +14,14 @@ namespace {
 constexpr auto account_may_come = std::chrono::seconds(10);
 
 std::string_view token_data(corev1::secret secret, std::string_view key) { return secret.data()[key]; }
+
+/// API servers trust different CAs while a rotation step spreads. Comparing whole bundles would make them overwrite
+/// each other's writes.
+bool has_signing_authority(corev1::secret secret, const std::string& bundle) {
+  const auto stored = text::decode_base64(token_data(secret, "ca.crt")).value_or("");
+  const auto trusted = trust::certificates_in(bundle);
+  return trust::bundles_overlap(stored, trusted.empty() ? bundle : trusted.front());
+}
 
 plan without_account(const api::object& secret, api::time_point now) {
   plan out;
@@ -63,7 +72,7 @@ plan plan_account_token(const account_token_view& view, const api::object_key& k
   if (!account || (!uid.empty() && uid != account->uid())) return without_account(*secret, now);
   auto certificate = text::encode_base64(view.certificate);
   bool has_token = !token_data(*secret, "token").empty();
-  if (has_token && !uid.empty() && token_data(*secret, "ca.crt") == certificate &&
+  if (has_token && !uid.empty() && has_signing_authority(*secret, view.certificate) &&
       !token_data(*secret, "namespace").empty())
     return out;
   auto body = editable(*secret);

@@ -19,14 +19,15 @@ std::string_view key_for(const shard_map& map, std::string_view type) {
   return map.encrypted->key;
 }
 
-shard_map with_encryption(shard_map map, std::string key, std::set<std::string> types) {
-  return with(std::move(map), encryption{std::move(key), std::move(types)});
+shard_map with_encryption(shard_map map, std::string key, std::set<std::string> types, bool key_needs_keyring) {
+  const bool needs_keyring = key_needs_keyring || (map.encrypted && map.encrypted->needs_keyring);
+  return with(std::move(map), encryption{std::move(key), std::move(types), needs_keyring});
 }
 
 shard_map with_plain_values(shard_map map) {
   if (!map.encrypted) return map;
   auto types = map.encrypted->types;
-  return with(std::move(map), encryption{{}, std::move(types)});
+  return with_encryption(std::move(map), {}, std::move(types));
 }
 
 shard_map without_encryption(shard_map map) { return with(std::move(map), std::nullopt); }

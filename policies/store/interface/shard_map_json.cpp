@@ -12,9 +12,10 @@ namespace {
 
 namespace json = api::json;
 
-/// Format 2 adds volatile shards, 3 encrypted values and 4 the hosts of a shard. A map is written in the lowest format
-/// that can hold it, so that older releases read what they can.
-constexpr std::int64_t durable_format = 1, volatile_format = 2, encrypted_format = 3, hosts_format = 4;
+/// Format 2 adds volatile shards, 3 encrypted values, 4 the hosts of a shard and 5 keys from the keyring. A map is
+/// written in the lowest format that can hold it, so that older releases read what they can.
+constexpr std::int64_t durable_format = 1, volatile_format = 2, encrypted_format = 3, hosts_format = 4,
+                       keyring_format = 5;
 constexpr std::array<std::string_view, 3> phase_names{"begun", "copying", "placed"};
 
 /// Reads one object and remembers the first thing that is wrong with it.
@@ -223,7 +224,7 @@ std::string encode(const shard_map& map) {
                    {"moves", std::move(moves)}};
   if (map.encrypted) {
     auto& e = *map.encrypted;
-    out["format"] = std::max(format, encrypted_format);
+    out["format"] = e.needs_keyring ? keyring_format : std::max(format, encrypted_format);
     out["encryption"] = json::object{{"key", e.key}, {"types", json::array(e.types.begin(), e.types.end())}};
   }
   return json::serialize(out);
@@ -236,7 +237,7 @@ tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
   if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
   strict in(value, "it");
   auto format = in.number("format", 0);
-  if (format < durable_format || format > hosts_format)
+  if (format < durable_format || format > keyring_format)
     return tl::make_unexpected(fmt::format("shard map: format {} is not supported by this version", format));
   shard_map map;
   map.changes = in.number("changes", 0);
@@ -248,6 +249,7 @@ tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
     if (!why.empty()) return tl::make_unexpected(why);
   if (encrypted)
     if (auto why = read_encryption(*encrypted, map); !why.empty()) return tl::make_unexpected(why);
+  if (map.encrypted) map.encrypted->needs_keyring = format == keyring_format;
   return map;
 }
 

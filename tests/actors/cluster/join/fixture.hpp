@@ -19,6 +19,8 @@ struct join_fixture : actor_fixture {
     actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(log_api));
     registrar_config config;
     config.authority = ca;
+    config.trusted_authorities = ca.certificate_pem;
+    config.authority_key_pem = ca.key.private_pem();
     config.service_account_key_pem = "SA KEY";
     config.settings = {"cluster-id", "10.244.0.0/16", "10.96.0.0/16", "10.96.0.10", "cluster.local"};
     config.program = "0.1.0";

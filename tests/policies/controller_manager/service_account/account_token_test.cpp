@@ -1,3 +1,4 @@
+#include "policies/api/trust_anchors.hpp"
 #include "policies/controller_manager/service_account/account_token.hpp"
 #include "policies/text/base64.hpp"
 #include "tests/policies/controller_manager/world.hpp"
@@ -11,7 +12,7 @@ using namespace std::chrono_literals;
 
 struct account_token : testing::Test {
   world w;
-  const std::string certificate = "CA";
+  std::string certificate = "CA";
   const std::function<std::string(const api::object&, std::string_view)> make = [](auto& account, auto secret) {
     return "token of " + std::string(account.uid()) + " in " + std::string(secret);
   };
@@ -45,6 +46,18 @@ TEST_F(account_token, a_secret_is_filled_once) {
   w.edit(secrets_type, {"n", "s"}, [](json::object& body) { body["data"].as_object().erase("ca.crt"); });
   w.run(next());
   EXPECT_EQ(value("ca.crt"), "CA");
+}
+
+TEST_F(account_token, api_servers_at_different_rotation_steps_do_not_fight) {
+  const auto old = trust::certificate_pem("old"), fresh = trust::certificate_pem("next");
+  add_account("u1");
+  for (const auto& bundle : {old, fresh + old}) {
+    certificate = bundle;
+    w.run(next());
+    EXPECT_EQ(value("ca.crt"), bundle);
+    certificate = old + fresh;
+    EXPECT_TRUE(next().idle());
+  }
 }
 
 TEST_F(account_token, it_goes_with_its_account_and_not_before) {

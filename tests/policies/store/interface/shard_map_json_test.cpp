@@ -37,6 +37,13 @@ TEST(shard_map_json, hosts_need_format_4) {
     EXPECT_FALSE(decode_shard_map(std::string(text).replace(text.find(part), part.size(), damaged))) << damaged;
 }
 
+TEST(shard_map_json, keys_from_the_keyring_need_format_5_until_all_values_are_plain) {
+  const auto map = with_plain_values(with_encryption({}, "0123456789abcdef", {"secrets"}, true));
+  EXPECT_TRUE(encode(map).starts_with(R"({"format":5,)"));
+  EXPECT_EQ(decode_shard_map(encode(map)).value(), map);
+  EXPECT_TRUE(encode(without_encryption(map)).starts_with(R"({"format":1,)"));
+}
+
 shard_map with_volatile() {
   auto map = with_volatile_shard(rich());
   auto id = map.shards.back().id;
@@ -80,7 +87,7 @@ TEST(shard_map_json, refuses_what_it_does_not_know) {
   for (auto& r : std::vector<row>{
          {"", "invalid JSON"},
          {"[]", "not an object"},
-         {R"({"format":5})", "format 5 is not supported by this version"},
+         {R"({"format":6})", "format 6 is not supported by this version"},
          {R"({"format":1})", "has no changes"},
          {head + R"("types":{},"moves":[],"more":1})", "fields that this version does not support"},
          {head + R"("types":{"pods":{"shard":3,"since":1,"until":1,"moves":1}},"moves":[]})",

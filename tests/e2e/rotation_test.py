@@ -1,0 +1,153 @@
+"""troupe rotate: new keys for a running cluster."""
+
+import base64
+import json
+import pathlib
+import shutil
+import time
+
+from fleet import API_PORT, Fleet
+from harness import expect, expect_equal, expect_in, pod, wait_for
+from hosts import Hosts
+from register_load import Writers
+
+RUNS = "hosts"
+ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+
+def rotate(fleet, host, *args):
+    return host.call(fleet.bench.troupe, "rotate", *args, "--data-dir", host.data, seconds=240)
+
+
+def rotated(fleet, host, *args):
+    done = rotate(fleet, host, *args, "--yes")
+    expect(done.returncode == 0, done.stderr)
+    shutil.copy(f"{host.data}/kubeconfig", fleet.kubeconfig)
+
+
+def secret_text(kubectl, name, key):
+    return base64.b64decode(kubectl.json("get", "secret", name).get("data", {}).get(key, "")).decode()
+
+
+def as_client(fleet, host, authority, *credentials):
+    """Returns the output of a request by a client that trusts only the CAs in the file `authority`."""
+    url = f"https://{host.address}:{API_PORT}"
+    flags = ["--kubeconfig=/dev/null", f"--server={url}", f"--certificate-authority={authority}", *credentials]
+    done = fleet.hosts.outside.call(fleet.bench.kubectl, *flags, "get", "--raw", "/api")
+    return done.stdout + done.stderr
+
+
+def test_the_ca_is_rotated_under_load_while_a_node_fails(c):
+    with Hosts(4) as hosts:
+        fleet = Fleet(c, hosts)
+        *voters, worker = hosts
+        fleet.up(voters[0])
+        for host in hosts[1:]:
+            fleet.join(host, roles="worker" if host is worker else "control-plane,worker")
+        fleet.grown(*voters)
+        old = shutil.copytree(f"{voters[0].data}/pki", f"{hosts.home}/old")
+        k = fleet.kubectl(voters[0])
+        k.run("create", "secret", "generic", "kept", "--from-literal=a=b")
+        token = k.run("create", "token", "default").strip()
+        expect_in("add --yes", rotate(fleet, voters[0], "ca").stderr)
+
+        with Writers(fleet, voters, "rotation") as load:
+            since = time.monotonic()
+            command = voters[0].start(c.troupe, "rotate", "ca", "--yes", "--data-dir", voters[0].data)
+            command.says(f"waiting for {voters[1].name}")
+            command.kill()
+            fleet.processes[worker].kill()
+            expect_in(f"waiting for {worker.name}", rotate(fleet, voters[1], "ca", "--yes", "--timeout=8s").stderr)
+            expect_in("troupe rotate ca", rotate(fleet, voters[1], "encryption-key", "--yes").stderr)
+            fleet.again(worker)
+            rotated(fleet, voters[2], "ca", "--keep-old")
+            load.after(time.monotonic())
+        load.verify(*voters)
+        expect(load.gap(since) < 4, f"{load.gap(since):.2f} s without an acknowledged write")
+        old_admin = [f"--client-certificate={old}/admin.crt", f"--client-key={old}/admin.key"]
+        expect_in("APIVersions", as_client(fleet, voters[1], f"{old}/ca.crt", *old_admin))
+
+        rotated(fleet, voters[1], "ca")
+        authority = pathlib.Path(worker.data, "pki/ca.crt").read_text()
+        expect(authority.count("BEGIN") == 1 and authority != pathlib.Path(old, "ca.crt").read_text(), authority)
+        for host in voters:
+            expect_in("must be logged in", as_client(fleet, host, f"{old}/ca.crt", *old_admin))
+            expect_in("APIVersions", as_client(fleet, host, f"{old}/ca.crt", f"--token={token}"))
+        expect_equal(secret_text(k, "kept", "a"), "b")
+        expect_equal([b["spec"]["trustBundle"] for b in k.json("get", "clustertrustbundles")["items"]], [authority])
+        for namespace, name, key, text in (
+            ("default", "kube-root-ca.crt", "ca.crt", authority),
+            ("kube-system", "extension-apiserver-authentication", "client-ca-file", authority),
+            ("kube-public", "cluster-info", "kubeconfig", base64.b64encode(authority.encode()).decode()),
+        ):
+            inside = k.within(namespace)
+            wait_for(name, lambda inside=inside, n=name, key=key, t=text: t in inside.json("get", "cm", n)["data"][key])
+
+        k.run("delete", "node", worker.name)
+        expect(fleet.processes[worker].wait(60) != 0, "the worker did not learn of its removal")
+        fleet.of(worker, "node", "reset", "--yes")
+        fleet.join(worker, roles="worker")
+        expect_equal(json.loads(rotate(fleet, voters[0], "status", "-o", "json").stdout)["inProgress"], "")
+
+
+def test_pods_keep_their_access_and_old_backups_stay_usable(c):
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts, runtime="embedded")
+        fleet.load_image(host)
+        fleet.up(host)
+        k, ca = fleet.kubectl(host), f"{host.data}/pki/ca.crt"
+        metadata = {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}}
+        kind = "kubernetes.io/service-account-token"
+        k.apply(pod("client"), {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind})
+        k.ready("client")
+        statuses = k.json("get", "pod", "client")["status"]["containerStatuses"]
+
+        def tokens():
+            return [k.run("exec", "client", "--", "cat", f"{ACCOUNT}/token"), secret_text(k, "legacy", "token")]
+
+        old_tokens, old = tokens(), shutil.copytree(f"{host.data}/pki", f"{hosts.home}/old")
+        fleet.of(host, "store", "snapshot", "save", f"{hosts.home}/before")
+        rotated(fleet, host, "service-account-key", "--grace=1s")
+        for token in old_tokens:
+            expect_in("must be logged in", as_client(fleet, host, ca, f"--token={token}"))
+        for token in tokens():
+            expect_in("APIVersions", as_client(fleet, host, ca, f"--token={token}"))
+
+        rotated(fleet, host, "encryption-key")
+        rotated(fleet, host, "ca")
+        authority = pathlib.Path(ca).read_text()
+        wait_for("the CA in the Secret", lambda: secret_text(k, "legacy", "ca.crt") == authority)
+        wait_for("the CA in the pod", lambda: k.run("exec", "client", "--", "cat", f"{ACCOUNT}/ca.crt") == authority)
+        now = k.json("get", "pod", "client")["status"]["containerStatuses"]
+        expect_equal([s["containerID"] for s in now], [s["containerID"] for s in statuses])
+
+        fleet.of(host, "store", "snapshot", "save", f"{hosts.home}/after", "--without-keys")
+        restore = [c.troupe, "store", "snapshot", "restore", f"{hosts.home}/after", "--pki", old]
+        expect(host.call(*restore, "--data-dir", f"{hosts.home}/other").returncode != 0, "old keys restored a backup")
+        fleet.processes[host].stop()
+        fleet.of(host, "store", "snapshot", "restore", f"{hosts.home}/before", "--replace")
+        fleet.again(host)
+        expect_equal((pathlib.Path(ca).read_text(), secret_text(k, "legacy", "namespace")), (authority, "default"))
+
+
+def test_a_ca_with_a_path_length_limit_waits_for_clients(c):
+    """Earlier releases created such a CA, and derived the encryption keys from its key."""
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts)
+        pki = pathlib.Path(host.data, "pki")
+        pki.mkdir(parents=True)
+        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{pki}/ca.key"]
+        limits = ["-addext", "basicConstraints=critical,CA:TRUE,pathlen:0", "-addext", "keyUsage=keyCertSign"]
+        host.run("openssl", "req", "-x509", "-config", "/dev/null", *key, *limits, "-subj", "/CN=a", "-out", pki / "ca.crt")
+        fleet.up(host)
+        k = fleet.kubectl(host)
+        k.run("create", "secret", "generic", "kept", "--from-literal=a=b")
+
+        def depends_on_ca():
+            return json.loads(rotate(fleet, host, "status", "-o", "json").stdout)["encryptionDependsOnCA"]
+
+        expect_equal(depends_on_ca(), True)
+        expect_in("--clients-restarted", rotate(fleet, host, "ca", "--yes").stderr)
+        expect_equal((depends_on_ca(), secret_text(k, "kept", "a")), (False, "b"))
+        rotated(fleet, host, "ca", "--clients-restarted")
+        expect_equal(secret_text(k, "kept", "a"), "b")
