@@ -96,7 +96,7 @@ tl::expected<std::vector<node_record>, std::string> with_addresses(std::vector<n
   for (const auto& assignment : assignments) {
     const auto separator = assignment.find('=');
     const auto name = assignment.substr(0, separator), address = assignment.substr(separator + 1);
-    if (separator == std::string::npos || text::parse_ipv4(address).value_or(0) == 0)
+    if (separator == std::string::npos || services::parse_ipv4(address).value_or(0) == 0)
       return tl::make_unexpected(
           fmt::format("\"{}\" is not a node name with an IPv4 address, such as host1=10.1.0.1", assignment));
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
