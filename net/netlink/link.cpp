@@ -127,6 +127,18 @@ outcome make_vxlan(const std::string& name, const vxlan& kind, const hardware_ad
   return {};
 }
 
+tl::expected<bool, std::string> make_wireguard(const std::string& name) {
+  if (!fits(name)) return bad_name(name);
+  request<ifinfomsg> m(RTM_NEWLINK, fresh);
+  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
+  auto* nest = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
+  mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "wireguard");
+  mnl_attr_nest_end(m.header, nest);
+  const auto error = exchange(m.header);
+  if (error != 0 && error != EOPNOTSUPP) return failure("create WireGuard device " + name, error);
+  return error == 0;
+}
+
 outcome remove_link(const std::string& name) {
   auto index = if_nametoindex(name.c_str());
   if (index == 0) return {};
@@ -137,11 +149,12 @@ outcome remove_link(const std::string& name) {
   return {};
 }
 
-outcome set_up(const std::string& name) {
+outcome set_up(const std::string& name, std::uint32_t mtu) {
   request<ifinfomsg> m(RTM_NEWLINK, NLM_F_ACK);
   m.body->ifi_index = static_cast<int>(if_nametoindex(name.c_str()));
   if (m.body->ifi_index == 0) return failure("interface " + name, errno);
   m.body->ifi_flags = m.body->ifi_change = IFF_UP;
+  if (mtu != 0) mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
   if (auto error = exchange(m.header)) return failure("set interface " + name + " up", error);
   return {};
 }

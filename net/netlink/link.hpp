@@ -40,8 +40,11 @@ struct link {
 /// number.
 [[nodiscard]] tl::expected<void, std::string> make_vxlan(const std::string& name, const vxlan& kind,
                                                          const hardware_address& hardware, std::uint32_t mtu);
+/// Creates a WireGuard device that is down. Returns false if the kernel does not support WireGuard.
+[[nodiscard]] tl::expected<bool, std::string> make_wireguard(const std::string& name);
 /// Fine if it does not exist.
 [[nodiscard]] tl::expected<void, std::string> remove_link(const std::string& name);
-[[nodiscard]] tl::expected<void, std::string> set_up(const std::string& name);
+/// Also sets the MTU, unless it is 0.
+[[nodiscard]] tl::expected<void, std::string> set_up(const std::string& name, std::uint32_t mtu = 0);
 
 } // namespace troupe::net::netlink

@@ -17,8 +17,8 @@ void describe(request<rtmsg>& m, const route& r) {
   m.body->rtm_dst_len = static_cast<std::uint8_t>(r.bits);
   m.body->rtm_table = RT_TABLE_MAIN;
   m.body->rtm_protocol = r.protocol;
-  m.body->rtm_type = RTN_UNICAST;
-  m.body->rtm_scope = r.via != 0 ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
+  m.body->rtm_type = r.unreachable ? RTN_UNREACHABLE : RTN_UNICAST;
+  m.body->rtm_scope = r.via != 0 || r.unreachable ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
   mnl_attr_put_u32(m.header, RTA_DST, htonl(r.to));
   if (r.index != 0) mnl_attr_put_u32(m.header, RTA_OIF, r.index);
   if (r.metric != 0) mnl_attr_put_u32(m.header, RTA_PRIORITY, r.metric);
@@ -38,7 +38,7 @@ void read_attribute(const nlattr* a, route& out, std::uint32_t& table) {
 
 } // namespace
 
-tl::expected<std::vector<route>, std::string> routes() {
+tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
   request<rtmsg> m(RTM_GETROUTE, NLM_F_DUMP);
   m.body->rtm_family = AF_INET;
   std::vector<route> out;
@@ -47,11 +47,13 @@ tl::expected<std::vector<route>, std::string> routes() {
     route r;
     r.bits = info->rtm_dst_len;
     r.protocol = info->rtm_protocol;
+    r.unreachable = info->rtm_type == RTN_UNREACHABLE;
     std::uint32_t table = info->rtm_table;
     for_attributes(h, sizeof *info, [&](const nlattr* a) { read_attribute(a, r, table); });
     // The kernel's cache of exceptions is dumped along with the table.
     bool cached = (info->rtm_flags & RTM_F_CLONED) != 0;
-    if (table == RT_TABLE_MAIN && info->rtm_type == RTN_UNICAST && !cached) out.push_back(r);
+    const bool wanted = info->rtm_type == RTN_UNICAST || (with_unreachable && r.unreachable);
+    if (table == RT_TABLE_MAIN && wanted && !cached) out.push_back(r);
   });
   if (error != 0) return failure("list routes", error);
   return out;

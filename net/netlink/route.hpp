@@ -6,7 +6,7 @@
 
 namespace troupe::net::netlink {
 
-/// A unicast IPv4 route of the main table. Addresses in host byte order.
+/// An IPv4 route of the main table. Addresses in host byte order.
 struct route {
   std::uint32_t to = 0;
   int bits = 0;
@@ -15,10 +15,12 @@ struct route {
   std::uint32_t source = 0; ///< preferred source address; 0: the kernel chooses
   std::uint32_t metric = 0;
   std::uint8_t protocol = 0; ///< who made it (RTPROT_*)
+  bool unreachable = false;  ///< The route rejects packets, and has no interface.
   bool operator==(const route&) const = default;
 };
 
-[[nodiscard]] tl::expected<std::vector<route>, std::string> routes();
+/// Returns the unicast routes, and optionally the unreachable ones.
+[[nodiscard]] tl::expected<std::vector<route>, std::string> routes(bool with_unreachable = false);
 
 /// Adds the route, in place of one to the same destination with the same metric. The next hop need not be in a range of
 /// the interface.

@@ -59,6 +59,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   node.service_cidr = c.settings.service_cidr;
   node.dns_address = c.settings.dns_address;
   node.domain = c.settings.domain;
+  node.network = c.settings.network;
   node.pod_cidr = {};
   if (!port_is_free(node.link_address, node.link_port)) node.link_port = 0;
   return node;

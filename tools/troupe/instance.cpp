@@ -4,7 +4,6 @@
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "policies/kubelet/node/node_options.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/machine.hpp"
@@ -33,8 +32,14 @@ using actors::cluster::runtime_scheme;
 
 /// Where the instances of this machine leave word of the ranges that they use.
 const fs::path registry = "/run/troupe";
-/// Version 3 is written only for a placement that older releases would mistake for roles.
-constexpr int roles_version = 2, newest_version = 3;
+/// Version 3 is written only for a placement that older releases would mistake for roles. Version 4 is written
+/// only for WireGuard, because older releases would send the pod traffic unencrypted.
+constexpr int roles_version = 2, placement_version = 3, newest_version = 4;
+
+int format_version_of(const cluster_config& c) {
+  if (c.uses_wireguard()) return newest_version;
+  return policies::joining::is_role_placement(c.components()) ? roles_version : placement_version;
+}
 
 std::string instance_of(const std::string& data_dir) {
   std::uint64_t h = 14695981039346656037u; // FNV-1a
@@ -106,17 +111,9 @@ tl::expected<void, std::string> choose_cluster_network(cluster_config& c) {
   if (!cidrs) return tl::make_unexpected(cidrs.error());
   apply_cidrs(c, *cidrs);
   if (!c.requested.domain.empty()) c.domain = c.requested.domain;
+  if (!c.requested.network.empty()) c.network = c.requested.network;
   return {};
 }
-
-using actors::cluster::node_options;
-
-constexpr std::pair<std::string_view, std::optional<std::string> node_options::*> saved_lists[] = {
-    {"tlsSANs", &node_options::tls_sans},
-    {"labels", &node_options::labels},
-    {"taints", &node_options::taints},
-    {"systemReserved", &node_options::system_reserved},
-    {"kubeReserved", &node_options::kube_reserved}};
 
 } // namespace
 
@@ -137,7 +134,7 @@ json::object describe(const cluster_config& c) {
   json::array roles;
   if (c.control_plane) roles.emplace_back("control-plane");
   if (c.worker) roles.emplace_back("worker");
-  json::object out{{"version", policies::joining::is_role_placement(c.components()) ? roles_version : newest_version},
+  json::object out{{"version", format_version_of(c)},
                    {"number", number_of(c)},
                    {"instance", c.instance},
                    {"dataDir", c.data_dir},
@@ -154,6 +151,7 @@ json::object describe(const cluster_config& c) {
                    {"serviceCIDR", c.service_cidr},
                    {"dnsAddress", c.dns_address},
                    {"domain", c.domain}};
+  if (c.uses_wireguard()) out["network"] = c.network;
   if (auto options = encode_options(c.options); !options.empty()) out["options"] = std::move(options);
   out["components"] = policies::joining::component_names(c.components());
   out["generation"] = c.generation;
@@ -171,6 +169,7 @@ void read_ranges(const json::object& document, cluster_config& c) {
   c.service_cidr = text("serviceCIDR");
   c.dns_address = text("dnsAddress");
   c.domain = text("domain");
+  if (document.contains("network")) c.network = text("network");
   c.cluster_id = text("clusterID");
   c.node_id = static_cast<std::uint64_t>(api::int_at(document, {"nodeID"}));
   c.founder = api::bool_at(document, {"founder"}, c.node_id == 1);
@@ -362,39 +361,6 @@ std::optional<pid_t> running_in(const std::string& data_dir) {
   char text[32] = {};
   if (read(lock.number(), text, sizeof text - 1) <= 0) return std::nullopt;
   return static_cast<pid_t>(std::atol(text));
-}
-
-api::json::object encode_options(const node_options& options) {
-  api::json::object out;
-  for (const auto& [key, member] : saved_lists)
-    if (const auto& list = options.*member; list && !list->empty()) out[key] = *list;
-  if (options.max_pods) out["maxPods"] = *options.max_pods;
-  return out;
-}
-
-node_options decode_options(const api::json::object& document) {
-  node_options out;
-  for (const auto& [key, member] : saved_lists)
-    if (document.contains(key)) out.*member = std::string(api::string_at(document, {key}));
-  if (document.contains("maxPods")) out.max_pods = api::int_at(document, {"maxPods"});
-  return out;
-}
-
-tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
-                                               const actors::cluster::cluster_config& given) {
-  using policies::node::parse_node_taints;
-  if (auto conflict = policies::joining::network_conflict(requested_settings(given), settings_of(saved));
-      !conflict.empty())
-    return tl::make_unexpected(std::move(conflict));
-  const auto registered = saved.options.taints.value_or("");
-  if (given.options.taints && parse_node_taints(*given.options.taints) != parse_node_taints(registered))
-    return tl::make_unexpected(fmt::format("--node-taint applies only at a node's first start, when it was \"{}\"; "
-                                           "remove the flag and use 'kubectl taint node {}' instead",
-                                           registered, saved.node_name));
-  for (const auto& [key, member] : saved_lists)
-    if (given.options.*member) saved.options.*member = given.options.*member;
-  if (given.options.max_pods) saved.options.max_pods = given.options.max_pods;
-  return {};
 }
 
 } // namespace troupe::tools

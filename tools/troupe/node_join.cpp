@@ -171,6 +171,7 @@ void apply(cluster_config& c, const joining::join_reply& r) {
   c.service_cidr = r.settings.service_cidr;
   c.dns_address = r.settings.dns_address;
   c.domain = r.settings.domain;
+  c.network = r.settings.network;
 }
 
 } // namespace

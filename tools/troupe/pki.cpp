@@ -158,11 +158,11 @@ tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys) {
 }
 
 policies::joining::cluster_settings settings_of(const cluster_config& c) {
-  return {c.cluster_id, c.cluster_cidr, c.service_cidr, c.dns_address, c.domain};
+  return {c.cluster_id, c.cluster_cidr, c.service_cidr, c.dns_address, c.domain, c.network};
 }
 
 policies::joining::cluster_settings requested_settings(const cluster_config& c) {
-  return {{}, c.requested.cluster_cidr, c.requested.service_cidr, {}, c.requested.domain};
+  return {{}, c.requested.cluster_cidr, c.requested.service_cidr, {}, c.requested.domain, c.requested.network};
 }
 
 policies::joining::cluster_identity identity_of(const cluster_config& config, const pki& keys) {

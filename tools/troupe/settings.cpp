@@ -66,6 +66,12 @@ std::string normalize_domain(std::string& text) {
   return fmt::format("\"{}\" is not a DNS name such as cluster.local", text);
 }
 
+std::string unicast_address_error(const std::string& text) {
+  const auto first_byte = policies::services::parse_ipv4(text).value_or(0) >> 24;
+  const bool is_unicast = first_byte != 0 && first_byte != 127 && first_byte < 224;
+  return is_unicast || text.empty() ? "" : text + " is not an IPv4 address such as 192.168.1.10";
+}
+
 std::string tls_sans_error(const std::string& list) {
   namespace validation = policies::validation;
   for (const auto& name : policies::node::list_items(CLI::detail::to_lower(list)))
@@ -153,6 +159,10 @@ void declare_network_flags(CLI::App& app, actors::cluster::requested_network& c)
       ->check(accepted_by(policies::network::parse_service_cidr));
   group.add("--cluster-domain", "DOMAIN", c.domain, "DNS domain of the cluster (default: cluster.local)")
       ->transform(CLI::Validator(normalize_domain, ""));
+  group
+      .add("--network", "MODE", c.network,
+           "Transport for pod traffic between nodes: auto for direct routes or VXLAN, or wireguard (default: auto)")
+      ->transform(CLI::IsMember({"auto", "wireguard"}, CLI::ignore_case));
 }
 
 void declare_saved_flags(CLI::App& app, actors::cluster::node_options& c) {
@@ -160,6 +170,8 @@ void declare_saved_flags(CLI::App& app, actors::cluster::node_options& c) {
   const flag_group group(app, "Node (saved for later starts; pass \"\" to clear a list)");
   add_list(group, "--tls-san", "NAME", c.tls_sans, tls_sans_error,
            "Additional DNS name or IP address for this node's API server certificate");
+  add_list(group, "--node-external-ip", "IP", c.external_ip, unicast_address_error,
+           "Public IPv4 address of the node, which the Node reports as ExternalIP and WireGuard peers connect to");
   add_list(group, "--node-label", "KEY=VALUE", c.labels, node_labels_error, "Label to add to the node");
   add_list(group, "--node-taint", "TAINT", c.taints, accepted_by(policies::node::parse_node_taints),
            "Taint to register the node with, as KEY=VALUE:EFFECT; use 'kubectl taint' for later changes");
@@ -180,11 +192,7 @@ void declare_listener_flags(CLI::App& app, start_settings& s) {
       ->capture_default_str();
   group.add("--api-address", "IP", c.api_address, "Address that the Kubernetes API listens on")->capture_default_str();
   group.add("--api-vip", "IP", c.api_vip, "Unused IPv4 address on the LAN that one healthy API server announces")
-      ->check([](const std::string& text) {
-        const auto first_byte = policies::services::parse_ipv4(text).value_or(0) >> 24;
-        const bool is_unicast = first_byte != 0 && first_byte != 127 && first_byte < 224;
-        return is_unicast || text.empty() ? "" : text + " is not an IPv4 address such as 192.168.1.10";
-      });
+      ->check(unicast_address_error);
   group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
   group.add_with_default("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
                          "Timeout for a connection to an unresponsive node; increase it on lossy networks",

@@ -50,6 +50,7 @@ std::string settle_components(start_settings& s, bool joins) {
   if (const auto saved = load_instance(c.data_dir)) {
     c.place(saved->components());
     c.disabled = saved->disabled;
+    c.network = saved->network;
     c.disabled_in_cluster = saved->disabled_in_cluster;
     // The usual port may belong to another node on this machine. Port 0 keeps the saved port while it is free.
     const auto assigned = assigned_placement(*saved);
@@ -66,6 +67,8 @@ std::string settle_components(start_settings& s, bool joins) {
     c.place(*s.components);
   }
   c.disabled = s.disabled.value_or(c.disabled);
+  if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested.network == "wireguard"))
+    return "--disable network cannot be combined with --network wireguard; remove network from --disable";
   return start_error(s);
 }
 

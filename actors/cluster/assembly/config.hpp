@@ -49,9 +49,9 @@ struct access_config {
   std::vector<std::string> admission_plugins{}; ///< enabled in addition to those that are always on
 };
 
-/// The values of --cluster-cidr, --service-cidr and --cluster-domain; empty if the flag was not given.
+/// The values of --cluster-cidr, --service-cidr, --cluster-domain and --network; empty if the flag was not given.
 struct requested_network {
-  std::string cluster_cidr, service_cidr, domain;
+  std::string cluster_cidr, service_cidr, domain, network{};
 };
 
 /// Options that are saved in the data directory. The strings are comma-separated lists
@@ -59,6 +59,7 @@ struct requested_network {
 struct node_options {
   std::optional<std::string> tls_sans, labels, taints, system_reserved, kube_reserved;
   std::optional<std::int64_t> max_pods;
+  std::optional<std::string> external_ip{};
   [[nodiscard]] std::string all_reserved() const {
     return system_reserved.value_or("") + "," + kube_reserved.value_or("");
   }
@@ -109,6 +110,7 @@ struct cluster_config {
   std::string service_cidr = "10.96.0.0/16";
   std::string dns_address = "10.96.0.10";
   std::string domain = "cluster.local";
+  std::string network = "auto";              ///< How pod traffic crosses nodes: "auto" or "wireguard"
   runtime_kind runtime = runtime_kind::embedded;
   std::string runtime_endpoint;              ///< of `cri`: "unix:///run/containerd/containerd.sock"
   /// How long pods get when the machine goes down, and the most important ones of that.
@@ -143,6 +145,7 @@ struct cluster_config {
   /// Returns the assigned components that are not disabled.
   [[nodiscard]] component_set running() const { return components() - disabled - disabled_in_cluster; }
   [[nodiscard]] bool runs(component c) const { return running().has(c); }
+  [[nodiscard]] bool uses_wireguard() const { return network == "wireguard"; }
   /// Assigns the components and updates the roles.
   void place(component_set components) {
     assigned = components;

@@ -16,6 +16,7 @@
 #include "actors/proxy/network/routes.hpp"
 #include "actors/proxy/network_policy/enforcer.hpp"
 #include "actors/proxy/network_policy/kernel.hpp"
+#include "actors/proxy/wireguard/mesh_actor.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include "policies/api/release.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
@@ -74,6 +75,7 @@ void apply_node_options(policies::node::node_facts& facts, const node_options& o
   namespace node = policies::node;
   if (auto labels = node::parse_node_labels(options.labels.value_or(""))) facts.labels.merge(*labels);
   for (auto& taint : node::list_items(options.taints.value_or(""))) facts.taints.push_back(std::move(taint));
+  facts.external_ip = options.external_ip.value_or("");
   facts.pods_max = options.max_pods.value_or(facts.pods_max);
   const auto reserved = node::parse_reserved(options.all_reserved()).value_or(node::reserved_resources{});
   facts.reserved_milli_cpu = reserved.milli_cpu;
@@ -161,6 +163,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.abilities.own_tcp_ports = own_tcp_ports(c);
   auto& udp_ports = policies::services::cluster_udp_ports;
   k.abilities.own_udp_ports.assign(udp_ports.begin(), udp_ports.end());
+  if (!c.uses_wireguard()) std::erase(k.abilities.own_udp_ports, policies::services::wireguard_port);
   if (c.disables(component::network)) {
     std::erase(k.abilities.own_udp_ports, policies::network::overlay_port_default);
     k.status_interval = seconds(2); // The node should become Ready soon after its CNI configuration appears.
@@ -256,9 +259,20 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
   r.cluster_cidr = c.cluster_cidr;
   r.service_cidr = c.service_cidr;
   r.external_network = c.disables(component::network);
+  r.wireguard = c.uses_wireguard();
   if (c.runs(component::apiserver)) r.api_port = c.api_port;
   return {.name = "routes", .make = [p, r](caf::event_based_actor* parent) {
             return network::spawn_routes(*parent, p.env, p.directory, r);
+          }};
+}
+
+child_spec wireguard_of(const cluster_config& c, const node_parts& p) {
+  const wireguard::device_config device{c.instance, c.node_ip, c.data_dir + "/pki/wireguard.key",
+                                        policies::network::parse_subnet(c.pod_cidr).value(),
+                                        policies::network::parse_subnet(c.cluster_cidr).value()};
+  return {.name = "wireguard", .make = [c, p, device](caf::event_based_actor* parent) {
+            return wireguard::spawn_mesh(*parent, p.directory, c.node_id, c.node_name,
+                                         wireguard::spawn_device(*parent, *p.env, device));
           }};
 }
 
@@ -321,6 +335,7 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
   std::vector<child_spec> out;
   if (runs_containers(c)) {
     out.push_back(routes_of(c, p)); // Pods are told what packets the way to other nodes takes.
+    if (c.uses_wireguard()) out.push_back(wireguard_of(c, p));
     out.push_back(network_policies_of(c, p));
     out.push_back(real_node(c, p));
     out.push_back(node_conditions_of(c, p));

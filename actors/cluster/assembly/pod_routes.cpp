@@ -49,7 +49,8 @@ caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, const cluste
                                       .node_ip = c.node_ip,
                                       .pod_cidr = c.pod_cidr,
                                       .cluster_cidr = c.cluster_cidr,
-                                      .service_cidr = c.service_cidr};
+                                      .service_cidr = c.service_cidr,
+                                      .wireguard = c.uses_wireguard()};
   s.start_routes = [=](auto* parent) { return network::spawn_routes(*parent, env, directory, routes); };
   s.start_cleanup = cleanup_child("routes", env, [instance = c.instance] { return network::purge(instance); }).make;
   self->set_exit_handler([&s](const caf::exit_msg& message) { s.exited(message); });

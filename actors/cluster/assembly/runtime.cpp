@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/proxy/network/machine.hpp"
+#include "actors/proxy/wireguard/device_actor.hpp"
 #include "actors/runtime/cri/cri.hpp"
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -74,6 +75,7 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
     }
   leave_others(c);
   auto mtu = std::min(network::pod_mtu(c.instance, c.node_ip), pod_mtu_max);
+  if (c.uses_wireguard()) mtu -= policies::network::wireguard_overhead;
   if (c.runtime == runtime_kind::cri) {
     auto config = cri_of(c, c.runtime_endpoint);
     config.node.mtu = mtu;
@@ -86,6 +88,7 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
 
 std::string runtime_problem(const cluster_config& c) {
   if (!runs_containers(c)) return {};
+  if (auto missing = c.uses_wireguard() ? wireguard::missing_tools() : ""; !missing.empty()) return missing;
   if (c.runtime == runtime_kind::cri) return cri::complaint(c.runtime_endpoint);
   for (auto& condition : runtime::probe_machine(embedded_of(c)))
     if (condition.fatal) return std::move(condition.message);

@@ -104,7 +104,7 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
   auto* token = token_of(all, r);
   if (auto ok = joining::check_token(token ? &token->value : nullptr, now()); !ok) return j->done(refusal(ok.error()));
   if (!all.node(config.node_id)) return j->done(refusal(api::service_unavailable("the cluster is starting")));
-  if (auto conflict = joining::network_conflict(r.expected, config.settings); !conflict.empty())
+  if (auto conflict = joining::join_network_conflict(r, config.settings); !conflict.empty())
     return j->done(refusal(api::bad_request(std::move(conflict))));
   if (api && !j->node_objects) return list_node_objects(j);
   auto holder = certificates::verify_signing_request(r.signing_request);

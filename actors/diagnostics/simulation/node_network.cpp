@@ -5,7 +5,10 @@
 #include "actors/proxy/ingress/router.hpp"
 #include "actors/proxy/network_policy/enforcer.hpp"
 #include "actors/proxy/services/proxy.hpp"
+#include "actors/proxy/wireguard/mesh_actor.hpp"
+#include "policies/text/base64.hpp"
 #include <caf/typed_event_based_actor.hpp>
+#include <fmt/format.h>
 
 namespace troupe::actors::simulation {
 
@@ -49,6 +52,18 @@ caf::behavior http_proxy(stateful<view_state>*, std::shared_ptr<network_view> vi
           [=](status_atom) { return view->http_routes != nullptr; }};
 }
 
+/// Every peer of this device responds to probes.
+wireguard::device_actor::behavior_type wireguard_device(stateful<view_state, wireguard::device_actor::base>*,
+                                                        std::shared_ptr<network_view> view, std::uint64_t node) {
+  view->wireguard.public_key = text::encode_base64(fmt::format("{:032}", node));
+  return {[=](read_atom) { return view->wireguard; },
+          [=](write_atom, const wireguard::device_job& job) {
+            auto before = std::exchange(view->wireguard.peers, job.wanted);
+            for (auto& [key, peer] : view->wireguard.peers) peer.received_bytes = before[key].received_bytes + 1;
+            return true;
+          }};
+}
+
 } // namespace
 
 std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
@@ -88,6 +103,10 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
       [=](caf::event_based_actor* parent) { return network_policy::spawn_enforcer(*parent, directory, e); });
   add(c.runs(cluster::component::ingress), "ingress",
       [=](caf::event_based_actor* parent) { return ingress::spawn_router(*parent, directory, r); });
+  add(c.worker && c.uses_wireguard(), "wireguard", [=](caf::event_based_actor* parent) {
+    const auto device = parent->spawn(wireguard_device, view, c.node_id);
+    return wireguard::spawn_mesh(*parent, directory, c.node_id, c.node_name, device);
+  });
   add(c.worker, events::node_conditions_role, [=, name = c.node_name](caf::event_based_actor* parent) {
     return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });
   });

@@ -7,6 +7,7 @@
 #include "policies/dns/dns_index.hpp"
 #include "policies/proxy/interface/routing_table.hpp"
 #include "policies/proxy/interface/ruleset.hpp"
+#include "policies/proxy/wireguard/device.hpp"
 #include <map>
 #include <memory>
 #include <set>
@@ -20,6 +21,7 @@ struct network_view {
   std::shared_ptr<const policies::network_policy::layout> policy_layout; ///< null: there is no table
   std::map<policies::network_policy::set_id, std::set<policies::network_policy::element>> policy_sets;
   std::shared_ptr<const policies::http_routes::routing_table> http_routes; ///< null: no proxy runs
+  policies::wireguard::device_state wireguard;
 };
 
 /// Returns those of the proxy, DNS, network policies and ingress that the node runs. The real actors write to the view.

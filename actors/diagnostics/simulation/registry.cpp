@@ -57,7 +57,7 @@ registrar_of(const cluster::cluster_config& node, environment_ptr env, directory
   c.node_id = node.node_id;
   c.authority = authority();
   c.service_account_key_pem = "simulated";
-  c.settings = {node.cluster_id, node.cluster_cidr, node.service_cidr, node.dns_address, node.domain};
+  c.settings = {node.cluster_id, node.cluster_cidr, node.service_cidr, node.dns_address, node.domain, node.network};
   c.program = "0.1.0";
   return [=](caf::event_based_actor* parent) {
     auto chance = std::make_shared<random_source>(env->random());

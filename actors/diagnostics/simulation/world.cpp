@@ -64,7 +64,7 @@ policies::cluster::node_record record_of(std::uint64_t id, bool control_plane, c
 } // namespace
 
 world::world(const settings& how)
-    : shape_(how.shape), pods_(how.pods), seed_(how.seed),
+    : shape_(how.shape), network_mode_(how.network), pods_(how.pods), seed_(how.seed),
       turns_max_(how.turns_max), chance_(how.seed), network_(chance_.next()), registrar_(how.registrar),
       skips_syncs_(how.wrong == mutation::skips_syncs) {
   network_.quality(how.quality);
@@ -123,6 +123,7 @@ void world::install(const policies::cluster::node_record& record) {
   n.config.node_name = record.name;
   n.config.node_ip = record.address;
   n.config.pod_cidr = record.pod_cidr;
+  n.config.network = network_mode_;
   n.config.version = record.version;
   n.config.runtime = cluster::runtime_kind::hollow;
   n.config.hollow_delay_ms = shape_.hollow_delay_ms;

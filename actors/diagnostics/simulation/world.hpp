@@ -34,6 +34,7 @@ struct settings {
   bool registrar = false;              ///< on each control-plane node: nodes may join and be taken out
   /// The components of each node of the shape. If empty, the nodes have those of their roles.
   std::vector<cluster::component_set> placement{};
+  std::string network = "auto"; ///< The value of --network
 };
 
 class world {
@@ -131,6 +132,7 @@ private:
   void note(std::uint64_t what) noexcept { trace_ = (trace_ ^ what) * 1099511628211u; }
 
   cluster_shape shape_;
+  std::string network_mode_;
   decltype(settings::pods) pods_;
   std::uint64_t seed_, turns_max_;
   policies::chaos::chance chance_;

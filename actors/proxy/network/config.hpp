@@ -18,6 +18,7 @@ struct routes_config {
   std::uint16_t vxlan_port = 8472; ///< UDP, the same on all nodes
   bool direct = true;       ///< false: no direct routes, for networks that let only their own addresses pass
   bool external_network = false; ///< A CNI plugin routes to the pods of other nodes.
+  bool wireguard = false;   ///< The WireGuard actor routes to the pods of other nodes.
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(20); ///< changes that come within it are one job
   caf::timespan reconcile = std::chrono::seconds(5);    ///< how often the kernel is compared with the plan

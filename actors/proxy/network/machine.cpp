@@ -84,12 +84,12 @@ outcome remove(const std::string& device, const policy::peer& p) {
 
 netlink::route to_kernel(const policy::route& r, const std::string& instance) {
   return {r.to.base, r.to.bits, r.via, if_nametoindex(r.device.c_str()), r.source, policy::route_metric(instance),
-          policy::route_protocol};
+          policy::route_protocol, r.device.empty()};
 }
 
 outcome put(const netlink::route& r, const std::string& device) {
   // Without an interface the kernel would look for one by itself.
-  if (r.index == 0) return tl::unexpected("the interface " + device + " no longer exists");
+  if (r.index == 0 && !r.unreachable) return tl::unexpected("the interface " + device + " no longer exists");
   return netlink::put_route(r);
 }
 
@@ -100,7 +100,7 @@ tl::expected<machine_state, std::string> read_machine(const std::string& instanc
   if (!links) return tl::unexpected(links.error());
   auto addresses = netlink::addresses();
   if (!addresses) return tl::unexpected(addresses.error());
-  auto routes = netlink::routes();
+  auto routes = netlink::routes(true);
   if (!routes) return tl::unexpected(routes.error());
   machine_state out;
   std::map<std::uint32_t, std::string> names;
@@ -119,7 +119,7 @@ tl::expected<machine_state, std::string> read_machine(const std::string& instanc
   for (auto& r : *routes) {
     policy::subnet to{r.to, r.bits};
     if (is_ours(r, instance)) out.present.routes.insert({to, r.via, names[r.index], r.source});
-    else out.machine.foreign.push_back(to);
+    else if (!r.unreachable) out.machine.foreign.push_back(to);
   }
   return out;
 }
@@ -183,6 +183,8 @@ std::vector<std::string> purge(const std::string& instance) {
   auto state = read_machine(instance);
   if (!state) return {"routes to other nodes: " + state.error()};
   std::vector<std::string> left;
+  // wireguard-go exits when its device is removed.
+  if (auto done = netlink::remove_link(policy::wireguard_name(instance)); !done) left.push_back(done.error());
   for (auto& step : policies::network::steps_between(state->present, {}))
     if (auto done = carry_out(step, instance); !done) left.push_back("route to another node: " + done.error());
   net::nftables::firewall_memory nothing;

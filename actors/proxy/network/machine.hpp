@@ -29,8 +29,8 @@ struct machine_state {
 /// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit.
 [[nodiscard]] std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip);
 
-/// Removes what a stopped instance has left in the kernel: its routes to other nodes and its tunnel. Blocks; fine if
-/// nothing is there. What could not be removed, one sentence each.
+/// Removes what a stopped instance has left in the kernel: its routes to other nodes and its tunnels. Blocks; fine
+/// if nothing is there. What could not be removed, one sentence each.
 [[nodiscard]] std::vector<std::string> purge(const std::string& instance);
 
 } // namespace troupe::actors::network

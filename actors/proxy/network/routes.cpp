@@ -27,7 +27,7 @@ tl::expected<policy::cluster_view, std::string> view_of(const routes_config& c) 
   if (!address) return tl::unexpected("not an IPv4 address of this node: \"" + c.node_ip + "\"");
   return policy::cluster_view{
       c.instance, c.cluster_id, {c.node_name, *address, *pods}, *cluster, *services, c.vxlan_port, c.direct, {},
-      c.api_port};
+      c.api_port, {}, c.wireguard};
 }
 
 std::shared_ptr<void> watch_machine(std::function<void()> changed) {
@@ -165,8 +165,8 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
   s.cluster = std::move(*view);
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
   const dependencies needs(self, directory);
-  // With an external network, only the routes for Services and the firewall rules are ours.
-  s.nodes_listed = s.config.external_network;
+  // With an external network or WireGuard, only the routes for Services and the firewall rules are ours.
+  s.nodes_listed = s.config.external_network || s.config.wireguard;
   if (!s.nodes_listed) needs.follow("nodes");
   needs.follow("services");
   needs.bind("kubelet/" + s.config.node_name, s.kubelet, [&s] {

@@ -13,8 +13,10 @@ inline constexpr std::string_view ingress_ports_annotation = "troupe.dev/ingress
 /// Includes the ports of other processes on the Node's machine.
 [[nodiscard]] std::set<std::uint16_t> ingress_ports_of(corev1::node node);
 
-/// VXLAN, LAN discovery and DNS.
-inline constexpr std::array<std::uint16_t, 3> cluster_udp_ports{8472, 6442, cluster_dns_port};
+/// Not WireGuard's usual port, which a VPN on the host may need.
+inline constexpr std::uint16_t wireguard_port = 6441;
+/// VXLAN, WireGuard, LAN discovery and DNS.
+inline constexpr std::array<std::uint16_t, 4> cluster_udp_ports{8472, wireguard_port, 6442, cluster_dns_port};
 
 /// Why a Service cannot have this port on a node address, such as "is reserved for SSH", or empty. Covers the
 /// ports that are the same in every cluster.

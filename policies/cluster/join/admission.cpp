@@ -105,11 +105,18 @@ std::string node_name_error(const std::string& name) {
 std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual) {
   for (const auto& [flag, member] : {std::pair("--cluster-cidr", &cluster_settings::cluster_cidr),
                                      std::pair("--service-cidr", &cluster_settings::service_cidr),
-                                     std::pair("--cluster-domain", &cluster_settings::domain)})
+                                     std::pair("--cluster-domain", &cluster_settings::domain),
+                                     std::pair("--network", &cluster_settings::network)})
     if (!(expected.*member).empty() && expected.*member != actual.*member)
       return fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
                          flag, expected.*member, actual.*member);
   return {};
+}
+
+std::string join_network_conflict(const join_request& request, const cluster_settings& actual) {
+  if (actual.network == "wireguard" && !request.wireguard)
+    return "troupe on this host does not support --network wireguard: install the version that the cluster runs";
+  return network_conflict(request.expected, actual);
 }
 
 api::result<void> check_token(const token_record* token, std::int64_t now) {

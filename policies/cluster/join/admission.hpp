@@ -42,6 +42,8 @@ struct cluster_view {
 
 /// Names the first network flag in `expected` that differs from the cluster's setting; empty if none does.
 [[nodiscard]] std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual);
+/// Also rejects a release that would send unencrypted pod traffic in a WireGuard cluster.
+[[nodiscard]] std::string join_network_conflict(const join_request& request, const cluster_settings& actual);
 
 /// An id that no node ever had; `last` is the highest that was given to one that joined.
 [[nodiscard]] std::uint64_t next_id(const std::vector<cluster::node_record>& nodes, std::uint64_t last);

@@ -81,6 +81,7 @@ std::string encode(const join_request& r) {
                    {"apiPort", r.api_port},
                    {"request", r.signing_request},
                    {"encryption", r.encryption},
+                   {"wireguard", r.wireguard},
                    {"expected", document(r.expected)}};
   write_placement(out, r.placed);
   return json::serialize(out);
@@ -99,6 +100,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.address = text_of(*o, "address");
   r.signing_request = text_of(*o, "request");
   r.encryption = api::bool_at(*o, {"encryption"});
+  r.wireguard = api::bool_at(*o, {"wireguard"});
   if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);
   r.placed = read_placement(*o);
   r.worker = false;
@@ -114,16 +116,18 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
 }
 
 json::object document(const cluster_settings& s) {
-  return {{"id", s.id},
-          {"clusterCIDR", s.cluster_cidr},
-          {"serviceCIDR", s.service_cidr},
-          {"dnsAddress", s.dns_address},
-          {"domain", s.domain}};
+  json::object out{{"id", s.id},
+                   {"clusterCIDR", s.cluster_cidr},
+                   {"serviceCIDR", s.service_cidr},
+                   {"dnsAddress", s.dns_address},
+                   {"domain", s.domain}};
+  if (s.network != "auto") out["network"] = s.network;
+  return out;
 }
 
 cluster_settings settings_in(const json::object& o) {
   return {text_of(o, "id"), text_of(o, "clusterCIDR"), text_of(o, "serviceCIDR"), text_of(o, "dnsAddress"),
-          text_of(o, "domain")};
+          text_of(o, "domain"), o.contains("network") ? text_of(o, "network") : "auto"};
 }
 
 std::string encode(const join_reply& r) {

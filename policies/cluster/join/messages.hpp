@@ -16,10 +16,11 @@ inline constexpr std::int64_t protocol_version = 1;
 
 /// What every node must know of its cluster.
 struct cluster_settings {
-  std::string id, cluster_cidr, service_cidr, dns_address, domain;
+  std::string id{}, cluster_cidr{}, service_cidr{}, dns_address{}, domain{};
+  std::string network = "auto"; ///< The value of --network
   bool operator==(const cluster_settings&) const = default;
 };
-/// As a part of documents. What is missing reads as empty.
+/// As a part of documents. What is missing reads as empty, but a missing network as "auto".
 [[nodiscard]] api::json::object document(const cluster_settings& s);
 [[nodiscard]] cluster_settings settings_in(const api::json::object& o);
 
@@ -35,7 +36,8 @@ struct join_request {
   std::uint16_t link_port = 0, api_port = 0;
   std::string signing_request; ///< PKCS#10, PEM; only its key counts
   bool encryption = true;      ///< its program can read encrypted values of the store
-  cluster_settings expected{}; ///< from the flags of the node; an empty field matches any value
+  bool wireguard = true;       ///< Its release supports --network wireguard.
+  cluster_settings expected{.network = {}}; ///< from the flags of the node; an empty field matches any value
   std::optional<cluster::placement> placed{}; ///< Replaces the roles. Older releases do not send it.
   [[nodiscard]] cluster::component_set components() const {
     return placed ? placed->components : cluster::components_of_roles(control_plane, worker);

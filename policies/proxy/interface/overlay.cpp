@@ -16,6 +16,12 @@ std::string overlay_name(std::string_view instance) {
   return fmt::format("{}-{:05x}-v", plain.substr(0, interface_name_limit - 8), api::fnv1a(instance) & 0xfffff);
 }
 
+std::string wireguard_name(std::string_view instance) {
+  auto name = overlay_name(instance);
+  name.back() = 'w';
+  return name;
+}
+
 std::uint32_t overlay_number(std::string_view cluster_id) noexcept {
   auto hash = api::fnv1a(cluster_id);
   auto folded = (hash >> 24 ^ hash) & 0xffffff; // All bits of the hash take part.

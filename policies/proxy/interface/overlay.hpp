@@ -15,12 +15,16 @@ using hardware_address = std::array<std::uint8_t, 6>;
 inline constexpr std::uint8_t route_protocol = 116;
 /// What the encapsulation takes from a packet: outer Ethernet 14, IPv4 20, UDP 8, VXLAN 8 (RFC 7348, section 5).
 inline constexpr std::uint32_t overlay_overhead = 50;
+/// The bytes that WireGuard adds, including room for an outer IPv6 header, as in its default MTU of 1420.
+inline constexpr std::uint32_t wireguard_overhead = 80;
 /// The port that the kernel and other pod networks use by default.
 inline constexpr std::uint16_t overlay_port_default = 8472;
 
 /// Interface name of an instance's tunnel: "tr-<instance>-v", cut and hashed where that is longer than the 15
 /// characters that the kernel takes.
 [[nodiscard]] std::string overlay_name(std::string_view instance);
+/// Interface name of an instance's WireGuard device: that of its tunnel, but with "w" at the end.
+[[nodiscard]] std::string wireguard_name(std::string_view instance);
 /// The number of the cluster's virtual network, from 1 to 2^24 - 1.
 [[nodiscard]] std::uint32_t overlay_number(std::string_view cluster_id) noexcept;
 /// The tunnel's hardware address at the node with this IP address; a locally administered one.

@@ -116,6 +116,12 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
 layout_plan plan_layout(const cluster_view& c, const machine_view& machine) {
   layout_plan out;
   auto under = underlay_of(machine, c.self.address);
+  add_service_route(out.wanted, c, machine, under);
+  if (c.wireguard) {
+    // The route of the WireGuard device takes precedence. Without that device, the default route must not apply.
+    out.wanted.routes.insert({c.cluster, 0, {}, 0});
+    return out;
+  }
   auto name = overlay_name(c.instance);
   for (auto& n : c.nodes) {
     for (auto& f : machine.foreign)
@@ -131,7 +137,6 @@ layout_plan plan_layout(const cluster_view& c, const machine_view& machine) {
     out.wanted.routes.insert({n.pods, n.pods.first_host(), name, 0});
   }
   if (!out.wanted.peers.empty()) out.wanted.device = tunnel_of(c, under);
-  add_service_route(out.wanted, c, machine, under);
   return out;
 }
 

@@ -65,6 +65,7 @@ struct cluster_view {
   std::vector<node> nodes;
   std::uint16_t api_port = 0; ///< of the API server on this node; 0: there is none
   std::set<ipv4> outlying = {}; ///< addresses of services that are not in `services`
+  bool wireguard = false;       ///< Pod traffic must leave the node only through the WireGuard device.
 };
 
 struct tunnel {
@@ -89,7 +90,7 @@ struct peer {
 struct route {
   subnet to;
   ipv4 via = 0;       ///< 0: the destination is on the interface's link
-  std::string device;
+  std::string device; ///< If empty, the route rejects packets.
   ipv4 source = 0;    ///< of the node's own packets; 0: the kernel chooses
   auto operator<=>(const route&) const = default;
 };

@@ -1,0 +1,179 @@
+#include "actors/proxy/wireguard/device_actor.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/proxy/network/machine.hpp"
+#include "net/certificates/files.hpp"
+#include "net/netlink/address.hpp"
+#include "net/netlink/link.hpp"
+#include "net/netlink/route.hpp"
+#include "net/process/process.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/proxy/wireguard/mesh.hpp"
+#include "policies/text/strings.hpp"
+#include <caf/typed_event_based_actor.hpp>
+#include <fmt/format.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+namespace troupe::actors::wireguard {
+
+namespace {
+
+namespace netlink = net::netlink;
+using policies::network::ipv4;
+using policies::services::wireguard_port;
+using policies::wireguard::device_state;
+using outcome = tl::expected<void, std::string>;
+
+/// Lower than every `route_metric`, so the device takes precedence over the route that rejects pod traffic.
+constexpr std::uint32_t device_route_metric = 10'000;
+
+/// Errors never include the standard output, which may contain the private key.
+tl::expected<std::string, std::string> output_of(const std::vector<std::string>& argv, std::string_view input = {}) {
+  const auto done = net::process::run({.argv = argv, .input = input, .limit = std::chrono::seconds(10)});
+  if (done.ok()) return std::string(text::trim(done.out));
+  const auto error = text::trim(done.err);
+  const auto reason = done.timed_out ? "timed out" : error.substr(error.rfind('\n') + 1);
+  return tl::unexpected(fmt::format("'{} {}' failed: {}", argv[0], argv[1], reason));
+}
+
+outcome execute(const std::vector<std::string>& argv, std::string_view input = {}) {
+  return output_of(argv, input).map([](const std::string&) {});
+}
+
+sockaddr_in socket_address(ipv4 address, std::uint16_t port) {
+  return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(address)}, .sin_zero = {}};
+}
+
+bool bind_socket(const net::process::fd& socket, ipv4 address, std::uint16_t port) {
+  const auto local = socket_address(address, port);
+  return ::bind(socket.number(), reinterpret_cast<const sockaddr*>(&local), sizeof local) == 0;
+}
+
+/// Sends ICMP echo requests. The responses only need to reach the device's counters, so nothing reads them.
+void send_probes(ipv4 source, const std::vector<ipv4>& targets) {
+  constexpr std::array<std::uint8_t, 8> echo_request{8, 0, 0xf7, 0xff};
+  const net::process::fd socket(::socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMP));
+  if (!bind_socket(socket, source, 0)) return;
+  for (const auto target : targets) {
+    const auto remote = socket_address(target, 0);
+    ::sendto(socket.number(), echo_request.data(), echo_request.size(), 0, reinterpret_cast<const sockaddr*>(&remote),
+             sizeof remote);
+  }
+}
+
+struct host_device {
+  static inline const char* name = "wireguard_device";
+
+  outcome load_key();
+  [[nodiscard]] outcome create() const;
+  [[nodiscard]] outcome prepare_interface() const;
+  [[nodiscard]] tl::expected<device_state, std::string> read();
+
+  device_config config;
+  std::string interface, private_key, public_key;
+};
+
+outcome host_device::load_key() {
+  if (!public_key.empty()) return {};
+  if (std::error_code error; !std::filesystem::exists(config.key_file, error) && !error) {
+    const auto generated = output_of({"wg", "genkey"});
+    if (!generated) return tl::unexpected(generated.error());
+    const auto saved = net::certificates::save_private(config.key_file, *generated + "\n");
+    if (!saved) return tl::unexpected(saved.error().message);
+  }
+  const auto loaded = net::certificates::load(config.key_file);
+  if (!loaded) return tl::unexpected(loaded.error().message);
+  const auto derived = output_of({"wg", "pubkey"}, *loaded);
+  if (!derived) return tl::unexpected(fmt::format("{}; delete {} to get a new key", derived.error(), config.key_file));
+  private_key = *loaded;
+  public_key = *derived;
+  return {};
+}
+
+outcome host_device::create() const {
+  if (if_nametoindex(interface.c_str()) != 0) return {};
+  const auto in_kernel = netlink::make_wireguard(interface);
+  if (!in_kernel) return tl::unexpected(in_kernel.error());
+  if (*in_kernel) return {};
+  const auto program = net::process::find_program("wireguard-go");
+  if (program.empty())
+    return tl::unexpected<std::string>("the kernel does not support WireGuard; run 'apt-get install wireguard-go'");
+  // In its own session, the daemon does not receive the signals that stop Troupe's process group.
+  return execute({"setsid", program, interface});
+}
+
+outcome host_device::prepare_interface() const {
+  constexpr std::uint32_t underlay_mtu_min = 576, underlay_mtu_max = 9000;
+  const auto underlay_mtu =
+      std::clamp(network::pod_mtu(config.instance, config.node_ip), underlay_mtu_min, underlay_mtu_max);
+  auto done = create();
+  if (done) done = netlink::set_up(interface, underlay_mtu - policies::network::wireguard_overhead);
+  // Masquerading uses the first address of the device, which must be one that relays forward.
+  if (done) done = netlink::add_address(interface, config.pods.first_host(), 32);
+  if (done) done = netlink::add_address(interface, policies::wireguard::probe_address(config.pods), 32);
+  if (!done) return done;
+  return netlink::put_route({.to = config.cluster.base,
+                             .bits = config.cluster.bits,
+                             .index = if_nametoindex(interface.c_str()),
+                             .source = config.pods.first_host(),
+                             .metric = device_route_metric,
+                             .protocol = policies::network::route_protocol});
+}
+
+tl::expected<device_state, std::string> host_device::read() {
+  auto state = prepare_interface()
+                   .and_then([&] { return load_key(); })
+                   .and_then([&] { return output_of({"wg", "show", interface, "dump"}); })
+                   .map(policies::wireguard::parse_dump);
+  if (!state) return state;
+  outcome done;
+  if (state->public_key != public_key)
+    done = execute({"wg", "set", interface, "private-key", "/dev/stdin"}, private_key);
+  if (done && state->port != wireguard_port) {
+    // wireguard-go does not report a port conflict while it is still starting.
+    if (!bind_socket(net::process::fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)), INADDR_ANY, wireguard_port))
+      return tl::unexpected(fmt::format("UDP port {} is in use; stop the process that uses it", wireguard_port));
+    done = execute({"wg", "set", interface, "listen-port", std::to_string(wireguard_port)});
+  }
+  if (!done) return tl::unexpected(done.error());
+  state->public_key = public_key;
+  return state;
+}
+
+device_actor::behavior_type host_device_actor(stateful<host_device, device_actor::base>* self,
+                                              const device_config& config) {
+  auto& s = self->state;
+  s.config = config;
+  s.interface = policies::network::wireguard_name(config.instance);
+  tell_state(self, [&s] { return api::json::object{{"interface", s.interface}, {"publicKey", s.public_key}}; });
+  return {[&s](read_atom) -> caf::result<device_state> {
+            auto state = s.read();
+            if (!state) return make_error(errc::unavailable, state.error());
+            return std::move(*state);
+          },
+          [&s](write_atom, const device_job& job) -> caf::result<bool> {
+            const auto changes = policies::wireguard::peer_changes(job.present, job.wanted);
+            std::vector<std::string> argv{"wg", "set", s.interface};
+            argv.insert(argv.end(), changes.begin(), changes.end());
+            const auto done = changes.empty() ? outcome() : execute(argv);
+            if (!done) return make_error(errc::unavailable, done.error());
+            send_probes(policies::wireguard::probe_address(s.config.pods), job.probes);
+            return true;
+          }};
+}
+
+} // namespace
+
+device_actor spawn_device(caf::local_actor& parent, const environment& env, const device_config& config) {
+  return spawn_blocking(parent, env, host_device_actor, config);
+}
+
+std::string missing_tools() {
+  if (!net::process::find_program("wg").empty()) return {};
+  return "the cluster uses WireGuard, but wg is not installed; run 'apt-get install wireguard-tools'";
+}
+
+} // namespace troupe::actors::wireguard

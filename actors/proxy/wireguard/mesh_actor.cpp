@@ -1,0 +1,115 @@
+#include "actors/proxy/wireguard/mesh_actor.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/events/annotator.hpp"
+#include "actors/framework/events/node_conditions.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/proxy/wireguard/mesh.hpp"
+#include "policies/text/strings.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::wireguard {
+
+namespace {
+
+namespace rules = policies::wireguard;
+
+constexpr caf::timespan device_timeout = std::chrono::seconds(60);
+
+struct mesh_state {
+  static inline const char* name = "wireguard";
+  using self_pointer = stateful<mesh_state>*;
+  explicit mesh_state(self_pointer s) : self(s) {}
+
+  void start_round();
+  void apply(const rules::device_state& present);
+  void finish_round(const std::string& reason, const std::string& message);
+
+  self_pointer self;
+  device_actor device;
+  caf::actor annotator;
+  events::node_condition unavailable{"WireGuardUnavailable"};
+  api::object_table nodes;
+  bool nodes_listed = false;
+  node_list records;
+  rules::mesh mesh{0};
+  rules::mesh_plan plan;
+  std::string problem;
+};
+
+void mesh_state::start_round() {
+  self->request(device, device_timeout, read_atom::value)
+      .then([this](const rules::device_state& present) { apply(present); },
+            [this](caf::error& error) { finish_round("DeviceFailed", text_of(error)); });
+}
+
+void mesh_state::apply(const rules::device_state& present) {
+  // The peers of the previous process stay until this one knows the cluster.
+  if (!nodes_listed || records.empty()) return self->delayed_send(self, rules::probe_interval, tick_atom::value);
+  const auto relays = plan.relays;
+  plan = mesh.plan(rules::members_of(records, nodes), present, self->clock().now().time_since_epoch());
+  if (plan.relays != relays) spdlog::info("wireguard: paths_changed relayed_nodes={}", plan.relays.size());
+  self->send(annotator, write_atom::value, rules::encode(plan.announced));
+  const device_job job{present.peers, plan.peers, plan.probes};
+  self->request(device, device_timeout, write_atom::value, job)
+      .then(
+          [this](bool) {
+            if (plan.unreachable.empty()) return finish_round({}, {});
+            finish_round("PodsUnreachable",
+                         fmt::format("no direct or relayed connection to {}; allow UDP port {} between the nodes",
+                                     text::join(plan.unreachable, ", "), policies::services::wireguard_port));
+          },
+          [this](caf::error& error) { finish_round("DeviceFailed", text_of(error)); });
+}
+
+void mesh_state::finish_round(const std::string& reason, const std::string& message) {
+  if (std::exchange(problem, message) != message && !message.empty())
+    spdlog::warn("wireguard: unavailable reason={} message=\"{}\"", reason, message);
+  unavailable.set(reason, message);
+  self->delayed_send(self, rules::probe_interval, tick_atom::value);
+}
+
+caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directory_actor& directory,
+                         std::uint64_t node_id, const std::string& node_name, const device_actor& device) {
+  auto& s = self->state;
+  s.mesh = rules::mesh(node_id);
+  s.device = device;
+  s.annotator = events::spawn_annotator(*self, directory, {node_name}, rules::announcement_annotation);
+  self->link_to(s.device);
+  self->link_to(s.annotator);
+  const dependencies needs(self, directory);
+  needs.follow("nodes");
+  needs.subscribe("membership");
+  needs.watch(events::node_conditions_role,
+              [&s](const caf::strong_actor_ptr& reporter) { s.unavailable.connect(reporter); });
+  tell_state(self, [&s] {
+    api::json::object relays;
+    for (const auto& [node, relay] : s.plan.relays)
+      relays[node] = relay;
+    return api::json::object{{"peers", s.plan.peers.size()},
+                             {"connected", s.plan.announced.connected.size()},
+                             {"relays", std::move(relays)},
+                             {"problem", s.problem}};
+  });
+  s.start_round();
+  return {[&s](changed_atom, const shared<informer::update>& update) {
+            informer::apply(s.nodes, *update);
+            s.nodes_listed = true;
+          },
+          [&s](nodes_atom, const shared<node_list>& records) { s.records = *records; },
+          [&s](tick_atom) { s.start_round(); }};
+}
+
+} // namespace
+
+caf::actor spawn_mesh(caf::local_actor& parent, const directory::directory_actor& directory, std::uint64_t node_id,
+                      const std::string& node_name, const device_actor& device) {
+  return parent.spawn(mesh_actor, directory, node_id, node_name, device);
+}
+
+} // namespace troupe::actors::wireguard

@@ -1,0 +1,98 @@
+#include "policies/proxy/wireguard/mesh.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::wireguard {
+
+namespace {
+
+/// WireGuard repeats a handshake every 5 seconds.
+constexpr std::chrono::seconds endpoint_attempt{8};
+
+bool are_connected(const member_map& members, node_id a, node_id b) {
+  return members.at(a).announced.connected.contains(b) && members.at(b).announced.connected.contains(a);
+}
+
+std::ptrdiff_t connection_count(const member_map& members, node_id id) {
+  return std::ranges::count_if(members, [&](const auto& other) { return are_connected(members, id, other.first); });
+}
+
+/// A relay decrypts the traffic, so control-plane nodes come first.
+std::optional<node_id> next_hop(const member_map& members, node_id from, node_id to) {
+  if (are_connected(members, from, to)) return to;
+  for (const bool control_plane : {true, false})
+    for (const auto& [id, relay] : members)
+      if (relay.control_plane == control_plane && are_connected(members, from, id) && are_connected(members, id, to))
+        return id;
+  return std::nullopt;
+}
+
+/// Alternates between the addresses of a peer that does not respond.
+std::string endpoint_to_try(const member& self, const member& other, monotonic_time silence) {
+  std::vector<ipv4> candidates{other.external_address, other.address};
+  // Nodes behind the same NAT share its external address, and nodes at different sites may share a private address.
+  std::erase_if(candidates,
+                [&](ipv4 each) { return each == 0 || each == self.address || each == self.external_address; });
+  if (candidates.empty()) return {};
+  const auto address = candidates[static_cast<std::size_t>(silence / endpoint_attempt) % candidates.size()];
+  return fmt::format("{}:{}", services::to_text(address), services::wireguard_port);
+}
+
+} // namespace
+
+void mesh::observe(const member_map& members, const device_state& device, monotonic_time now) {
+  std::erase_if(peers_, [&](const auto& each) { return !members.contains(each.first); });
+  for (const auto& [id, other] : members) {
+    // The device cannot have its own key as a peer.
+    if (id == self_ || other.announced.public_key == device.public_key) {
+      peers_.erase(id);
+      continue;
+    }
+    const auto present = device.peers.find(other.announced.public_key);
+    const auto received = present == device.peers.end() ? 0 : present->second.received_bytes;
+    // After a restart of the process, the node's last announcement shows which sessions were in use.
+    const bool resumes = received > 0 && members.at(self_).announced.connected.contains(id);
+    auto& seen = peers_.try_emplace(id, history{received, resumes, now, now}).first->second;
+    if (received > seen.received_bytes) {
+      seen.connected = true;
+      seen.last_packet = now;
+    }
+    if (received == 0 || now - seen.last_packet >= peer_timeout) seen.connected = false;
+    seen.received_bytes = received;
+  }
+}
+
+mesh_plan mesh::plan(member_map members, const device_state& device, monotonic_time now) {
+  auto& self = members[self_];
+  observe(members, device, now);
+  // The node's own observations replace its stored announcement, so that failover works while the API is down.
+  self.announced = {device.public_key};
+  for (const auto& [id, seen] : peers_)
+    if (seen.connected) self.announced.connected.insert(id);
+  const auto own_connections = connection_count(members, self_);
+
+  mesh_plan out;
+  out.announced = self.announced;
+  for (auto& [id, seen] : peers_) {
+    const auto& other = members.at(id);
+    // Nodes that announce the same key share one peer, so a copied key cannot displace its owner.
+    auto& wanted = out.peers[other.announced.public_key];
+    wanted.allowed.insert({probe_address(other.pods), 32});
+    out.probes.push_back(probe_address(other.pods));
+    if (!seen.connected && wanted.endpoint.empty())
+      wanted.endpoint = endpoint_to_try(self, other, now - seen.last_packet);
+
+    const auto hop = next_hop(members, self_, id);
+    const auto& via = members.at(hop.value_or(id));
+    out.peers[via.announced.public_key].allowed.insert(other.pods);
+    if (&via != &other) out.relays[other.name] = via.name;
+    if (hop || !other.ready) seen.last_path = now;
+    // The end with fewer connections reports the failure, so one isolated node does not mark all others.
+    if (now - seen.last_path >= peer_timeout && own_connections <= connection_count(members, id))
+      out.unreachable.push_back(other.name);
+  }
+  return out;
+}
+
+} // namespace troupe::policies::wireguard

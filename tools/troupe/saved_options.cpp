@@ -1,0 +1,56 @@
+#include "policies/cluster/join/admission.hpp"
+#include "policies/kubelet/node/node_options.hpp"
+#include "tools/troupe/instance.hpp"
+#include "tools/troupe/pki.hpp"
+#include <fmt/format.h>
+
+namespace troupe::tools {
+
+namespace {
+
+using actors::cluster::node_options;
+
+constexpr std::pair<std::string_view, std::optional<std::string> node_options::*> saved_lists[] = {
+    {"tlsSANs", &node_options::tls_sans},
+    {"labels", &node_options::labels},
+    {"taints", &node_options::taints},
+    {"systemReserved", &node_options::system_reserved},
+    {"kubeReserved", &node_options::kube_reserved},
+    {"externalIP", &node_options::external_ip}};
+
+} // namespace
+
+api::json::object encode_options(const node_options& options) {
+  api::json::object out;
+  for (const auto& [key, member] : saved_lists)
+    if (const auto& list = options.*member; list && !list->empty()) out[key] = *list;
+  if (options.max_pods) out["maxPods"] = *options.max_pods;
+  return out;
+}
+
+node_options decode_options(const api::json::object& document) {
+  node_options out;
+  for (const auto& [key, member] : saved_lists)
+    if (document.contains(key)) out.*member = std::string(api::string_at(document, {key}));
+  if (document.contains("maxPods")) out.max_pods = api::int_at(document, {"maxPods"});
+  return out;
+}
+
+tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
+                                               const actors::cluster::cluster_config& given) {
+  using policies::node::parse_node_taints;
+  if (auto conflict = policies::joining::network_conflict(requested_settings(given), settings_of(saved));
+      !conflict.empty())
+    return tl::make_unexpected(std::move(conflict));
+  const auto registered = saved.options.taints.value_or("");
+  if (given.options.taints && parse_node_taints(*given.options.taints) != parse_node_taints(registered))
+    return tl::make_unexpected(fmt::format("--node-taint applies only at a node's first start, when it was \"{}\"; "
+                                           "remove the flag and use 'kubectl taint node {}' instead",
+                                           registered, saved.node_name));
+  for (const auto& [key, member] : saved_lists)
+    if (given.options.*member) saved.options.*member = given.options.*member;
+  if (given.options.max_pods) saved.options.max_pods = given.options.max_pods;
+  return {};
+}
+
+} // namespace troupe::tools
