@@ -30,6 +30,21 @@ void make_object(world& w, const apiserver::resource_path& at, const std::string
     w.pass(500ms);
 }
 
+TEST(node_network, wireguard_nodes_exchange_keys_and_keep_their_peers_after_a_crash) {
+  world w({.seed = 1, .shape = {.control_plane = 1, .workers = 3}, .network = "wireguard"});
+  const auto device = [&](std::uint64_t node) { return w.at(node)->services().wireguard; };
+  const auto is_direct = [&](std::uint64_t from, std::uint64_t to) {
+    auto peers = device(from).peers;
+    const auto& peer = peers[device(to).public_key];
+    return peer.allowed.size() == 2 && peer.received_bytes > 5; // Its probe address and its pod CIDR
+  };
+  const auto is_full_mesh = [&] { return is_direct(2, 3) && is_direct(3, 2) && is_direct(2, 4) && is_direct(4, 2); };
+  EXPECT_TRUE(w.pass_until(is_full_mesh, 60s));
+  w.crash(2, false);
+  w.start(2);
+  EXPECT_TRUE(w.pass_until(is_full_mesh, 60s));
+}
+
 TEST(node_network, workers_enforce_policies_and_serve_ingresses_also_after_a_crash) {
   world w({.seed = 1, .shape = {.control_plane = 1, .workers = 2}});
   for (std::uint64_t node : {2, 3})

@@ -220,5 +220,14 @@ TEST(admission, the_last_control_plane_node_stays) {
   EXPECT_FALSE(may_remove("host3", nodes).has_value());
 }
 
+TEST(wireguard_admission, a_node_must_support_and_not_contradict_the_network_mode) {
+  const cluster_settings encrypted{.network = "wireguard"};
+  EXPECT_EQ(join_network_conflict(*decode_join_request(encode(join_request{})), encrypted), "");
+  EXPECT_NE(join_network_conflict({.expected = {.network = "auto"}}, encrypted), "");
+  const auto older = *decode_join_request(R"({"expected":{}})");
+  EXPECT_NE(join_network_conflict(older, encrypted), "");
+  EXPECT_EQ(join_network_conflict(older, {}), "");
+}
+
 } // namespace
 } // namespace troupe::policies::joining
