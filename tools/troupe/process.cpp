@@ -32,6 +32,7 @@
 #include "tools/troupe/servers.hpp"
 #include "tools/troupe/store_directories.hpp"
 #include "tools/troupe/version.hpp"
+#include "tools/upgrade/agent.hpp"
 #include <algorithm>
 #include <atomic>
 #include <caf/actor_system_config.hpp>
@@ -285,6 +286,7 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
                             c.syncs = syncs;
                             c.env = env;
                             c.read_load = actors::metrics::read_load;
+                            c.upgrade = upgrade::handle_request;
                             return caf::actor_cast<caf::actor>(
                               parent->spawn(actors::inspector::inspector, directory, c));
                           }});

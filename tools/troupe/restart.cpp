@@ -20,12 +20,10 @@ restarter::restarter() {
     if (const char* value = std::getenv(name)) variables_.emplace_back(name, value);
 }
 
-int restarter::restart(int ready_fd) const {
+int restarter::restart(int ready_fd, const char* binary) const {
   for (const auto& [name, value] : variables_)
     ::setenv(name, value.c_str(), 1);
-  std::ifstream file("/proc/self/cmdline");
-  auto words = arguments_to_start_again(std::string{std::istreambuf_iterator<char>(file), {}});
-  file.close();
+  auto words = own_restart_arguments();
   if (ready_fd >= 0 && ::fcntl(ready_fd, F_SETFD, 0) == 0)
     words.insert(words.end(), {"--ready-fd", std::to_string(ready_fd)});
   std::vector<char*> argv;
@@ -34,8 +32,13 @@ int restarter::restart(int ready_fd) const {
     argv.push_back(word.data());
   argv.push_back(nullptr);
   std::fflush(nullptr);
-  ::execv("/proc/self/exe", argv.data());
+  ::execv(binary, argv.data());
   return complain(fmt::format("cannot restart the node: {}", std::strerror(errno)));
+}
+
+std::vector<std::string> own_restart_arguments() {
+  std::ifstream file("/proc/self/cmdline");
+  return arguments_to_start_again(std::string{std::istreambuf_iterator<char>(file), {}});
 }
 
 std::vector<std::string> arguments_to_start_again(std::string_view command_line) {

@@ -12,7 +12,7 @@ public:
   /// Must run before the start removes the discovery secret and systemd's socket from the environment.
   restarter();
   /// Returns only on failure, with the exit status. Unless `ready_fd` is -1, the new image reports to it.
-  [[nodiscard]] int restart(int ready_fd) const;
+  [[nodiscard]] int restart(int ready_fd, const char* binary = "/proc/self/exe") const;
 
 private:
   std::vector<std::pair<const char*, std::string>> variables_;
@@ -21,5 +21,7 @@ private:
 /// Splits /proc/self/cmdline, and drops the arguments that only the first start needs: those for joining, and the pipe
 /// to the waiting parent.
 [[nodiscard]] std::vector<std::string> arguments_to_start_again(std::string_view command_line);
+/// The same for this process.
+[[nodiscard]] std::vector<std::string> own_restart_arguments();
 
 } // namespace troupe::tools

@@ -21,6 +21,7 @@
 #include "tools/troupe/resident.hpp"
 #include "tools/troupe/restart.hpp"
 #include "tools/troupe/servers.hpp"
+#include "tools/upgrade/agent.hpp"
 #include <atomic>
 #include <csignal>
 #include <filesystem>
@@ -142,8 +143,10 @@ struct restart_triggers {
   std::optional<int> restart_if_due(cluster_process& cluster, bool check_network, int ready_fd) {
     if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
     else if (check_network && network.came()) spdlog::info("troupe: network_came address={}", host_address());
+    else if (upgrade::restart_requested()) spdlog::info("troupe: restarting why=\"troupe upgrade\"");
     else return std::nullopt;
     cluster.stop();
+    upgrade::prepare_restart();
     return process.restart(ready_fd);
   }
 };
@@ -227,9 +230,11 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     int got = sigtimedwait(&signals, nullptr, &limit);
     // A node may serve the API for a long time without being Ready. Stopping it is then not a failure.
     const bool serving = ready || cluster.started_offline();
-    if (serving && is_stop_signal(got)) return tl::make_unexpected(stop_on_signal(cluster));
-    if (got == SIGINT || got == SIGTERM)
-      return tl::make_unexpected(fail(s, "stopped by a signal before the node was ready"));
+    if (serving && is_stop_signal(got)) {
+      to.failed(stopped_early);
+      return tl::make_unexpected(stop_on_signal(cluster));
+    }
+    if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
     if (cluster.failed()) return tl::make_unexpected(fail(s, "a component failed during startup; see the log"));
     if (cluster.removed()) {
       to.failed(removed_text(cluster.config().data_dir));
@@ -313,6 +318,7 @@ void set_up_logging(const start_settings& s) {
 
 int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock::time_point began) {
   const restarter process;
+  upgrade::start_agent(process, s.ready_fd);
   auto lock = data_dir_lock::take(saved.data_dir);
   if (!lock) return fail(s, lock.error());
   const auto adopted = check_in_and_adopt(s, std::move(saved));
@@ -358,6 +364,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
     std::fflush(stdout);
   }
   manager.ready("ready");
+  upgrade::note_node_ready();
   return serve(**cluster, triggers, signals, reserve);
 }
 

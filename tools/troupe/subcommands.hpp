@@ -30,6 +30,9 @@ namespace image {
 namespace inspect {
 [[nodiscard]] command_runner declare(CLI::App& app);
 }
+namespace upgrade {
+[[nodiscard]] command_runner declare(CLI::App& app);
+}
 namespace store {
 /// Adds `troupe store` and its subcommand `serve-etcd`.
 [[nodiscard]] command_runner declare(CLI::App& app);

@@ -146,7 +146,9 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
   return {
       [=](http_atom, const apiserver::http_exchange_ptr& x, const apiserver::user& who) {
         auto& path = x->request.path;
-        if (self->state.inspector && (path.starts_with("/troupe/v1/inspect/") || path.starts_with("/troupe/v1/chaos/")))
+        if (self->state.inspector &&
+            (path.starts_with("/troupe/v1/inspect/") || path.starts_with("/troupe/v1/chaos/") ||
+             path.starts_with("/troupe/v1/upgrade/")))
           return self->send(self->state.inspector, http_atom::value, x, who);
         if (self->state.backup && x->request.path == "/troupe/v1/store/snapshot")
           return self->send(self->state.backup, http_atom::value, x, who);

@@ -23,4 +23,8 @@ void refuse(const apiserver::http_exchange& x, const api::status& s);
 [[nodiscard]] tl::expected<asked, api::status> chaos_asked_by(const inspector_state& s, std::string_view path,
                                                               const net::http::query_parameters& query);
 
+/// `action` is the path below `/troupe/v1/upgrade/`.
+[[nodiscard]] tl::expected<asked, api::status>
+parse_upgrade_request(std::string_view action, const net::http::query_parameters& query, std::string_view body);
+
 } // namespace troupe::actors::inspector

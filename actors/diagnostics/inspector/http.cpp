@@ -13,6 +13,7 @@ namespace {
 
 namespace json = api::json;
 constexpr std::string_view prefix = "/troupe/v1/inspect/", chaos_prefix = "/troupe/v1/chaos/";
+constexpr std::string_view upgrade_prefix = "/troupe/v1/upgrade/";
 
 std::optional<std::uint64_t> number(std::string_view text) { return text::parse_integer<std::uint64_t>(text); }
 
@@ -97,6 +98,7 @@ void inspector_state::gather(const json::object& question, std::string_view node
   auto text = json::serialize(question);
   auto patience = api::string_at(question, {"what"}) == "snapshot" ? config.snapshot_timeout + config.node_timeout
                                                                      : config.node_timeout;
+  if (api::string_at(question, {"action"}, "status") != "status") patience += config.upgrade_timeout;
   for (auto& [node_id, node_name] : asked) {
     auto id = node_id;
     auto failed = [id, called = node_name](const std::string& why) {
@@ -131,7 +133,7 @@ void inspector_state::gather(const json::object& question, std::string_view node
 void inspector_state::serve(const apiserver::http_exchange_ptr& x, const apiserver::user& who) {
   auto& r = x->request;
   auto path = net::http::percent_decode(r.path);
-  if (!path || !(path->starts_with(chaos_prefix) || path->starts_with(prefix)))
+  if (!path || !(path->starts_with(chaos_prefix) || path->starts_with(prefix) || path->starts_with(upgrade_prefix)))
     return refuse(*x, api::unknown_resource());
   // As it came: what is decoded may hold line ends.
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={}", net::http::percent_encode(who.name),
@@ -163,8 +165,9 @@ void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserv
   bool way = path == "/troupe/v1/inspect/follow";
   if (way || path == "/troupe/v1/inspect/why")
     return r.method == "GET" ? serve_object(x, who, way) : refuse(*x, apiserver::wrong_method());
-  auto q = path.starts_with(chaos_prefix) ? chaos_asked_by(*this, path.substr(chaos_prefix.size()), query)
-                                          : asked_by(path.substr(prefix.size()), query);
+  auto q = path.starts_with(upgrade_prefix) ? parse_upgrade_request(path.substr(upgrade_prefix.size()), query, r.body)
+           : path.starts_with(chaos_prefix) ? chaos_asked_by(*this, path.substr(chaos_prefix.size()), query)
+                                            : asked_by(path.substr(prefix.size()), query);
   if (!q) return refuse(*x, q.error());
   if (r.method != (q->changes ? "POST" : "GET")) return refuse(*x, apiserver::wrong_method());
   if (q->of_a_node && node.empty())

@@ -35,6 +35,9 @@ struct inspector_config {
   std::shared_ptr<const store::sync_board> syncs;       ///< of the logs of this process; may be null
   environment_ptr env = nullptr;                        ///< whose board of steps is shown; may be null
   std::function<policies::metrics::load_reading()> read_load = nullptr; ///< null: no history is kept
+  /// Handles a request of `troupe upgrade`, and may block. It is null in the simulation, and otherwise needs `env`.
+  std::function<api::json::object(const api::json::object&)> upgrade = nullptr;
+  caf::timespan upgrade_timeout{std::chrono::seconds(110)};
 };
 
 struct inspector_state {
@@ -79,6 +82,9 @@ struct inspector_state {
 
   // chaos.cpp
   void order_chaos(const api::json::object& question, const on_answer& then);
+
+  // upgrade.cpp
+  void run_upgrade_job(const api::json::object& request, const on_answer& then);
 
   // traces.cpp
   /// What a trace has found since its last question, which begins it. Without more questions it ends.

@@ -30,6 +30,7 @@ inline constexpr std::string_view inspector_role = "inspector"; ///< in the own 
 ///   GET    chaos/faults[?node=<name>]                 faults that are under way on purpose
 ///   POST   chaos/faults?node=<name>&fault=<kind>&for=<ms>[&other=<names>][&by=<ms>][&actor=<kind>]  begins one
 ///   POST   chaos/heal[?node=<name>]                   ends them
+/// Paths below upgrade/ belong to `troupe upgrade`, and are served only through an API server.
 /// The same answers, but for chaos, come from the node's own port (`window`), without an API server, and there by
 /// certificates alone. All of it is for whom the authorizers allow it, and leaves a line in the log that says who has
 /// asked; what changes something leaves an Event about the node as well.

@@ -124,6 +124,7 @@ void inspector_state::answer(const json::object& question, on_answer then) {
   if (what == "drain") return drain_actor(id, api::bool_at(question, {"end"}), by, then);
   if (what == "restart") return restart_actor(id, by, then);
   if (what == "chaos") return order_chaos(question, then);
+  if (what == "upgrade") return run_upgrade_job(question, then);
   if (what == "logLevel") return set_log_level(std::string(api::string_at(question, {"level"})), by, then);
   then(response("error", "this version does not support the query \"" + std::string(what) + "\""));
 }

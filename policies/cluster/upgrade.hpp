@@ -1,0 +1,74 @@
+#pragma once
+#include "policies/api/json.hpp"
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+/// The decisions of `troupe upgrade`.
+namespace troupe::policies::upgrade {
+
+struct build {
+  std::string version;
+  std::string sha256; ///< The checksum of the binary, or of the tarball that it came from.
+  /// The versions of the formats that this build writes whether or not a feature is in use.
+  std::map<std::string, std::int64_t> formats{};
+};
+
+struct node {
+  std::string name;
+  bool control_plane = false;
+  bool leader = false; ///< It leads shard 0.
+  bool reachable = true;
+  bool supported = true; ///< Its release has `troupe upgrade`.
+  bool ready = true;
+  bool restarting = false;
+  bool tarball = false; ///< It was installed from a tarball.
+  build running{};
+  std::optional<build> previous{};
+  std::string obstacle{}; ///< Why its installation cannot be replaced, if so.
+  std::string run_id{};   ///< Changes with each restart.
+  std::string failure{};  ///< Why the trial before this run failed, if it did.
+};
+
+[[nodiscard]] api::json::object encode_build(const build& b);
+[[nodiscard]] build decode_build(const api::json::object& document);
+/// Combines an item of `troupe node list` with the node's response to a status request.
+[[nodiscard]] node decode_node(const api::json::object& member, const api::json::object& status);
+
+struct request {
+  bool rollback = false;
+  std::string sha256{}; ///< Of the file; empty for a rollback.
+  bool tarball = false;
+  std::set<std::string> names{}; ///< Empty selects all nodes.
+};
+
+/// Returns the nodes to restart, in order. An upgrade starts with the control plane and a rollback with the workers,
+/// so that no worker is newer than the control plane. The store's leader is the last control-plane node.
+[[nodiscard]] tl::expected<std::vector<node>, std::string> plan_rollout(const std::vector<node>& all,
+                                                                        const request& wanted);
+
+/// Returns a format that `from` writes and `to` cannot read, or an empty string.
+[[nodiscard]] std::string unreadable_format(const build& from, const build& to);
+/// Returns why the node cannot change to `target` in this cluster, or an empty string.
+[[nodiscard]] std::string incompatibility(const node& n, const build& target, const std::vector<node>& all);
+
+struct store_member {
+  std::string node;
+  bool has_leader = true;
+  std::int64_t lag = 0; ///< The number of committed entries that it has not applied.
+};
+
+struct cluster_health {
+  std::vector<node> nodes;
+  std::vector<store_member> members{}; ///< Of all shards.
+  bool shards_changing = false;        ///< A shard is moving, or lacks voters.
+};
+
+/// Returns why the node `next` must not restart now, or an empty string. That node itself need not be ready, because a
+/// rollback may be its cure.
+[[nodiscard]] std::string restart_blocker(const cluster_health& health, const std::string& next);
+
+} // namespace troupe::policies::upgrade
