@@ -112,6 +112,8 @@ def test_an_installed_program_has_its_manual_and_unit(k):
         expect(done.returncode == 0, done.stderr)
         program = prefix / "bin/troupe"
         expect_in("troupe ", run_command([str(program), "version"]).stdout)
+        for file in ("docs/guide/install.md", "examples/shop.yaml", "scenarios/mixed.yaml"):
+            expect((prefix / "share/doc/troupe" / file).is_file(), f"{file} is missing")
         unit = (prefix / "lib/systemd/system/troupe.service").read_text()
         expect_in(f'ExecStart="{program}" service', unit)
         page = gzip.decompress((prefix / "share/man/man1/troupe.1.gz").read_bytes()).decode()

@@ -3,9 +3,11 @@ include(GNUInstallDirs)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME troupe)
 
 install(TARGETS troupe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-install(FILES ${CMAKE_SOURCE_DIR}/tools/sample/web.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe/examples)
-install(PROGRAMS ${CMAKE_SOURCE_DIR}/tools/sample/make-image DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe/examples)
-install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/troupe RENAME copyright)
+set(doc ${CMAKE_INSTALL_DATADIR}/doc/troupe)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/tools/sample/ DESTINATION ${doc}/examples USE_SOURCE_PERMISSIONS)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/tools/chaos/scenarios DESTINATION ${doc})
+install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${doc})
+install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${doc} RENAME copyright)
 
 # These depend on where it is installed to, which is known only then, and on what the program says of itself.
 set(TROUPE_MADE ${CMAKE_CURRENT_BINARY_DIR}/made)
@@ -53,3 +55,5 @@ include(CPack)
 # `package`, which CPack makes, would build all tests first.
 add_custom_target(deb COMMAND ${CMAKE_CPACK_COMMAND} --config ${CMAKE_BINARY_DIR}/CPackConfig.cmake
                   WORKING_DIRECTORY ${CMAKE_BINARY_DIR} DEPENDS troupe VERBATIM USES_TERMINAL)
+add_custom_target(tarball COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/make-tarball $<TARGET_FILE:troupe> ${CMAKE_BINARY_DIR}
+                  DEPENDS troupe VERBATIM USES_TERMINAL)

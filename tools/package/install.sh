@@ -1,0 +1,94 @@
+#!/bin/sh
+# Installs Troupe from a tarball, and sets up its systemd service without starting it.
+set -eu
+
+usage() {
+  cat <<END
+Usage: install.sh [--sha256 HEX] [--prefix DIR] [--no-service] PATH-OR-URL
+
+  --sha256 HEX   Checksum of the tarball (default: read it from PATH-OR-URL.sha256)
+  --prefix DIR   Install to DIR/lib/troupe, with a link in DIR/bin (default: /usr/local)
+  --no-service   Do not write or enable the systemd unit
+END
+}
+fail() { echo "install.sh: $*" >&2; exit 1; }
+
+fetch() {
+  case $1 in
+    http://* | https://*) curl --fail --silent --show-error --location --proto-redir =https --output "$2" "$1" ;;
+    *) cp -- "$1" "$2" ;;
+  esac
+}
+
+sha256="" prefix=/usr/local service=yes source=""
+while [ $# -gt 0 ]; do
+  case $1 in
+    --sha256) sha256=${2:?--sha256 needs a value}; shift ;;
+    --prefix) prefix=${2:?--prefix needs a value}; shift ;;
+    --no-service) service="" ;;
+    -h | --help) usage; exit ;;
+    -*) fail "unknown option $1; see --help" ;;
+    *) [ -z "$source" ] || fail "give only one tarball"; source=$1 ;;
+  esac
+  shift
+done
+[ -n "$source" ] || { usage >&2; exit 2; }
+case $prefix in
+  [!/]* | *[!A-Za-z0-9/._+-]*) fail "--prefix must be an absolute path without spaces or special characters" ;;
+esac
+case $sha256,$source in
+  ,http://*) fail "a checksum that comes over plain HTTP proves nothing; pass --sha256" ;;
+esac
+
+home=$prefix/lib/troupe link=$prefix/bin/troupe unit=$prefix/lib/systemd/system/troupe.service
+for directory in "$home" "$home.previous"; do
+  [ ! -e "$directory" ] || [ -f "$directory/tarball.sha256" ] || fail "$directory is not from a tarball; move it away"
+done
+[ ! -e "$link" ] || [ "$(readlink "$link")" = "$home/bin/troupe" ] || fail "$link is not from a tarball; move it away"
+
+umask 022
+mkdir -p "$prefix/lib" "$prefix/bin"
+work=$(mktemp -d "$home.install-XXXXXX") # On the target's file system, so that the files can be renamed into place.
+trap 'rm -rf --one-file-system "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+
+if [ -z "$sha256" ]; then
+  fetch "$source.sha256" "$work/checksum" || fail "cannot read $source.sha256; pass --sha256"
+  sha256=$(cut -d' ' -f1 "$work/checksum")
+fi
+fetch "$source" "$work/tarball" || fail "cannot read $source"
+actual=$(sha256sum <"$work/tarball" | cut -d' ' -f1)
+[ "$actual" = "$(echo "$sha256" | tr A-F a-f)" ] || fail "the SHA-256 of $source is $actual, not $sha256"
+
+mkdir "$work/new"
+tar -xpzf "$work/tarball" -C "$work/new" --strip-components=1 --no-same-owner
+version=$("$work/new/bin/troupe" version) || fail "the binary does not run on this host; nothing was installed"
+echo "$actual" >"$work/new/tarball.sha256"
+if ! [ "$(cat "$home/tarball.sha256" 2>/dev/null)" = "$actual" ]; then
+  [ ! -e "$home.previous" ] || mv -T "$home.previous" "$work/discarded"
+  [ ! -e "$home" ] || mv -T "$home" "$home.previous"
+  mv -T "$work/new" "$home"
+fi
+ln -sfT "$home/bin/troupe" "$link"
+for file in man/man1/troupe.1 bash-completion/completions/troupe; do
+  mkdir -p "$prefix/share/${file%/*}"
+  ln -sfT "$home/share/$file" "$prefix/share/$file"
+done
+echo "Installed $version in $home"
+
+for tool in runc conmon nft iptables ip; do
+  PATH=$PATH:/usr/sbin:/sbin command -v $tool >/dev/null || echo "Warning: $tool is not installed; pods need it" >&2
+done
+# The bundled OpenSSL looks for the system's CAs where Debian keeps them.
+[ -d /usr/lib/ssl/certs ] || echo "Warning: set SSL_CERT_FILE in /etc/default/troupe to the system's CA bundle" >&2
+
+[ -n "$service" ] || exit 0
+mkdir -p "${unit%/*}"
+sed "s|@TROUPE_PROGRAM@|$link|" "$home/share/troupe.service.in" >"$unit"
+if [ "$prefix" = /usr/local ] && [ -d /run/systemd/system ]; then
+  systemctl daemon-reload
+  systemctl enable troupe.service
+  echo "Start the service, or restart it with this version: systemctl restart troupe"
+else
+  echo "Enable and start the service: systemctl enable --now $unit"
+fi
