@@ -58,7 +58,7 @@ troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)
 troupe_library(plain_tools COLD SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net policies)
 troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troupe/main.cpp
-  SEPARATE tools/troupe/version.cpp ${dashboard_files} LINKS plain_tools actors)
+  SEPARATE tools/troupe/version.cpp tools/doctor/examine_pod_traffic.cpp ${dashboard_files} LINKS plain_tools actors)
 
 add_executable(troupe tools/troupe/main.cpp)
 troupe_compile_as(troupe actor_cold)

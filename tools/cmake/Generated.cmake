@@ -50,16 +50,20 @@ add_library(grpc_stubs STATIC ${stubs})
 target_link_libraries(grpc_stubs PUBLIC grpc_messages troupe_grpc PRIVATE troupe_flags)
 target_compile_options(grpc_stubs PRIVATE -w -O0)
 
-# The first process of every pod.
-set(pause ${generated}/pause_program.inc)
-add_custom_command(OUTPUT ${pause}
-  COMMAND ${CMAKE_C_COMPILER} -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
-          -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none -s -o pause.bin
-          ${CMAKE_SOURCE_DIR}/actors/runtime/embedded/pause.c
-  COMMAND ${CMAKE_COMMAND} -DFROM=pause.bin -DTO=${pause} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake
-  DEPENDS actors/runtime/embedded/pause.c ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
-set_source_files_properties(actors/runtime/embedded/pause.cpp PROPERTIES
-  COMPILE_DEFINITIONS "TROUPE_PAUSE_PROGRAM=\"${pause}\"" OBJECT_DEPENDS ${pause} SKIP_PRECOMPILE_HEADERS ON)
+# Compiles a C file without a C library. The macro names a file with the bytes of the binary, for `user` to include.
+function(troupe_embed_program name source user macro)
+  set(bytes ${generated}/${name}_program.inc)
+  add_custom_command(OUTPUT ${bytes}
+    COMMAND ${CMAKE_C_COMPILER} -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
+            -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none -s -o ${name}.bin
+            ${CMAKE_SOURCE_DIR}/${source}
+    COMMAND ${CMAKE_COMMAND} -DFROM=${name}.bin -DTO=${bytes} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake
+    DEPENDS ${source} ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
+  set_source_files_properties(${user} PROPERTIES
+    COMPILE_DEFINITIONS "${macro}=\"${bytes}\"" OBJECT_DEPENDS ${bytes} SKIP_PRECOMPILE_HEADERS ON)
+endfunction()
+troupe_embed_program(pause actors/runtime/embedded/pause.c actors/runtime/embedded/pause.cpp TROUPE_PAUSE_PROGRAM)
+troupe_embed_program(probe tools/doctor/probe.c tools/doctor/examine_pod_traffic.cpp TROUPE_PROBE_PROGRAM)
 
 # The dashboard's pages.
 find_program(NPM_PROGRAM npm)

@@ -99,20 +99,25 @@ std::vector<policies::network::used_network> host_networks() {
   return out;
 }
 
-void warn_about_overlaps(const actors::cluster::cluster_config& config) {
-  // With another runtime, a CNI plugin may have created the routes to pods.
-  if (!config.worker || config.runtime != actors::cluster::runtime_kind::embedded) return;
-  if (config.disables(actors::cluster::component::network)) return;
+std::vector<std::string> cidr_overlaps(const actors::cluster::cluster_config& config) {
+  std::vector<std::string> out;
   auto used = host_networks();
   // The node itself adds the cluster DNS address to the loopback interface, where it stays during a restart.
   std::erase_if(used, [&](auto& each) { return policies::network::to_text(each.cidr) == config.dns_address + "/32"; });
   for (const auto& text : {config.cluster_cidr, config.service_cidr}) {
     const auto cidr = policies::network::parse_subnet(text);
     const auto other = std::ranges::find_if(used, [&](auto& each) { return cidr && cidr->overlaps(each.cidr); });
-    if (other != used.end())
-      fmt::print(stderr, "troupe: warning: the cluster's CIDR {} overlaps {}; addresses in both may be unreachable\n",
-                 text, other->description);
+    if (other != used.end()) out.push_back(fmt::format("{} overlaps {}", text, other->description));
   }
+  return out;
+}
+
+void warn_about_overlaps(const actors::cluster::cluster_config& config) {
+  // With another runtime, a CNI plugin may have created the routes to pods.
+  if (!config.worker || config.runtime != actors::cluster::runtime_kind::embedded) return;
+  if (config.disables(actors::cluster::component::network)) return;
+  for (const auto& overlap : cidr_overlaps(config))
+    fmt::print(stderr, "troupe: warning: the cluster's CIDR {}; addresses in both may be unreachable\n", overlap);
 }
 
 } // namespace troupe::tools

@@ -24,6 +24,8 @@ void raise_open_file_limit() noexcept;
 /// The routes and addresses of this host, without default routes and without those that Troupe created.
 [[nodiscard]] std::vector<policies::network::used_network> host_networks();
 
+/// Returns a text such as "10.244.0.0/16 overlaps this host's route to …" for each of the cluster's CIDRs that does.
+[[nodiscard]] std::vector<std::string> cidr_overlaps(const actors::cluster::cluster_config& config);
 /// Prints a warning for each of the cluster's CIDRs that overlaps a network of this host.
 void warn_about_overlaps(const actors::cluster::cluster_config& config);
 

@@ -88,6 +88,7 @@ std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
                                       declare_component(app),     image::declare(app, local_data_dir()),
                                       bench::declare(app),        chaos::declare(app),
                                       inspect::declare(app),      declare_dashboard(app)};
+  runners.push_back(doctor::declare(app));
   // These two parse their own arguments. They are declared for the help and the manual.
   app.add_subcommand("kubectl", "Manage cluster objects with the built-in kubectl")
       ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");

@@ -24,6 +24,9 @@ using command_runner = std::function<std::optional<int>()>;
 /// Adds `list` and `remove` to `troupe node`.
 [[nodiscard]] command_runner declare_node_members(CLI::App& node);
 
+namespace doctor {
+[[nodiscard]] command_runner declare(CLI::App& app);
+}
 namespace image {
 [[nodiscard]] command_runner declare(CLI::App& app, const std::string& default_data_dir);
 }

@@ -1,0 +1,105 @@
+#include "policies/diagnostics/doctor/cluster_checks.hpp"
+#include "policies/api/list_at.hpp"
+#include "policies/diagnostics/doctor/host_checks.hpp"
+#include "policies/diagnostics/inspector/store.hpp"
+#include "policies/text/strings.hpp"
+#include <fmt/format.h>
+#include <map>
+#include <set>
+
+namespace troupe::policies::doctor {
+
+namespace {
+
+/// Every condition other than Ready reports a problem when it is True.
+std::optional<finding> condition_problem(std::string_view node, const api::json::value& condition) {
+  const auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
+  if ((status == "True") == (type == "Ready")) return std::nullopt;
+  const bool is_outage = type == "Ready" || type == "PodNetworkDegraded" || type.ends_with("Unavailable");
+  return finding{"nodes", is_outage ? verdict::failed : verdict::warning,
+                 fmt::format("Node {} has {}={} ({})", node, type, status, api::string_at(condition, {"reason"})),
+                 fmt::format("Run 'troupe doctor' on that host, and 'troupe inspect why node/{}'.", node),
+                 std::string(api::string_at(condition, {"message"}))};
+}
+
+} // namespace
+
+findings check_store(const api::json::object& inspection) {
+  findings links, store;
+  std::map<std::string, std::int64_t> slowest_sync_ns;
+  for (const auto& member : inspection::members_of(inspection)) {
+    if (!member.error.empty())
+      links.push_back({"links", verdict::failed, fmt::format("Node {} does not respond", member.node),
+                       "Start Troupe on that host, and allow its link port (6440/TCP by default) between all nodes.",
+                       member.error});
+    else if (member.failed)
+      store.push_back({"store", verdict::failed,
+                       fmt::format("The disk of shard {} has failed on {}", member.shard, member.node),
+                       "Check the disk and the kernel log of that host, or replace the node."});
+    else if (member.leader.empty())
+      store.push_back({"store", verdict::failed, fmt::format("Shard {} has no leader on {}", member.shard, member.node),
+                       "Start a majority of the control-plane nodes; see 'troupe store members'."});
+    if (member.syncs.count > 0)
+      slowest_sync_ns[member.node] = std::max(slowest_sync_ns[member.node], member.syncs.p99_ns);
+  }
+  const auto& nodes = api::list_at(inspection, {"nodes"});
+  auto out = or_passed(std::move(links), "links", fmt::format("{0} of {0} nodes respond", nodes.size()));
+  if (std::ranges::all_of(nodes, [](const auto& node) { return api::list_at(node, {"shards"}).empty(); }))
+    store.push_back({"store", verdict::failed, "No store member responds", "Start the control-plane nodes."});
+  append(out, or_passed(std::move(store), "store", "Every store member that responds has a leader"));
+  for (const auto& [node, ns] : slowest_sync_ns)
+    out.push_back(check_sync_latency("the store of " + node, api::duration(ns / 1000)));
+  return out;
+}
+
+findings check_conditions(const api::json::array& nodes) {
+  findings out;
+  for (const auto& node : nodes) {
+    const auto name = api::string_at(node, {"metadata", "name"});
+    const auto& conditions = api::list_at(node, {"status", "conditions"});
+    if (std::ranges::none_of(conditions, [](const auto& each) { return api::string_at(each, {"type"}) == "Ready"; }))
+      out.push_back({"nodes", verdict::failed, fmt::format("Node {} has not reported its status", name),
+                     "Start the kubelet of that node, or delete the Node."});
+    for (const auto& condition : conditions)
+      if (auto problem = condition_problem(name, condition)) out.push_back(std::move(*problem));
+  }
+  return or_passed(std::move(out), "nodes",
+                   fmt::format("{0} of {0} Nodes are Ready and report no problems", nodes.size()));
+}
+
+findings check_versions(const api::json::array& members) {
+  std::set<std::string_view> versions;
+  for (const auto& member : members)
+    versions.insert(api::string_at(member, {"program"}));
+  const auto message = "The nodes run Troupe " + text::join(versions, " and ");
+  if (versions.size() <= 1) return {{"versions", verdict::passed, message}};
+  return {{"versions", verdict::warning, message, "Finish the upgrade; 'troupe node list' shows each version."}};
+}
+
+findings check_clocks(const std::vector<clock_reading>& readings) {
+  using namespace std::chrono_literals;
+  constexpr auto tolerance = 5s;
+  constexpr auto join_limit = 4min; // With a larger offset, new certificates and tokens are not yet valid.
+  findings out;
+  std::vector<std::pair<api::duration, std::string>> offsets;
+  for (const auto& each : readings) {
+    const auto round_trip = each.received - each.sent;
+    if (each.time && round_trip <= tolerance)
+      offsets.emplace_back(*each.time - (each.sent + round_trip / 2), each.node);
+    else
+      out.push_back({"clocks", verdict::skipped, fmt::format("Cannot read the clock of {}", each.node),
+                     "Run 'troupe doctor' on that host.", each.time ? "the response was too slow" : each.error});
+  }
+  std::ranges::sort(offsets);
+  for (const auto& [offset, node] : offsets) {
+    const auto& [median, median_node] = offsets[offsets.size() / 2];
+    if (const auto skew = std::chrono::abs(offset - median); skew > tolerance)
+      out.push_back({"clocks", skew > join_limit ? verdict::failed : verdict::warning,
+                     fmt::format("The clock of {} is {} {} that of {}", node, api::human_duration(skew),
+                                 offset < median ? "behind" : "ahead of", median_node),
+                     "Synchronize the clocks of all nodes with NTP."});
+  }
+  return or_passed(std::move(out), "clocks", "The clock of every node is within 5 seconds of the median");
+}
+
+} // namespace troupe::policies::doctor

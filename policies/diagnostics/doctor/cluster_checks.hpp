@@ -1,0 +1,24 @@
+#pragma once
+#include "policies/api/time.hpp"
+#include "policies/diagnostics/doctor/finding.hpp"
+#include <optional>
+
+namespace troupe::policies::doctor {
+
+/// Checks the links to all nodes, the store and its disks, from the response of /troupe/v1/inspect/store.
+[[nodiscard]] findings check_store(const api::json::object& inspection);
+/// Checks the conditions of Node objects.
+[[nodiscard]] findings check_conditions(const api::json::array& nodes);
+/// `members` are the items of /troupe/v1/nodes.
+[[nodiscard]] findings check_versions(const api::json::array& members);
+
+struct clock_reading {
+  std::string node;
+  api::time_point sent{}, received{};    ///< By the clock of the host that sent the request
+  std::optional<api::time_point> time{}; ///< By the node's clock, between those two moments
+  std::string error{};                   ///< Why there is no `time`
+};
+/// Compares each node with the median of all nodes, so the clock of the host that runs the command does not matter.
+[[nodiscard]] findings check_clocks(const std::vector<clock_reading>& readings);
+
+} // namespace troupe::policies::doctor

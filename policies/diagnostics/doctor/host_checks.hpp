@@ -1,0 +1,55 @@
+#pragma once
+#include "policies/api/time.hpp"
+#include "policies/diagnostics/doctor/finding.hpp"
+#include <optional>
+#include <set>
+
+namespace troupe::policies::doctor {
+
+struct kernel_facts {
+  std::string release;          ///< As `uname -r` prints it
+  std::string config;           ///< The kernel's build configuration, if it is readable
+  std::string module_index;     ///< The content of modules.builtin and modules.dep
+  std::set<std::string> loaded; ///< The entries of /sys/module
+};
+[[nodiscard]] findings check_kernel(const kernel_facts& kernel);
+
+[[nodiscard]] findings check_cgroups(bool is_v2, const std::set<std::string>& controllers);
+
+struct port_facts {
+  std::string port; ///< Such as "6443/TCP"
+  bool is_free = true;
+  bool is_required = false; ///< The node cannot start without it.
+  std::string consequence;  ///< What happens if the port is in use
+};
+[[nodiscard]] findings check_ports(const std::vector<port_facts>& ports);
+
+struct network_facts {
+  std::string address; ///< Empty if the host has only a loopback address.
+  std::uint32_t pod_mtu = 0;
+  std::vector<std::string> overlaps; ///< Each names a CIDR of the cluster and a network of the host.
+  bool is_member = false;            ///< If false, `overlaps` refers to the default CIDRs.
+};
+[[nodiscard]] findings check_network(const network_facts& network);
+
+struct disk_facts {
+  std::string directory;
+  std::uint64_t free_bytes = 0, total_bytes = 0;
+  std::vector<api::duration> syncs; ///< How long each test write took to become durable
+  std::string error;                ///< Why `syncs` is empty
+};
+[[nodiscard]] findings check_disk(disk_facts disk);
+/// `where` names a directory or a store member.
+[[nodiscard]] finding check_sync_latency(const std::string& where, api::duration p99);
+
+/// `synchronized` is unset if the kernel did not report the state of its clock.
+[[nodiscard]] findings check_time_sync(std::optional<bool> synchronized);
+
+struct certificate_period {
+  std::string name; ///< The file name without ".crt"
+  api::time_point not_before{}, not_after{};
+  std::string error{}; ///< Why the file cannot be read
+};
+[[nodiscard]] findings check_certificates(const std::vector<certificate_period>& certificates, api::time_point now);
+
+} // namespace troupe::policies::doctor

@@ -1,0 +1,107 @@
+#include "net/certificates/certificate.hpp"
+#include "policies/api/list_at.hpp"
+#include "policies/cluster/join/admission.hpp"
+#include "policies/diagnostics/doctor/cluster_checks.hpp"
+#include "tools/bench/progress.hpp"
+#include "tools/client/system.hpp"
+#include "tools/doctor/checks.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/troupe/cluster_client.hpp"
+#include "tools/troupe/version.hpp"
+#include <fmt/format.h>
+
+namespace troupe::tools::doctor {
+
+namespace {
+
+namespace joining = policies::joining;
+using rules::verdict;
+
+constexpr std::chrono::seconds server_timeout{5};
+
+/// A kubelet has the time in its statistics, and an API server in the response that joining nodes read.
+tl::expected<api::time_point, std::string> node_time(api_client& cluster, const api::json::value& member) {
+  if (api::has_text(member, {"components"}, "apiserver") && !api::has_text(member, {"components"}, "kubelet")) {
+    const joining::address server{std::string(api::string_at(member, {"address"})),
+                                  static_cast<std::uint16_t>(api::int_at(member, {"apiPort"}))};
+    const auto ca_hash = net::certificates::public_key_hash(cluster.to().ca_pem).value_or("");
+    const auto response = look_at(server, ca_hash, server_timeout);
+    if (!response) return tl::unexpected(response.error().message);
+    return api::time_point(std::chrono::seconds(response->clock));
+  }
+  const auto summary = cluster.get(
+      fmt::format("/api/v1/nodes/{}/proxy/stats/summary?only_cpu_and_memory=true", api::string_at(member, {"name"})));
+  if (!summary) return tl::unexpected(summary.error().message);
+  if (const auto time = api::parse_time(api::string_at(*summary, {"node", "memory", "time"}))) return *time;
+  return tl::unexpected<std::string>("the kubelet's statistics have no time");
+}
+
+rules::findings examine_clocks(api_client& cluster, const api::json::array& members) {
+  bench::progress progress;
+  std::vector<rules::clock_reading> readings;
+  for (const auto& member : members) {
+    progress.say(fmt::format("Reading clocks: {} of {} nodes", readings.size(), members.size()));
+    auto& reading = readings.emplace_back();
+    reading.node = api::string_at(member, {"name"});
+    reading.sent = kubectl::now();
+    const auto time = node_time(cluster, member);
+    reading.received = kubectl::now();
+    if (time)
+      reading.time = *time;
+    else
+      reading.error = time.error();
+  }
+  return rules::check_clocks(readings);
+}
+
+rules::finding examine_server(const joining::address& server, const std::string& ca_hash) {
+  const auto address = joining::to_text(server);
+  const auto response = look_at(server, ca_hash, server_timeout);
+  if (!response)
+    return {"join", verdict::failed, "Cannot reach the cluster at " + address,
+            "Check that the node runs, that firewalls allow this port, and that the token is for this cluster.",
+            response.error().message};
+  joining::join_request request;
+  request.program = program_version();
+  request.clock = std::chrono::floor<std::chrono::seconds>(kubectl::now().time_since_epoch()).count();
+  if (const auto fit = joining::check_fit(request, {{}, 0, "", response->program, response->clock}); !fit)
+    return {"join", verdict::failed, fmt::format("The cluster at {} would reject this host", address),
+            "Correct the clock or the version of this host.", fit.error().message};
+  return {"join", verdict::passed,
+          fmt::format("{} has the token's CA, and accepts this host's version and clock", address)};
+}
+
+} // namespace
+
+rules::findings examine_join(const std::string& token) {
+  const auto parsed = unwrap(joining::parse_join_string(token));
+  rules::findings out;
+  for (const auto& server : parsed.addresses)
+    out.push_back(examine_server(server, parsed.ca));
+  return out;
+}
+
+rules::findings examine_cluster(api_client& cluster) {
+  rules::findings out;
+  const auto read = [&](const std::string& path, std::initializer_list<const char*> checks) {
+    auto response = cluster.get(path);
+    if (response) return response;
+    const bool is_denied = response.error().code == 401 || response.error().code == 403;
+    for (const auto* check : checks)
+      out.push_back({check, is_denied ? verdict::skipped : verdict::failed, "Cannot read " + path,
+                     is_denied ? "Use an administrator's kubeconfig." : "Check the quorum with 'troupe inspect store'.",
+                     response.error().message});
+    return response;
+  };
+  if (const auto store = read("/troupe/v1/inspect/store", {"links", "store"}))
+    rules::append(out, rules::check_store(*store));
+  if (const auto nodes = read("/api/v1/nodes", {"nodes"}))
+    rules::append(out, rules::check_conditions(api::list_at(*nodes, {"items"})));
+  if (const auto members = read("/troupe/v1/nodes", {"versions", "clocks"})) {
+    rules::append(out, rules::check_versions(api::list_at(*members, {"items"})));
+    rules::append(out, examine_clocks(cluster, api::list_at(*members, {"items"})));
+  }
+  return out;
+}
+
+} // namespace troupe::tools::doctor

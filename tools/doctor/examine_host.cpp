@@ -1,0 +1,181 @@
+#include "actors/proxy/network/machine.hpp"
+#include "actors/runtime/cri/cri.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/certificates/certificate.hpp"
+#include "net/http/gzip.hpp"
+#include "policies/cluster/join/admission.hpp"
+#include "policies/diagnostics/doctor/host_checks.hpp"
+#include "policies/proxy/interface/overlay.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/client/system.hpp"
+#include "tools/doctor/checks.hpp"
+#include "tools/options/text_file.hpp"
+#include "tools/troupe/instance.hpp"
+#include "tools/troupe/machine.hpp"
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <sys/statvfs.h>
+#include <sys/timex.h>
+#include <sys/utsname.h>
+
+namespace troupe::tools::doctor {
+
+namespace {
+
+namespace files = actors::runtime::files;
+using actors::cluster::cluster_config;
+using actors::cluster::component;
+using actors::cluster::runtime_kind;
+using rules::verdict;
+
+rules::kernel_facts read_kernel() {
+  utsname system{};
+  ::uname(&system);
+  const std::string release = system.release, modules = "/lib/modules/" + release;
+  const auto read = [](const std::string& path) { return files::read(path).value_or(""); };
+  const auto loaded = files::names("/sys/module");
+  return {release,
+          net::http::gunzip(read("/proc/config.gz"), text_file_max).value_or(read("/boot/config-" + release)),
+          read(modules + "/modules.builtin") + read(modules + "/modules.dep"),
+          {loaded.begin(), loaded.end()}};
+}
+
+rules::findings examine_cgroups() {
+  const auto v2_list = files::read("/sys/fs/cgroup/cgroup.controllers");
+  std::set<std::string> controllers;
+  if (v2_list)
+    for (const auto name : text::split(text::trim(*v2_list), ' '))
+      controllers.emplace(name);
+  else
+    for (const auto& name : files::names("/sys/fs/cgroup"))
+      if (files::exists("/sys/fs/cgroup/" + name + "/cgroup.procs")) controllers.insert(name);
+  return rules::check_cgroups(v2_list.has_value(), controllers);
+}
+
+/// Runs the checks that a node runs when it starts.
+rules::findings examine_runtime(const cluster_config& node) {
+  rules::findings out;
+  if (node.runtime == runtime_kind::cri) {
+    if (const auto error = actors::cri::complaint(node.runtime_endpoint); !error.empty())
+      out.push_back({"runtime", verdict::failed, "The runtime at " + node.runtime_endpoint + " is not ready",
+                     "Start the runtime, enable its CRI plugin, and run the command as root.", error});
+    return rules::or_passed(std::move(out), "runtime", "The runtime at " + node.runtime_endpoint + " responds");
+  }
+  actors::runtime::embedded_config config;
+  config.data_dir = node.data_dir;
+  config.external_network = node.disables(component::network);
+  for (const auto& problem : actors::runtime::probe_machine(config))
+    out.push_back({"runtime", problem.fatal ? verdict::failed : verdict::warning, problem.message,
+                   problem.reason == "MissingProgram"
+                       ? "Install that package."
+                       : "Run Troupe as root on the host, or in a privileged container with its data on a volume."});
+  return rules::or_passed(std::move(out), "runtime", "The embedded runtime has its binaries and privileges");
+}
+
+bool udp_port_is_free(std::uint16_t port) {
+  const net::process::fd socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  return ::bind(socket.number(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+}
+
+/// A member keeps its ports, but a new node can use others.
+std::vector<rules::port_facts> read_ports(const cluster_config& node, bool is_member) {
+  std::vector<rules::port_facts> out;
+  const auto add_tcp = [&](std::uint16_t port, const char* for_new_node) {
+    out.push_back({fmt::format("{}/TCP", port), port_is_free("0.0.0.0", port), is_member,
+                   is_member ? "the node cannot start" : for_new_node});
+  };
+  if (node.runs(component::apiserver)) add_tcp(node.api_port, "a control-plane node needs another --api-port");
+  add_tcp(node.link_port, "the node will select another link port, which firewalls must allow");
+  if (is_member) return out; // The tunnel of a stopped node still holds its port.
+  add_tcp(10250, "the kubelet will select another port; another kubelet may be running");
+  constexpr auto vxlan = policies::network::overlay_port_default;
+  out.push_back({fmt::format("{}/UDP", vxlan), udp_port_is_free(vxlan), false, "pods may not reach other subnets"});
+  return out;
+}
+
+rules::network_facts read_network(const cluster_config& node, bool is_member) {
+  const auto address = host_address();
+  return {address == no_address ? "" : address, actors::network::pod_mtu(node.instance, address), cidr_overlaps(node),
+          is_member};
+}
+
+/// Measures in the nearest directory that exists. The test file has no name, so it cannot be left behind.
+rules::disk_facts measure_disk(const std::string& data_dir) {
+  using clock = std::chrono::steady_clock;
+  constexpr std::size_t writes_max = 100;
+  auto directory = std::filesystem::absolute(data_dir);
+  while (!files::exists(directory))
+    directory = directory.parent_path();
+  struct statvfs space{};
+  ::statvfs(directory.c_str(), &space);
+  rules::disk_facts out{directory, space.f_bavail * space.f_frsize, space.f_blocks * space.f_frsize, {}, {}};
+  const net::process::fd file(::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  const std::string block(4096, 'x');
+  for (const auto end = clock::now() + std::chrono::seconds(2); out.syncs.size() < writes_max && clock::now() < end;) {
+    const auto start = clock::now();
+    if (!file || !kubectl::write_all(file.number(), block) || ::fdatasync(file.number()) != 0) {
+      out.error = files::failure("write").value();
+      out.syncs.clear();
+      break;
+    }
+    out.syncs.push_back(std::chrono::duration_cast<api::duration>(clock::now() - start));
+  }
+  return out;
+}
+
+std::optional<bool> clock_is_synchronized() {
+  timex state{}; // With no mode set, the call changes nothing.
+  const int result = ::adjtimex(&state);
+  return result < 0 ? std::nullopt : std::optional(result != TIME_ERROR);
+}
+
+std::vector<rules::certificate_period> read_certificates(const cluster_config& node) {
+  std::vector<std::string> names{"ca", "node"};
+  if (node.runs(component::apiserver)) names.insert(names.end(), {"apiserver", "admin"});
+  std::vector<rules::certificate_period> out;
+  for (const auto& name : names) {
+    const auto pem = read_pem(fmt::format("{}/pki/{}.crt", node.data_dir, name));
+    if (const auto facts = net::certificates::inspect(pem.value_or("")))
+      out.push_back({name, std::chrono::floor<api::duration>(facts->not_before),
+                     std::chrono::floor<api::duration>(facts->not_after)});
+    else
+      out.push_back({.name = name, .error = pem ? facts.error().message : pem.error()});
+  }
+  return out;
+}
+
+rules::finding examine_node(const cluster_config& node, bool is_member, bool is_running) {
+  if (is_running) return {"node", verdict::passed, fmt::format("Node {} is running", node.node_name)};
+  if (is_member)
+    return {"node", verdict::failed, fmt::format("Node {} is not running", node.node_name),
+            "Start it with 'systemctl start troupe', or with the command that you used before."};
+  if (const auto error = policies::joining::node_name_error(node.node_name); !error.empty())
+    return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.", error};
+  return {"node", verdict::passed,
+          fmt::format("{} has no node yet; its name will be {}", node.data_dir, node.node_name)};
+}
+
+} // namespace
+
+rules::findings examine_host(const cluster_config& node, bool is_member) {
+  const bool is_running = is_member && running_in(node.data_dir).has_value();
+  rules::findings out{examine_node(node, is_member, is_running)};
+  if (node.worker && node.runtime != runtime_kind::hollow) {
+    rules::append(out, rules::check_kernel(read_kernel()));
+    rules::append(out, examine_cgroups());
+    rules::append(out, examine_runtime(node));
+    if (!node.disables(component::network)) rules::append(out, rules::check_network(read_network(node, is_member)));
+  }
+  if (!is_running) rules::append(out, rules::check_ports(read_ports(node, is_member)));
+  rules::append(out, rules::check_time_sync(clock_is_synchronized()));
+  rules::append(out, rules::check_disk(measure_disk(node.data_dir)));
+  if (is_member) rules::append(out, rules::check_certificates(read_certificates(node), kubectl::now()));
+  return out;
+}
+
+} // namespace troupe::tools::doctor

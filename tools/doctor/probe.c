@@ -1,0 +1,101 @@
+/* The test pod of `troupe doctor`. It uses no C library, so it fits into a ConfigMap and runs in any image.
+
+   probe             Echoes UDP packets.
+   probe ADDRESS...  Sends small and full-size packets to each echo pod. Prints one line for each address, with the size
+                     of the largest IP packet that returned and the MTU of the path. */
+#include <errno.h>
+#include <netinet/in.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+long system_call(long number, long a, long b, long c, long d, long e, long f);
+#if defined(__x86_64__)
+__asm__(".text\n.globl _start\n_start: mov %rsp, %rdi; call run\n"
+        "system_call: mov %rdi, %rax; mov %rsi, %rdi; mov %rdx, %rsi; mov %rcx, %rdx; mov %r8, %r10; mov %r9, %r8\n"
+        "mov 8(%rsp), %r9; syscall; ret");
+#elif defined(__aarch64__)
+__asm__(".text\n.globl _start\n_start: mov x0, sp; bl run\n"
+        "system_call: mov x8, x0; mov x0, x1; mov x1, x2; mov x2, x3; mov x3, x4; mov x4, x5; mov x5, x6; svc 0; ret");
+#else
+#error "add the system call convention of this architecture"
+#endif
+#define CALL_PADDED(name, a, b, c, d, e, f, ...) \
+  system_call(SYS_##name, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
+#define CALL(...) CALL_PADDED(__VA_ARGS__, 0, 0, 0, 0, 0, 0)
+
+enum { port = 7007, header_bytes = 28, attempts = 50, interval_ns = 100 * 1000 * 1000 };
+static char packet[65535 - header_bytes];
+
+struct peer {
+  long socket;
+  int returned, mtu;
+};
+
+static struct sockaddr_in socket_address(const char* text) {
+  struct sockaddr_in out = {.sin_family = AF_INET, .sin_port = htons(port)};
+  unsigned char* bytes = (unsigned char*)&out.sin_addr;
+  for (int i = 0; *text && i < 4; ++text)
+    if (*text == '.')
+      ++i;
+    else
+      bytes[i] = bytes[i] * 10 + (*text - '0');
+  return out;
+}
+
+static int echo(void) {
+  struct sockaddr_in address = socket_address("0.0.0.0");
+  socklen_t size = sizeof address;
+  const long socket = CALL(socket, AF_INET, SOCK_DGRAM);
+  if (CALL(bind, socket, &address, size) != 0) return 1;
+  for (;;) {
+    const long received = CALL(recvfrom, socket, packet, sizeof packet, 0, &address, &size);
+    if (received >= 0) CALL(sendto, socket, packet, received, 0, &address, size);
+  }
+}
+
+/* Returns 1 when a full-size packet has returned. The MTU is read each time, because path MTU discovery can lower it. */
+static int exchange(struct peer* peer) {
+  socklen_t size = sizeof peer->mtu;
+  if (CALL(getsockopt, peer->socket, IPPROTO_IP, IP_MTU, &peer->mtu, &size) != 0) return 0;
+  /* Other errors stem from ICMP messages, and each is reported once. */
+  for (long received; (received = CALL(read, peer->socket, packet, sizeof packet)) != -EAGAIN;)
+    if (received > 0 && received + header_bytes > peer->returned) peer->returned = received + header_bytes;
+  if (peer->returned >= peer->mtu) return 1;
+  CALL(write, peer->socket, packet, 1);
+  CALL(write, peer->socket, packet, peer->mtu - header_bytes);
+  return 0;
+}
+
+static void print(int number, char separator) {
+  char text[16];
+  char* first = text + sizeof text;
+  *--first = separator;
+  do *--first = '0' + number % 10;
+  while (number /= 10);
+  CALL(write, 1, first, text + sizeof text - first);
+}
+
+static int send_to_all(long count, char** addresses) {
+  struct peer peers[count];
+  for (long i = 0; i < count; ++i) {
+    const struct sockaddr_in address = socket_address(addresses[i]);
+    const int never_fragment = IP_PMTUDISC_DO;
+    peers[i] = (struct peer){CALL(socket, AF_INET, SOCK_DGRAM | SOCK_NONBLOCK), 0, 0};
+    if (CALL(setsockopt, peers[i].socket, IPPROTO_IP, IP_MTU_DISCOVER, &never_fragment, sizeof(int)) != 0) return 1;
+    CALL(connect, peers[i].socket, &address, sizeof address);
+  }
+  for (long attempt = 0, done = 0; attempt < attempts && done < count; ++attempt) {
+    done = 0;
+    for (long i = 0; i < count; ++i) done += exchange(&peers[i]);
+    const struct timespec interval = {0, interval_ns};
+    CALL(nanosleep, &interval);
+  }
+  for (long i = 0; i < count; ++i) {
+    print(peers[i].returned, ' ');
+    print(peers[i].mtu, '\n');
+  }
+  return 0;
+}
+
+/* At the start of a process, the stack has the number of arguments and then the arguments. */
+void run(long* stack) { CALL(exit_group, stack[0] > 1 ? send_to_all(stack[0] - 1, (char**)stack + 2) : echo()); }

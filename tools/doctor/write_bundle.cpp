@@ -1,0 +1,79 @@
+#include "actors/runtime/interface/files.hpp"
+#include "net/process/process.hpp"
+#include "policies/diagnostics/doctor/support_bundle.hpp"
+#include "tools/bench/progress.hpp"
+#include "tools/doctor/checks.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/options/output.hpp"
+#include "tools/options/text_file.hpp"
+#include "tools/troupe/instance.hpp"
+#include "tools/troupe/version.hpp"
+#include <archive.h>
+#include <archive_entry.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <map>
+
+namespace troupe::tools::doctor {
+
+namespace {
+
+using bundle_files = std::map<std::string, std::string>;
+
+void add_node(bundle_files& to, const std::string& data_dir) {
+  const auto node = load_instance(data_dir);
+  if (!node) return;
+  to["node.json"] = document_text(rules::select_fields(describe(*node), rules::node_fields), "json");
+  if (const auto log = rules::log_outline(read_or_empty(data_dir + "/troupe.log", text_file_max)); !log.empty())
+    to["troupe.log"] = log;
+  const auto journal = net::process::run({.argv = {"journalctl", "-u", "troupe", "-o", "cat", "-n", "5000"}});
+  if (const auto log = rules::log_outline(journal.out); !log.empty()) to["journal.log"] = log;
+}
+
+void add_cluster(bundle_files& to, api_client& cluster) {
+  bench::progress progress;
+  for (const auto& source : rules::bundle_sources()) {
+    progress.say(fmt::format("Writing the bundle: {}", source.file));
+    if (const auto response = cluster.get(std::string(source.path)))
+      to[std::string(source.file)] = document_text(rules::select_items(*response, source), "json");
+    else
+      to["errors.txt"] += fmt::format("cannot read {}: status {}\n", source.path, response.error().code);
+  }
+}
+
+bool write_archive(int descriptor, const bundle_files& content) {
+  const std::unique_ptr<archive, int (*)(archive*)> out(archive_write_new(), archive_write_free);
+  archive_write_set_format_pax_restricted(out.get());
+  archive_write_add_filter_gzip(out.get());
+  if (archive_write_open_fd(out.get(), descriptor) != ARCHIVE_OK) return false;
+  for (const auto& [name, bytes] : content) {
+    const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(archive_entry_new(), archive_entry_free);
+    archive_entry_set_pathname(entry.get(), ("troupe-doctor/" + name).c_str());
+    archive_entry_set_mode(entry.get(), AE_IFREG | 0600);
+    archive_entry_set_mtime(entry.get(), std::time(nullptr), 0);
+    archive_entry_set_size(entry.get(), std::ssize(bytes));
+    if (archive_write_header(out.get(), entry.get()) != ARCHIVE_OK ||
+        archive_write_data(out.get(), bytes.data(), bytes.size()) != std::ssize(bytes))
+      return false;
+  }
+  return archive_write_close(out.get()) == ARCHIVE_OK;
+}
+
+} // namespace
+
+void write_bundle(const std::string& path, const rules::findings& report, const std::string& data_dir,
+                  api_client* cluster) {
+  bundle_files content{
+      {"report.json",
+       document_text(rules::select_fields(rules::report_document(report), rules::report_fields), "json")},
+      {"version.json", version_document()}};
+  add_node(content, data_dir);
+  if (cluster) add_cluster(content, *cluster);
+  const net::process::fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (file && write_archive(file.number(), content)) return;
+  const auto error = actors::runtime::files::failure("cannot write " + path).value();
+  if (file) ::unlink(path.c_str());
+  throw command_error(error);
+}
+
+} // namespace troupe::tools::doctor
