@@ -105,6 +105,7 @@ runtime::backend::recovered cri_backend::recover() {
     if (!known || status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
     c.status.sandbox = item.pod_sandbox_id();
     c.status.pid = process_of(status->info());
+    c.cgroup = cgroup_of(status->info(), c.cgroup);
     c.start_ticks = runtime::start_ticks(c.status.pid);
     if (c.status.state == runtime::container_state::running) look_after(item.id(), {c.status.pid, c.start_ticks});
     out.containers.push_back(std::move(c));
@@ -177,10 +178,7 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
   auto made = client_.call(r);
   if (!made) {
     network_.doubt();
-    auto why = text_of(made.error());
-    if (why.find("for systemd cgroups") != std::string::npos)
-      why += ": the runtime must use the cgroupfs driver; in containerd, set SystemdCgroup = false";
-    return tl::unexpected(std::move(why));
+    return tl::unexpected(with_cgroup_driver_hint(text_of(made.error())));
   }
   s.status.id = made->pod_sandbox_id();
   auto status = client_.call(sandbox_status_request(s.status.id));

@@ -71,6 +71,7 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
   started.status.state = runtime::container_state::running;
   started.status.started_us = status->status().started_at() / 1000;
   started.status.pid = process_of(status->info());
+  started.cgroup = cgroup_of(status->info(), c.cgroup);
   if (status->status().user().has_linux_user()) {
     const auto& user = status->status().user().linux_user();
     started.status.uid = user.uid();

@@ -287,6 +287,21 @@ std::uint32_t process_of(const google::protobuf::Map<std::string, std::string>& 
   return static_cast<std::uint32_t>(std::max<std::int64_t>(api::int_at(details(info), {"pid"}), 0));
 }
 
+std::string cgroup_of(const google::protobuf::Map<std::string, std::string>& info, const std::string& expected) {
+  const std::string reported(api::string_at(details(info), {"runtimeSpec", "linux", "cgroupsPath"}));
+  const auto parent = [](const std::string& path) { return path.substr(0, path.rfind('/')); };
+  return parent(reported) == parent(expected) ? reported : expected;
+}
+
+std::string with_cgroup_driver_hint(std::string error) {
+  if (error.find("for systemd cgroups") != std::string::npos)
+    return error + ": the runtime must use the cgroupfs driver; in containerd, set SystemdCgroup = false";
+  if (error.find("configured with systemd cgroup manager") != std::string::npos)
+    return error + ": the runtime must use the cgroupfs driver; in CRI-O, set cgroup_manager = \"cgroupfs\" and "
+                   "conmon_cgroup = \"pod\"";
+  return error;
+}
+
 std::string network_of(const google::protobuf::Map<std::string, std::string>& info) {
   auto all = details(info);
   if (auto* spaces = api::array_at(all, {"runtimeSpec", "linux", "namespaces"}))

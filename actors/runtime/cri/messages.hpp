@@ -37,8 +37,15 @@ void take_status(const v1::ContainerStatus& from, runtime::container_status& to)
 [[nodiscard]] runtime::sandbox_status sandbox_of(const v1::PodSandboxStatus& from);
 [[nodiscard]] std::vector<std::string> addresses_of(const v1::PodSandboxStatus& from);
 
+/// Adds the fix to the error with which a runtime that uses the systemd cgroup driver rejects a pod.
+[[nodiscard]] std::string with_cgroup_driver_hint(std::string error);
+
 /// The process of a container or sandbox, from the extra information that runtimes give; 0 if it is not there.
 [[nodiscard]] std::uint32_t process_of(const google::protobuf::Map<std::string, std::string>& info);
+/// The cgroup of a container, likewise. containerd names it "<id>" and CRI-O "crio-<id>". Returns `expected` unless the
+/// runtime reports a cgroup with the same parent.
+[[nodiscard]] std::string cgroup_of(const google::protobuf::Map<std::string, std::string>& info,
+                                    const std::string& expected);
 /// The network namespace of a sandbox, likewise.
 [[nodiscard]] std::string network_of(const google::protobuf::Map<std::string, std::string>& info);
 

@@ -102,6 +102,20 @@ TEST(cri_messages, finds_process_and_network_in_what_containerd_tells_beside) {
   EXPECT_EQ(process_of(info), 0u);
 }
 
+TEST(cri_messages, the_runtime_names_the_cgroup_of_a_container_within_its_pod) {
+  google::protobuf::Map<std::string, std::string> info;
+  EXPECT_EQ(cgroup_of(info, "/kubepods-a/pod1/c1"), "/kubepods-a/pod1/c1");
+  info["info"] = R"({"runtimeSpec":{"linux":{"cgroupsPath":"/kubepods-a/pod1/crio-c1"}}})";
+  EXPECT_EQ(cgroup_of(info, "/kubepods-a/pod1/c1"), "/kubepods-a/pod1/crio-c1");
+  EXPECT_EQ(cgroup_of(info, "/kubepods-a/pod2/c1"), "/kubepods-a/pod2/c1");
+}
+
+TEST(cri_messages, a_systemd_cgroup_driver_error_names_the_setting) {
+  EXPECT_TRUE(with_cgroup_driver_hint("expected cgroupsPath for systemd cgroups").ends_with("SystemdCgroup = false"));
+  EXPECT_TRUE(with_cgroup_driver_hint("cri-o configured with systemd cgroup manager").ends_with("= \"pod\""));
+  EXPECT_EQ(with_cgroup_driver_hint("no space left"), "no space left");
+}
+
 TEST(cri_messages, errors_read_as_users_of_kubernetes_know_them) {
   EXPECT_EQ(error_text(5, "image not found"), "rpc error: code = NotFound desc = image not found");
   EXPECT_EQ(error_text(99, "x"), "rpc error: code = Code(99) desc = x");
