@@ -27,6 +27,8 @@ std::string_view program_of_handler(std::string_view handler, const custom_handl
   if (const auto added = custom.find(handler); added != custom.end()) return added->second;
   if (handler.empty()) return default_program;
   if (handler == "gvisor") return "runsc";
+  // The NVIDIA Container Toolkit installs this wrapper of runc. Its absolute path makes it a custom runtime.
+  if (handler == "nvidia") return "/usr/bin/nvidia-container-runtime";
   const auto* found = std::find(runtime_programs.begin(), runtime_programs.end(), handler);
   return found == runtime_programs.end() ? std::string_view{} : *found;
 }

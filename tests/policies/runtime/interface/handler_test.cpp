@@ -8,6 +8,8 @@ TEST(handler, a_class_chooses_among_runtimes_and_no_other_programs) {
   EXPECT_EQ(program_of_handler("", {}), "runc");
   EXPECT_EQ(program_of_handler("crun", {}), "crun");
   EXPECT_EQ(program_of_handler("gvisor", {}), "runsc");
+  EXPECT_EQ(program_of_handler("nvidia", {}), "/usr/bin/nvidia-container-runtime");
+  EXPECT_EQ(program_of_handler("nvidia", {{"nvidia", "/opt/nvidia"}}), "/opt/nvidia");
   for (auto* none : {"reboot", "sh", "run", "CRUN", "crun/../sh"})
     EXPECT_EQ(program_of_handler(none, {}), "") << none;
 }
