@@ -78,6 +78,7 @@ struct host_device {
 
 outcome host_device::load_key() {
   if (!public_key.empty()) return {};
+  if (auto missing = missing_tools(); !missing.empty()) return tl::unexpected(std::move(missing));
   if (std::error_code error; !std::filesystem::exists(config.key_file, error) && !error) {
     const auto generated = output_of({"wg", "genkey"});
     if (!generated) return tl::unexpected(generated.error());

@@ -152,7 +152,7 @@ findings check_certificates(const std::vector<certificate_period>& certificates,
     const auto report = [&](verdict status, const std::string& problem, const char* fix) {
       out.push_back({"certificates", status, fmt::format("pki/{}.crt {}", each.name, problem), fix, each.error});
     };
-    const auto* renew = each.name == "ca" ? "Replace the CA; see docs/guide/security.md."
+    const auto* renew = each.name == "ca" ? "Replace the CA with 'troupe rotate ca'."
                                           : "Check the clock and restart the node; see docs/guide/security.md.";
     if (!each.error.empty())
       report(verdict::skipped, "cannot be read", "Run the command as root. If the file is damaged, rejoin the node.");

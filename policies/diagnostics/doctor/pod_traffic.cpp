@@ -64,8 +64,8 @@ findings check_sender(const node_probe& sender, const std::vector<std::string>& 
   if (!unreachable.empty())
     out.push_back({traffic_check, verdict::failed,
                    fmt::format("Pods on {} get no reply from pods on {}", sender.node, text::join(unreachable, ", ")),
-                   "Allow 8472/UDP between subnets. Within a subnet, the network must forward packets that have pod "
-                   "addresses."});
+                   "Allow 8472/UDP between subnets, or 6441/UDP with WireGuard. Otherwise, the network must forward "
+                   "packets that have pod addresses."});
   if (!lossy.empty())
     out.push_back({traffic_check, verdict::failed,
                    fmt::format("Full-size packets are lost between pods on {} and pods on {}", sender.node,
