@@ -60,8 +60,11 @@ bool is_key_id(std::string_view text) noexcept {
 
 std::string root_of(std::string_view secret) { return std::string(view(hmac("troupe", {secret}))); }
 
-cipher::cipher(std::string legacy_root, const std::vector<std::string>& secrets)
+cipher::cipher(std::string legacy_root, const std::vector<std::string>& secrets,
+               const std::vector<std::string>& former_roots)
     : legacy_root_(std::move(legacy_root)) {
+  for (const auto& root : former_roots)
+    former_.push_back(std::make_unique<cipher>(root, std::vector<std::string>()));
   for (const auto& secret : secrets) {
     newest_name_ = text::to_hex(view(hmac(secret, {"troupe secret name"}))).substr(0, secret_name_size);
     roots_.emplace(newest_name_, root_of(secret));
@@ -136,8 +139,11 @@ tl::expected<std::string, std::string> cipher::open(std::string_view place, std:
       EVP_DecryptUpdate(context.get(), nullptr, &size, bytes(place), static_cast<int>(place.size())) != 1 ||
       EVP_DecryptUpdate(context.get(), to, &size, bytes(body), static_cast<int>(body.size())) != 1 ||
       EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, tag_size, tag.data()) != 1 ||
-      EVP_DecryptFinal_ex(context.get(), to + size, &last) != 1)
+      EVP_DecryptFinal_ex(context.get(), to + size, &last) != 1) {
+    for (const auto& earlier : former_)
+      if (auto plain = earlier->open(place, value)) return plain;
     return tl::make_unexpected(fmt::format("{} can't be decrypted with the keys of this cluster", place));
+  }
   return out;
 }
 

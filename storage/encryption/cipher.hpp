@@ -26,7 +26,9 @@ namespace troupe::storage::encryption {
 class cipher {
 public:
   explicit cipher(std::string_view legacy_secret) : cipher(root_of(legacy_secret), {}) {}
-  cipher(std::string legacy_root, const std::vector<std::string>& secrets);
+  /// `former_roots` were the legacy root before, and only decrypt.
+  cipher(std::string legacy_root, const std::vector<std::string>& secrets,
+         const std::vector<std::string>& former_roots = {});
   ~cipher();
   cipher(const cipher&) = delete;
 
@@ -35,6 +37,7 @@ public:
   [[nodiscard]] std::string new_key_id(std::uint64_t random) const;
   /// Whether the key derives from one of the secrets.
   [[nodiscard]] bool is_independent(std::string_view id) const;
+  [[nodiscard]] bool is_newest(std::string_view id) const noexcept { return id.starts_with(newest_name_); }
 
   /// `place` is the value's key in the store; the value can be read nowhere else. The same input gives the same output.
   [[nodiscard]] std::string seal(std::string_view id, std::string_view place, std::string_view plain) const;
@@ -49,6 +52,7 @@ private:
 
   std::string legacy_root_, newest_name_;
   std::map<std::string, std::string, std::less<>> roots_; ///< By the name of their secret
+  std::vector<std::unique_ptr<cipher>> former_;
   mutable std::shared_mutex mutex_;
   mutable std::map<std::string, keys, std::less<>> known_; // guarded by mutex_
 };

@@ -29,6 +29,10 @@ def secret_text(kubectl, name, key):
     return base64.b64decode(kubectl.json("get", "secret", name).get("data", {}).get(key, "")).decode()
 
 
+def encryption_key(fleet, host):
+    return json.loads(fleet.of(host, "store", "encryption", "-o", "json"))["key"]
+
+
 def as_client(fleet, host, authority, *credentials):
     """Returns the output of a request by a client that trusts only the CAs in the file `authority`."""
     url = f"https://{host.address}:{API_PORT}"
@@ -74,6 +78,7 @@ def test_the_ca_is_rotated_under_load_while_a_node_fails(c):
             expect_in("must be logged in", as_client(fleet, host, f"{old}/ca.crt", *old_admin))
             expect_in("APIVersions", as_client(fleet, host, f"{old}/ca.crt", f"--token={token}"))
         expect_equal(secret_text(k, "kept", "a"), "b")
+        expect_equal(json.loads(fleet.of(voters[0], "token", "list", "-o", "json"))["items"], [])
         expect_equal([b["spec"]["trustBundle"] for b in k.json("get", "clustertrustbundles")["items"]], [authority])
         for namespace, name, key, text in (
             ("default", "kube-root-ca.crt", "ca.crt", authority),
@@ -124,10 +129,12 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         fleet.of(host, "store", "snapshot", "save", f"{hosts.home}/after", "--without-keys")
         restore = [c.troupe, "store", "snapshot", "restore", f"{hosts.home}/after", "--pki", old]
         expect(host.call(*restore, "--data-dir", f"{hosts.home}/other").returncode != 0, "old keys restored a backup")
+        newest = encryption_key(fleet, host)
         fleet.processes[host].stop()
         fleet.of(host, "store", "snapshot", "restore", f"{hosts.home}/before", "--replace")
         fleet.again(host)
         expect_equal((pathlib.Path(ca).read_text(), secret_text(k, "legacy", "namespace")), (authority, "default"))
+        expect_equal(encryption_key(fleet, host)[:8], newest[:8])  # This half of the ID names the secret.
 
 
 def test_a_ca_with_a_path_length_limit_waits_for_clients(c):

@@ -98,6 +98,16 @@ key_files keys_for(const snapshot_settings& s, const cluster_facts& known) {
   return found;
 }
 
+/// New values must not be encrypted with a secret that was replaced after the backup.
+policies::cluster::shard_map with_newest_secret(policies::cluster::shard_map map, const key_files& keys,
+                                                std::int64_t now_seconds) {
+  if (!map.encrypted || map.encrypted->key.empty()) return map;
+  const auto cipher = cipher_of(keys);
+  if (!cipher->has_secrets() || cipher->is_newest(map.encrypted->key)) return map;
+  const auto types = map.encrypted->types;
+  return with_encryption(std::move(map), cipher->new_key_id(static_cast<std::uint64_t>(now_seconds)), types, true);
+}
+
 void write_beside_store(const cluster_config& c, const key_files& keys, const joining::restored_members& members) {
   auto folder = fs::path(c.data_dir) / "pki";
   std::error_code error;
@@ -229,6 +239,7 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
                                      .address = out.node.node_ip, .pod_cidr = out.node.pod_cidr,
                                      .joined = now_seconds};
   own.placed = policies::cluster::placement{out.node.components(), out.node.disabled, out.node.generation};
+  own.keys.emplace().running = keyring_in(keys).version;
   out.members = unwrap(joining::restore_members(known.nodes, std::move(own), known.identity.settings.cluster_cidr));
   out.node.pod_cidr = out.members.own.pod_cidr;
   if (const auto& placed = out.members.own.placed) {
@@ -239,7 +250,7 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
-  editor edit(out.members, known.shards, s.one_shard);
+  editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard);
   out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
   // From here on there is little that can fail, and what there was is kept.
   write_beside_store(out.node, keys, out.members);

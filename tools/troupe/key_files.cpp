@@ -48,8 +48,7 @@ void rotate_authority(key_action action, certificates::credential& signer, std::
                                             unwrap(certificates::key::from_pem(ring.other_authority_key))});
     trusted = signer.certificate_pem + old.certificate_pem;
     ring.other_authority_key = old.key.private_pem();
-    if (ring.legacy_encryption_root.empty())
-      ring.legacy_encryption_root = storage::encryption::root_of(old.key.secret_number());
+    ring.former_encryption_roots.push_back(storage::encryption::root_of(old.key.secret_number()));
     auto& chain = ring.cross_certificates;
     if (unwrap(certificates::inspect(old.certificate_pem)).signs_authorities)
       chain.insert(chain.begin(), unwrap(certificates::cross_sign(old, signer, when, random)));
@@ -93,11 +92,11 @@ joining::keyring keyring_in(const key_files& files) {
 }
 
 storage::encryption::cipher_ptr cipher_of(const key_files& files) {
-  auto ring = keyring_in(files);
-  if (ring.legacy_encryption_root.empty())
-    ring.legacy_encryption_root =
-        storage::encryption::root_of(unwrap(certificates::key::from_pem(files.authority_key)).secret_number());
-  return std::make_shared<const storage::encryption::cipher>(ring.legacy_encryption_root, ring.encryption_secrets);
+  const auto ring = keyring_in(files);
+  // The legacy root follows the current CA key, as it does in releases without a keyring.
+  const auto key = unwrap(certificates::key::from_pem(files.authority_key));
+  return std::make_shared<const storage::encryption::cipher>(storage::encryption::root_of(key.secret_number()),
+                                                             ring.encryption_secrets, ring.former_encryption_roots);
 }
 
 key_files new_authority(certificates::time_point now) {

@@ -52,13 +52,14 @@ json::object roll_out(const rotate_settings& s, const rotation_step& step, json:
   const auto timeout = duration_flag("--timeout", s.timeout);
   auto deadline = std::chrono::steady_clock::now() + timeout;
   std::string pending, error;
-  fmt::print(stderr, "{}\n", step.description);
+  bool announced = false;
   for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
     const auto status = exchange_keys(s, &request);
     error = status ? "" : status.error().message;
     if (!status && status.error().code >= 400 && status.error().code < 429) throw command_error(error);
     if (!status) continue;
     request.clear();
+    if (!std::exchange(announced, true)) fmt::print(stderr, "{}\n", step.description);
     if (cell(*status, "step") != step.name)
       throw command_error("another command has changed the rotation; see 'troupe rotate status'");
     if (cell(*status, "pending").empty()) return *status;
@@ -165,8 +166,8 @@ std::string_view effects_of(key_kind key) {
   if (key == key_kind::encryption) return "All encrypted objects are rewritten. Only API server hosts restart.";
   if (key == key_kind::service_account)
     return "Pods get new tokens. ServiceAccount tokens that are used outside the cluster stop working.";
-  return "Certificates of the old CA stop working: copies of kubeconfigs, and those of stock kubelets.\nSo do join "
-         "tokens. To replace them without an interruption, add --keep-old.";
+  return "All join tokens are deleted. Copies of kubeconfigs and the certificates of stock kubelets stop working.\n"
+         "To replace those without an interruption, add --keep-old.";
 }
 
 void rotate_key(const rotate_settings& s, key_kind key) {

@@ -153,7 +153,7 @@ command_runner declare_user_kubeconfig(CLI::App& app) {
   command->footer("Examples:\n  troupe kubeconfig create jane --group developers --ttl 30d --out jane.yaml");
   auto* create = command->add_subcommand("create", "Print a kubeconfig with a new client certificate for a user");
   create->add_option("user", s->user, "Name of the user")->required();
-  create->add_option("--group", s->groups, "Group of the user. Can be repeated")
+  create->add_option("--group", s->groups, "Group of the user")
       ->type_name("NAME")
       ->delimiter(',')
       ->allow_extra_args(false);

@@ -124,9 +124,7 @@ command_runner declare(CLI::App& app) {
   auto* file = command->add_option("FILE", s->file, "New troupe binary or tarball");
   command->add_option("--sha256", s->sha256, "Checksum that the file must have")->type_name("HEX")->needs(file);
   command->add_flag("--rollback", s->rollback, "Return to the version that each node ran before")->excludes(file);
-  command->add_option("--node", s->nodes, "Change only this node; can be repeated")
-      ->type_name("NAME")
-      ->allow_extra_args(false);
+  command->add_option("--node", s->nodes, "Change only this node")->type_name("NAME")->allow_extra_args(false);
   command->add_flag("--dry-run", s->dry_run, "Check the cluster and print the plan, without copying the file");
   command->add_option("--timeout", s->timeout, "How long a node may take to become ready")
       ->type_name("DURATION")

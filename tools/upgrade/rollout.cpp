@@ -72,11 +72,18 @@ policies::upgrade::cluster_health rollout::health() {
 policies::upgrade::build rollout::stage(const std::string& node, std::string_view file, const std::string& sha256) {
   constexpr std::size_t chunk = std::size_t{512} << 10; // Raft messages wait behind a chunk on the same link.
   const auto path = action_path("stage", node, "sha256=" + sha256);
+  constexpr std::size_t bytes_per_renewal = 8 * chunk;
+  wait_until_clear([&] {
+    hold_lease(); // Two commands must not upload to a node at the same time.
+    return std::string();
+  });
   auto response = transfers_->post(path, {}); // An earlier run may have copied the file.
   if (!response) {
-    for (std::size_t offset = 0; offset < file.size(); offset += chunk)
+    for (std::size_t offset = 0; offset < file.size(); offset += chunk) {
+      if (offset % bytes_per_renewal == 0) hold_lease();
       unwrap(transfers_->post(action_path("upload", node, fmt::format("offset={}&size={}", offset, file.size())),
                               std::string(file.substr(offset, chunk)), "application/octet-stream"));
+    }
     response = transfers_->post(path, {});
   }
   return rules::decode_build(unwrap(std::move(response)).at("staged").as_object());

@@ -68,6 +68,12 @@ void registrar_state::ask_keys(const job_ptr& j) {
       spdlog::info("registrar: key_update_requested name={}", node.name);
       replace(txn, policies::cluster::node_record_key(node.id), all.node(node.id)->revision, encode(node));
     }
+    // A token's CA hash is public, so its holder could replace that part and would receive the new keys.
+    if (api::string_at(request, {"step"}) == "use-ca") {
+      store::mvcc::delete_range_request tokens;
+      tokens.keys = store::mvcc::key_range::prefix(std::string(joining::token_records_prefix));
+      txn.success.emplace_back(std::move(tokens));
+    }
     commit(same, std::move(txn), [this, same, report] { start(same, report); });
   });
 }

@@ -1,5 +1,5 @@
 #include "policies/cluster/join/keyring.hpp"
-#include "policies/api/json.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
@@ -13,11 +13,20 @@ namespace json = api::json;
 constexpr std::string_view keyring_block = "TROUPE KEYRING";
 constexpr std::int64_t keyring_format = 1;
 
-std::vector<std::string> strings_at(const json::value& document, std::string_view name) {
+json::array base64_list(const std::vector<std::string>& secrets) {
+  json::array out;
+  for (const auto& secret : secrets)
+    out.emplace_back(text::encode_base64(secret));
+  return out;
+}
+
+std::optional<std::vector<std::string>> secrets_at(const json::value& document, std::string_view name) {
   std::vector<std::string> out;
-  if (const auto* items = api::array_at(document, {name}))
-    for (const auto& item : *items)
-      if (item.is_string()) out.emplace_back(item.get_string());
+  for (const auto& encoded : api::strings_at(document, {name})) {
+    auto secret = text::decode_base64(encoded);
+    if (!secret) return std::nullopt;
+    out.push_back(std::move(*secret));
+  }
   return out;
 }
 
@@ -25,9 +34,6 @@ std::vector<std::string> strings_at(const json::value& document, std::string_vie
 
 std::string keyring_pem(const keyring& keys) {
   if (keys == keyring{}) return {};
-  json::array secrets;
-  for (const auto& secret : keys.encryption_secrets)
-    secrets.emplace_back(text::encode_base64(secret));
   const json::object document{
       {"format", keyring_format},
       {"version", keys.version.number},
@@ -35,8 +41,8 @@ std::string keyring_pem(const keyring& keys) {
       {"otherAuthorityKey", keys.other_authority_key},
       {"otherServiceAccountKey", keys.other_service_account_key},
       {"crossCertificates", json::array(keys.cross_certificates.begin(), keys.cross_certificates.end())},
-      {"encryptionSecrets", std::move(secrets)},
-      {"legacyEncryptionRoot", text::encode_base64(keys.legacy_encryption_root)}};
+      {"encryptionSecrets", base64_list(keys.encryption_secrets)},
+      {"formerEncryptionRoots", base64_list(keys.former_encryption_roots)}};
   return trust::encode_pem(keyring_block, json::serialize(document));
 }
 
@@ -52,20 +58,15 @@ tl::expected<keyring, std::string> find_keyring(std::string_view pem) {
   if (api::int_at(document, {"format"}) != keyring_format)
     return tl::make_unexpected("its keyring has a format that this version does not support");
   const auto text_at = [&](std::string_view name) { return std::string(api::string_at(document, {name})); };
-  const auto root = text::decode_base64(text_at("legacyEncryptionRoot"));
-  if (!root) return damaged;
-  keyring out{.version = {api::int_at(document, {"version"}), text_at("step")},
-              .other_authority_key = text_at("otherAuthorityKey"),
-              .other_service_account_key = text_at("otherServiceAccountKey"),
-              .cross_certificates = strings_at(document, "crossCertificates"),
-              .encryption_secrets = {},
-              .legacy_encryption_root = *root};
-  for (const auto& encoded : strings_at(document, "encryptionSecrets")) {
-    auto secret = text::decode_base64(encoded);
-    if (!secret) return damaged;
-    out.encryption_secrets.push_back(std::move(*secret));
-  }
-  return out;
+  const auto secrets = secrets_at(document, "encryptionSecrets"), roots = secrets_at(document, "formerEncryptionRoots");
+  if (!secrets || !roots) return damaged;
+  const auto chain = api::strings_at(document, {"crossCertificates"});
+  return keyring{.version = {api::int_at(document, {"version"}), text_at("step")},
+                 .other_authority_key = text_at("otherAuthorityKey"),
+                 .other_service_account_key = text_at("otherServiceAccountKey"),
+                 .cross_certificates = {chain.begin(), chain.end()},
+                 .encryption_secrets = *secrets,
+                 .former_encryption_roots = *roots};
 }
 
 } // namespace troupe::policies::joining

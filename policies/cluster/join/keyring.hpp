@@ -17,8 +17,8 @@ struct keyring {
   std::vector<std::string> cross_certificates;
   /// Random bytes, oldest first. The keys of the store derive from them.
   std::vector<std::string> encryption_secrets;
-  /// Replaces the first CA key as a source of encryption keys once that key is gone.
-  std::string legacy_encryption_root;
+  /// One for each former CA key. They decrypt old backups whose encryption keys derive from that key.
+  std::vector<std::string> former_encryption_roots;
   bool operator==(const keyring&) const = default;
 };
 

@@ -32,6 +32,13 @@ TEST(key_files, a_ca_rotation_keeps_old_values_readable_without_the_old_key) {
   EXPECT_EQ(keyring_in(after).other_authority_key, "");
 }
 
+TEST(key_files, a_release_without_a_keyring_agrees_on_derived_keys_after_a_ca_rotation) {
+  const auto files = after_steps(files_without_keyring(), {"add-ca", "use-ca", "drop-ca"});
+  const storage::encryption::cipher earlier(net::certificates::key::from_pem(files.authority_key)->secret_number());
+  const auto id = storage::encryption::key_id(1);
+  EXPECT_EQ(cipher_of(files)->seal(id, "place", "text"), earlier.seal(id, "place", "text"));
+}
+
 TEST(key_files, earlier_files_cannot_decrypt_values_of_a_new_secret) {
   for (const auto& before : {files_without_keyring(), new_authority(std::chrono::system_clock::now())}) {
     const auto cipher = cipher_of(after_steps(before, {"add-encryption-secret"}));

@@ -5,7 +5,7 @@
 namespace troupe::policies::joining {
 namespace {
 
-keyring full_keyring() { return {{7, "use-ca"}, "ca", "sa", {"x", "y"}, {std::string("\0\xff", 2), "b"}, "\x80"}; }
+keyring full_keyring() { return {{7, "use-ca"}, "ca", "sa", {"x", "y"}, {std::string("\0\xff", 2), "b"}, {"\x80"}}; }
 
 TEST(keyring_block, is_found_after_a_private_key) {
   const auto key = trust::encode_pem("EC PRIVATE KEY", "key");
