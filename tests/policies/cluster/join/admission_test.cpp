@@ -37,7 +37,9 @@ TEST(admission, a_node_gets_the_next_id_and_the_next_range) {
   world w;
   auto made = w.admit();
   ASSERT_TRUE(made.has_value()) << made.error().message;
-  EXPECT_EQ(*made, (node_record{2, "host2", false, true, "10.0.0.2", 6440, 0, "10.244.1.0/24", "0.1.0", now, false}));
+  node_record expected{2, "host2", false, true, "10.0.0.2", 6440, 0, "10.244.1.0/24", "0.1.0", now, false};
+  expected.keys.emplace();
+  EXPECT_EQ(*made, expected);
   w.request.control_plane = true;
   EXPECT_EQ(w.admit()->api_port, 6443);
 }

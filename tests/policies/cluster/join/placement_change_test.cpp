@@ -171,6 +171,7 @@ TEST_F(placement_change_test, a_renewal_records_an_upgrade_but_grants_no_compone
   node.placed.reset();
   renew_request request{.api_port = 6443, .placed = cluster::placement{cluster::placeable_components, {}, 0}};
   node = renewed_record(node, request).value();
+  view.nodes[1].keys.emplace(); // The new release also supports key rotation.
   EXPECT_EQ(node, view.nodes[1]);
   EXPECT_EQ(renewed_record(node, request).value(), node);
   request.placed = cluster::placement{{}, {component::proxy}, 1};
