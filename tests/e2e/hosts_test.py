@@ -48,8 +48,7 @@ def test_each_host_is_its_own(c):
             expect(os.path.exists(f"{host.folder}/written"), "its folder is seen from outside")
         expect(said[0] != said[1], "identities differ")
         expect(not any(name.startswith("mine-") for name in os.listdir("/run")), "/run is its own")
-        # Entries may disappear meanwhile, and a chaos test that runs in parallel adds its own namespaces.
-        expect_equal([line for line in tables() if line not in before and not line.startswith("troupe-chaos-")], [])
+        expect_equal([line for line in tables() if line not in before], [])  # What others had may go meanwhile.
         home = hosts.home
     expect(not os.path.exists(home), "the folder is gone")
 
