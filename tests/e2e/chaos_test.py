@@ -8,7 +8,7 @@ import tempfile
 
 from harness import expect, expect_equal, expect_in, wait_for
 
-RUNS = "hosts"
+RUNS = "machine"
 NEEDS = ("chaos",)
 
 SCENARIO = """

@@ -11,7 +11,7 @@ import cluster
 from harness import expect, expect_equal, expect_in, expect_not_in, wait_for
 from hosts import HostFailure, Hosts
 
-RUNS = "hosts"
+RUNS = "machine"
 SUPPORT = str(pathlib.Path(__file__).resolve().parents[1] / "support")
 
 

@@ -13,6 +13,7 @@ Every *_test.py says in RUNS where it belongs:
   clusters    with 1.32; they start clusters of their own
   plain       without anything: the tools of other tests
   hosts       with 1.32 and several hosts made of namespaces, two modules at a time at the end; they get a `Bench`
+  machine     as hosts, but one at a time and last: these compare the whole machine before and after a test
 """
 import argparse
 import concurrent.futures
@@ -219,7 +220,7 @@ class Run:
         jobs, alone = [], []
         each = self.each(few)
         for module in modules():
-            if module.RUNS in ("plain", "hosts"):
+            if module.RUNS in ("plain", "hosts", "machine"):
                 continue
             versions = {"objects": each, "nodes": each, "containers": few, "alone": few}.get(module.RUNS, [one])
             versions = [v for v in versions if self.wanted(v[0], module)]
@@ -254,7 +255,9 @@ class Run:
             job()
         if self.root:
             self.stop()  # What they take is missed by the hosts.
-            self.by_themselves("hosts", 2, Bench(self.options.troupe, one, self.home, self.options.previous))
+            bench = Bench(self.options.troupe, one, self.home, self.options.previous)
+            self.by_themselves("hosts", 2, bench)
+            self.by_themselves("machine", 1, bench)
         else:
             self.results.skip("hosts", "namespaces need root")
 
