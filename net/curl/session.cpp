@@ -23,7 +23,7 @@ struct session::state {
   tls::context trust;
   session_limits limits;
   multi_handle multi = make_multi(4);
-  std::optional<transfer> current{};
+  std::unique_ptr<transfer> current{};
   std::size_t consumed = 0; ///< bytes of `current->body` that `read` has returned
 
   /// Drives the transfer until `ready` holds or the transfer has ended. The socket is read only here, so a slow reader
@@ -31,7 +31,7 @@ struct session::state {
   result<void> wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) {
     auto deadline = std::chrono::steady_clock::now() + timeout;
     for (bool first = true; !ready(); first = false) {
-      if (current->outcome) return *current->outcome;
+      if (const auto& outcome = current->outcome) return *outcome;
       if (limits.canceled()) return tl::unexpected(error{error::kind::canceled, "context canceled"});
       if (std::chrono::steady_clock::now() >= deadline)
         return tl::unexpected(error{error::kind::timeout, "i/o timeout"});
@@ -54,7 +54,8 @@ session::~session() = default;
 result<response_head> session::send(request what) {
   auto& s = *state_;
   const auto timeout = what.connect_timeout + s.limits.silence;
-  s.current.emplace(s.multi.get(), nullptr, std::move(what), s.trust);
+  s.current.reset(); // The previous transfer must release its connection first.
+  s.current = std::make_unique<transfer>(s.multi.get(), nullptr, std::move(what), s.trust);
   s.consumed = 0;
   return s.wait(timeout, [&] { return s.current->head.has_value(); }).map([&] { return *s.current->head; });
 }

@@ -29,7 +29,7 @@ CURLcode apply_trust(CURL*, void* target, void* source) noexcept {
   auto* certificate = SSL_CTX_get0_certificate(from);
   if (!certificate) return CURLE_OK;
   STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(from, &chain);
+  SSL_CTX_get0_chain_certs(from, static_cast<void*>(&chain));
   const bool used = SSL_CTX_use_cert_and_key(to, certificate, SSL_CTX_get0_privatekey(from), chain, 1) == 1;
   return used ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
@@ -169,7 +169,8 @@ long transfer::info(CURLINFO which) const {
 
 std::size_t transfer::on_header(char* line, std::size_t, std::size_t size, void* self) noexcept try {
   auto& t = *static_cast<transfer*>(self);
-  if ((t.head_bytes_ += size) > head_bytes_max) return CURL_WRITEFUNC_ERROR;
+  t.head_bytes_ += size;
+  if (t.head_bytes_ > head_bytes_max) return CURL_WRITEFUNC_ERROR;
   if (t.head) return size; // Trailers are ignored.
   const auto text = text::trim({line, size});
   if (const auto colon = text.find(':'); colon != std::string_view::npos && !text.starts_with("HTTP/"))

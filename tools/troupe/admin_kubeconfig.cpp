@@ -67,7 +67,7 @@ void remove_server(json::object& kubeconfig, const std::string& name, const std:
 
 /// The name that the cluster has in this kubeconfig, or would get.
 std::string entry_name(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem) {
-  const std::string plain = "troupe", unique = "troupe-" + cluster_id.substr(0, 8);
+  std::string plain = "troupe", unique = "troupe-" + cluster_id.substr(0, 8);
   if (find_entry(kubeconfig, "clusters", unique) != nullptr) return unique;
   if (find_entry(kubeconfig, "clusters", plain))
     return has_authority(kubeconfig, plain, authority_pem) ? plain : unique;

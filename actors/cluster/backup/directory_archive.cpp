@@ -13,8 +13,9 @@ public:
   file_draft(whole_file file, std::uintmax_t bytes_max) : file_(std::move(file)), bytes_max_(bytes_max) {}
 
   outcome<void> write(std::string_view bytes) override {
+    written_ += bytes.size();
     // The store and the pods often share this disk.
-    if ((written_ += bytes.size()) <= bytes_max_) return file_.write(bytes);
+    if (written_ <= bytes_max_) return file_.write(bytes);
     return tl::unexpected(
         fmt::format("write {}: the backup would use more than half of the disk's free space", file_.part()));
   }

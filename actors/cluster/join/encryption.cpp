@@ -80,7 +80,8 @@ void registrar_state::ask_encryption(const job_ptr& j) {
 
 void registrar_state::change_encryption(const job_ptr& j,
                                         std::function<cluster::shard_map(cluster::shard_map)> change) {
-  start_with_map(j, [this, change](const job_ptr& same, const registry& all, const shards::stored_map& stored) {
+  start_with_map(j, [this, change = std::move(change)](const job_ptr& same, const registry& all,
+                                                       const shards::stored_map& stored) {
     const auto next = change ? change(stored.map) : stored.map;
     const auto finish = [same, text = json::serialize(describe(next))] { same->done({200, text}); };
     if (next == stored.map) return finish();

@@ -122,12 +122,12 @@ TEST(cri_messages, errors_read_as_users_of_kubernetes_know_them) {
 }
 
 TEST(cri_streams, their_address_is_plain_http) {
-  auto at = parse_stream_url("http://127.0.0.1:39741/exec/AbC?x=1");
-  ASSERT_TRUE(at);
+  const auto at = parse_stream_url("http://127.0.0.1:39741/exec/AbC?x=1"), ipv6 = parse_stream_url("http://[::1]:80/a");
+  if (!at || !ipv6) FAIL() << "a valid URL was rejected";
   EXPECT_EQ(at->host, "127.0.0.1");
   EXPECT_EQ(at->port, 39741);
   EXPECT_EQ(at->target, "/exec/AbC?x=1");
-  EXPECT_EQ(parse_stream_url("http://[::1]:80/a")->host, "::1");
+  EXPECT_EQ(ipv6->host, "::1");
   for (auto* bad : {"", "https://h:1/a", "http://h:1", "http://:1/a", "http://h:x/a", "http://h:99999/a"})
     EXPECT_FALSE(parse_stream_url(bad)) << bad;
 }

@@ -32,7 +32,10 @@ struct account_token : testing::Test {
   }
   std::string value(std::string_view member) {
     auto secret = w.table(secrets_type).find({"n", "s"});
-    return secret ? *text::decode_base64(api::string_at(secret->body(), {"data", member})) : "gone";
+    if (!secret) return "gone";
+    const auto decoded = text::decode_base64(api::string_at(secret->body(), {"data", member}));
+    EXPECT_TRUE(decoded) << member << " is not base64";
+    return decoded.value_or("");
   }
 };
 
