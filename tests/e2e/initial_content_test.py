@@ -50,6 +50,15 @@ def test_a_new_cluster_starts_with_its_manifests_and_images(c):
         (manifests / "shared.yaml").chmod(0o666)
         wait_for("the condition", lambda: "other users can change" in k.run("describe", "node", first.name))
 
+        (manifests / "shared.yaml").unlink()
+        (manifests / ".team").write_text(manifest([config_map("team")]))
+        (manifests / ".team").chmod(0o664)
+        (manifests / ".team").rename(manifests / "team.yaml")
+        wait_for("the event", lambda: "team.yaml: other users can change" in k.run("get", "events"))
+        expect_not_in("team", k.names("configmaps"))
+        (manifests / "team.yaml").chmod(0o644)
+        wait_for("the ConfigMap", lambda: "team" in k.names("configmaps"))
+
         node.stop()
         (archives / "broken.tar").unlink()
         expect_equal(fleet.again(first).text().count("images: importing"), 0)

@@ -13,15 +13,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The files are applied with full permissions, so they must have a trusted owner and not be world-writable.
+/// The files are applied with full permissions, so only a trusted owner may be able to change them. The group root is
+/// no exception: its members need not be root, and an ACL that lets another user write also shows as the group's bit.
 tl::expected<std::string, std::string> read_trusted_manifest(const fs::path& path) {
   constexpr off_t bytes_max = 64 << 20;
   const auto failed = [](const char* reason) { return tl::unexpected<std::string>(reason); };
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return failed(std::strerror(errno));
   if (!S_ISREG(status.st_mode)) return failed("not a regular file");
-  if ((status.st_uid != ::geteuid() && status.st_uid != 0) || (status.st_mode & S_IWOTH) != 0)
-    return failed("other users can change the file; change its owner to root and run 'chmod o-w' on it");
+  if ((status.st_uid != ::geteuid() && status.st_uid != 0) || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+    return failed("other users can change the file; change its owner to root and run 'chmod go-w' on it");
   if (status.st_size > bytes_max) return failed("the file is larger than 64 MiB");
   std::string content(static_cast<std::size_t>(status.st_size), '\0');
   if (!std::ifstream(path, std::ios::binary).read(content.data(), status.st_size))
