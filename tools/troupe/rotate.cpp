@@ -99,16 +99,23 @@ void delete_old_trust_bundles(api_client& cluster, const std::string& authority)
       unwrap(cluster.remove(fmt::format("{}/{}", path, api::string_at(bundle, {"metadata", "name"}))));
 }
 
+/// Whether clients must load both CAs before this step, because the old CA cannot sign its successor.
+bool needs_client_restarts(const rotation_step& step, const json::object& status) {
+  if (step.key != key_kind::authority || step.action != key_action::use) return false;
+  const auto signer = policies::trust::certificates_in(cell(status, "authority")).at(0);
+  return !unwrap(certificates::inspect(signer)).signs_authorities;
+}
+
 /// Throws if the step would lock out running pods or the user of this command.
 void check_step(const rotate_settings& s, const rotation_step& step, const json::object& status) {
   if (step.key != key_kind::authority || step.action == key_action::add) return;
-  const auto signer = policies::trust::certificates_in(cell(status, "authority")).at(0);
   if (step.action == key_action::use) {
-    if (s.clients_restarted || unwrap(certificates::inspect(signer)).signs_authorities) return;
+    if (s.clients_restarted || !needs_client_restarts(step, status)) return;
     throw command_error("the old CA cannot sign its successor, so clients that loaded only the old CA would reject the "
                         "API server.\nThe cluster now publishes both CAs. Restart the pods that use the API, and "
                         "replace your copies of the kubeconfig.\nThen run this command with --clients-restarted.");
   }
+  const auto signer = policies::trust::certificates_in(cell(status, "authority")).at(0);
   const auto own = unwrap(find_cluster(s)).certificate_pem;
   if (!own.empty() &&
       !certificates::verify(own, signer, certificates::purpose::client, std::chrono::system_clock::now()))
@@ -154,12 +161,17 @@ void show_key_status(const rotate_settings& s) {
   auto status = key_status(s);
   const auto* step = joining::find_step(cell(status, "step"));
   const auto pending = cell(status, "pending");
-  const bool in_progress = step != nullptr && (!pending.empty() || joining::step_after(step->name) != nullptr);
+  const auto* next = joining::step_after(cell(status, "step"));
+  const bool in_progress = step != nullptr && (!pending.empty() || next != nullptr);
+  const bool waits_for_clients = pending.empty() && next != nullptr && needs_client_restarts(*next, status);
+  status["waitingForClients"] = waits_for_clients;
   status["inProgress"] = in_progress ? joining::key_name(step->key) : "";
   if (s.json()) return print_document(status, s.format);
   if (!in_progress) return fmt::print("No rotation is in progress.\n");
-  fmt::print("Step: {} ({})\nTo continue, run 'troupe rotate {} --yes'.\n", step->description,
-             pending.empty() ? "complete" : "waiting for " + pending, joining::key_name(step->key));
+  fmt::print("Step: {} ({})\n", step->description, pending.empty() ? "complete" : "waiting for " + pending);
+  if (waits_for_clients) fmt::print("Restart the pods that use the API, and replace your copies of the kubeconfig.\n");
+  fmt::print("To continue, run 'troupe rotate {} --yes{}'.\n", joining::key_name(step->key),
+             waits_for_clients ? " --clients-restarted" : "");
 }
 
 std::string_view effects_of(key_kind key) {
