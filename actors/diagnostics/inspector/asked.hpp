@@ -13,6 +13,7 @@ struct asked {
   bool changes = false;   ///< asked by POST
   bool of_a_node = false; ///< the answer is that of one node
   std::string_view reason = "Inspector"; ///< of the Event
+  caf::timespan work_timeout{0};         ///< How long a node may work on it, in addition to `node_timeout`.
 };
 
 /// Answers with JSON that is not to be kept.
@@ -25,6 +26,7 @@ void refuse(const apiserver::http_exchange& x, const api::status& s);
 
 /// `action` is the path below `/troupe/v1/upgrade/`.
 [[nodiscard]] tl::expected<asked, api::status>
-parse_upgrade_request(std::string_view action, const net::http::query_parameters& query, std::string_view body);
+parse_upgrade_request(const inspector_config& config, std::string_view action, const net::http::query_parameters& query,
+                      std::string_view body);
 
 } // namespace troupe::actors::inspector

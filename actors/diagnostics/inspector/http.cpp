@@ -30,7 +30,8 @@ json::object trace_by(const net::http::query_parameters& query) {
 }
 
 /// What a path stands for.
-tl::expected<asked, api::status> asked_by(std::string_view path, const net::http::query_parameters& query) {
+tl::expected<asked, api::status> asked_by(const inspector_config& config, std::string_view path,
+                                          const net::http::query_parameters& query) {
   if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}}};
   if (path == "store") return asked{{{"what", "store"}}};
   if (path == "history")
@@ -39,7 +40,9 @@ tl::expected<asked, api::status> asked_by(std::string_view path, const net::http
   if (path == "log-level") return asked{{{"what", "logLevel"}, {"level", net::http::first(query, "level")}}, true};
   if (path == "trace") return asked{trace_by(query), true};
   if (path == "snapshot")
-    return asked{{{"what", "snapshot"}, {"shard", number(net::http::first(query, "shard")).value_or(0)}}, true};
+    return asked{.question = {{"what", "snapshot"}, {"shard", number(net::http::first(query, "shard")).value_or(0)}},
+                 .changes = true,
+                 .work_timeout = config.snapshot_timeout};
   constexpr std::string_view one = "actors/";
   if (!path.starts_with(one)) return tl::unexpected(api::unknown_resource());
   auto text = path.substr(one.size());
@@ -86,7 +89,7 @@ struct inspector_state::gathering {
 };
 
 void inspector_state::gather(const json::object& question, std::string_view node,
-                             std::function<void(json::array)> then) {
+                             std::function<void(json::array)> then, caf::timespan work_timeout) {
   auto g = std::make_shared<gathering>();
   g->then = std::move(then);
   if (api::string_at(question, {"what"}) == "actors") g->placements = placements;
@@ -96,9 +99,6 @@ void inspector_state::gather(const json::object& question, std::string_view node
   g->missing = asked.size();
   if (asked.empty()) return g->then({});
   auto text = json::serialize(question);
-  auto patience = api::string_at(question, {"what"}) == "snapshot" ? config.snapshot_timeout + config.node_timeout
-                                                                     : config.node_timeout;
-  if (api::string_at(question, {"action"}, "status") != "status") patience += config.upgrade_timeout;
   for (auto& [node_id, node_name] : asked) {
     auto id = node_id;
     auto failed = [id, called = node_name](const std::string& why) {
@@ -113,7 +113,7 @@ void inspector_state::gather(const json::object& question, std::string_view node
       g->arrived(id, failed("the node is not connected"));
       continue;
     }
-    self->request(peer->second, patience, call_atom::value, text)
+    self->request(peer->second, config.node_timeout + work_timeout, call_atom::value, text)
       .then(
         [=, called = node_name](const std::string& told) {
           boost::system::error_code error;
@@ -165,9 +165,10 @@ void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserv
   bool way = path == "/troupe/v1/inspect/follow";
   if (way || path == "/troupe/v1/inspect/why")
     return r.method == "GET" ? serve_object(x, who, way) : refuse(*x, apiserver::wrong_method());
-  auto q = path.starts_with(upgrade_prefix) ? parse_upgrade_request(path.substr(upgrade_prefix.size()), query, r.body)
+  auto q = path.starts_with(upgrade_prefix)
+             ? parse_upgrade_request(config, path.substr(upgrade_prefix.size()), query, r.body)
            : path.starts_with(chaos_prefix) ? chaos_asked_by(*this, path.substr(chaos_prefix.size()), query)
-                                            : asked_by(path.substr(prefix.size()), query);
+                                            : asked_by(config, path.substr(prefix.size()), query);
   if (!q) return refuse(*x, q.error());
   if (r.method != (q->changes ? "POST" : "GET")) return refuse(*x, apiserver::wrong_method());
   if (q->of_a_node && node.empty())
@@ -182,7 +183,7 @@ void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserv
     auto why = api::string_at(o, {"error"});
     if (why.empty()) return respond(*x, 200, o);
     refuse(*x, {changes ? 409 : 404, changes ? "Conflict" : "NotFound", fmt::format("node {}: {}", node, why)});
-  });
+  }, q->work_timeout);
 }
 
 void inspector_state::record_all(const std::string& by, const std::string& reason, const json::array& answers) {

@@ -102,8 +102,9 @@ struct inspector_state {
   void reply(const apiserver::http_exchange_ptr& x, const apiserver::user& who, std::string_view path,
              std::string node);
   struct gathering;
-  /// Asks all nodes, or the one of that name.
-  void gather(const api::json::object& question, std::string_view node, std::function<void(api::json::array)> then);
+  /// Asks all nodes, or the one of that name. Waits for `node_timeout` plus `work_timeout`.
+  void gather(const api::json::object& question, std::string_view node, std::function<void(api::json::array)> then,
+              caf::timespan work_timeout = {});
 
   // objects.cpp
   /// Answers what blocks an object, or what way it has taken, with what the asker may read.

@@ -22,12 +22,15 @@ caf::behavior upgrade_job(stateful<upgrade_job_state>* self, const std::function
 
 } // namespace
 
-tl::expected<asked, api::status>
-parse_upgrade_request(std::string_view action, const net::http::query_parameters& query, std::string_view body) {
+tl::expected<asked, api::status> parse_upgrade_request(const inspector_config& config, std::string_view action,
+                                                       const net::http::query_parameters& query,
+                                                       std::string_view body) {
   const bool changes = action != "status";
   if (changes && net::http::first(query, "node").empty())
     return tl::unexpected(api::bad_request("nodes are upgraded one at a time: select one with ?node="));
   asked out{{{"what", "upgrade"}, {"action", action}}, changes, changes, "Upgrade"};
+  // A status request must quickly report a node that does not respond.
+  if (changes) out.work_timeout = config.upgrade_timeout;
   for (const auto* key : {"offset", "size", "sha256", "timeout"})
     out.question[key] = net::http::first(query, key);
   if (action == "upload") out.question["data"] = text::encode_base64(body);

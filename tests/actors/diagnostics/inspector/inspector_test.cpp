@@ -1,3 +1,4 @@
+#include "actors/diagnostics/inspector/asked.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "tests/actors/diagnostics/inspector/fixture.hpp"
@@ -293,6 +294,27 @@ TEST_F(gathering_test, a_node_that_is_silent_does_not_hold_up_the_others_for_lon
   auto all = gather({}, 4s);
   ASSERT_EQ(all.size(), 2U);
   EXPECT_FALSE(api::string_at(all[1], {"error"}).empty());
+}
+
+TEST_F(gathering_test, the_request_sets_how_long_a_node_may_work) {
+  const inspector_config config;
+  const auto query = net::http::parse_query("node=host2");
+  EXPECT_EQ(parse_upgrade_request(config, "status", query, "")->work_timeout, 0s);
+  EXPECT_EQ(parse_upgrade_request(config, "stage", query, "")->work_timeout, config.upgrade_timeout);
+  nodes({{1, "host1"}, {2, "host2"}});
+  link(2, caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(silent))));
+  const auto began = sys.clock().now();
+  auto ended = began;
+  auto* asker = caf::actor_cast<inspector_state::self_pointer>(one);
+  caf::scoped_execution_unit here(&sys);
+  asker->context(&here);
+  asker->state.gather({{"what", "store"}}, "host2", [&](const json::array&) { ended = sys.clock().now(); }, 20s);
+  asker->context(nullptr);
+  run();
+  pass(22s);
+  EXPECT_EQ(ended, began);
+  pass(2s);
+  EXPECT_GT(ended, began);
 }
 
 } // namespace
