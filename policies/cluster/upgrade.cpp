@@ -52,6 +52,32 @@ node_plan nodes_to_roll_back(const std::vector<node>& nodes) {
                                          text::join(without_previous, ", ")));
 }
 
+std::int64_t newest_readable(const build& b, const std::string& format) {
+  // Every build with `troupe upgrade` reads this format, even if it reports none.
+  constexpr std::int64_t assumed_shard_map_format = 4;
+  if (const auto known = b.formats.find(format); known != b.formats.end()) return known->second;
+  return format == shard_map_name ? assumed_shard_map_format : 0;
+}
+
+/// Returns a format of `from` that `to` cannot read, or an empty string.
+std::string unreadable_format(const build& from, const build& to) {
+  for (const auto& [name, version] : from.formats)
+    if (newest_readable(to, name) < version) return fmt::format("{} format {}", name, version);
+  return {};
+}
+
+std::string shard_map_incompatibility(const node& n, const build& target, const std::vector<node>& all) {
+  if (!n.control_plane || n.shard_map_format <= newest_readable(target, shard_map_name)) return {};
+  const bool reported = target.formats.contains(shard_map_name);
+  const auto proves_support = [&](const node& other) {
+    return other.control_plane && other.ready && other.running.sha256 == target.sha256;
+  };
+  if (!reported && std::ranges::any_of(all, proves_support)) return {};
+  return fmt::format("version {} {} shard map format {}, which the cluster uses, so it cannot run on {}; disable the "
+                     "feature that needs this format (see \"Roll back\" in the upgrade guide), or restore a backup",
+                     target.version, reported ? "cannot read" : "is not known to read", n.shard_map_format, n.name);
+}
+
 } // namespace
 
 api::json::object encode_build(const build& b) {
@@ -94,11 +120,9 @@ tl::expected<std::vector<node>, std::string> plan_rollout(const std::vector<node
   return plan;
 }
 
-std::string unreadable_format(const build& from, const build& to) {
-  for (const auto& [name, version] : from.formats)
-    if (const auto known = to.formats.find(name); known == to.formats.end() || known->second < version)
-      return fmt::format("{} format {}", name, version);
-  return {};
+std::string format_preventing_rollback(const node& n, build target) {
+  if (!n.control_plane) target.formats.erase(shard_map_name);
+  return unreadable_format(target, n.running);
 }
 
 std::string incompatibility(const node& n, const build& target, const std::vector<node>& all) {
@@ -106,8 +130,10 @@ std::string incompatibility(const node& n, const build& target, const std::vecto
     if (joining::version_fit(target.version, other.running.version) != joining::fit::good)
       return fmt::format("version {} cannot run with version {} of {}; change one minor version at a time",
                          target.version, other.running.version, other.name);
-  const auto format = unreadable_format(n.running, target);
-  if (format.empty()) return {};
+  auto always_written = n.running;
+  always_written.formats.erase(shard_map_name);
+  const auto format = unreadable_format(always_written, target);
+  if (format.empty()) return shard_map_incompatibility(n, target, all);
   return fmt::format("version {} cannot read {}, which {} writes; to go back, restore a backup", target.version, format,
                      n.name);
 }

@@ -10,10 +10,14 @@
 /// The decisions of `troupe upgrade`.
 namespace troupe::policies::upgrade {
 
+/// The shard map's key in `build::formats`.
+inline constexpr const char* shard_map_name = "shard map";
+
 struct build {
   std::string version;
   std::string sha256; ///< The checksum of the binary, or of the tarball that it came from.
-  /// The versions of the formats that this build writes whether or not a feature is in use.
+  /// The newest version of each format that this build reads. It also writes that version, except for the shard map,
+  /// whose format depends on the features in use.
   std::map<std::string, std::int64_t> formats{};
 };
 
@@ -28,9 +32,10 @@ struct node {
   bool tarball = false; ///< It was installed from a tarball.
   build running{};
   std::optional<build> previous{};
-  std::string obstacle{}; ///< Why its installation cannot be replaced, if so.
-  std::string run_id{};   ///< Changes with each restart.
-  std::string failure{};  ///< Why the trial before this run failed, if it did.
+  std::string obstacle{};            ///< Why its installation cannot be replaced, if so.
+  std::string run_id{};              ///< Changes with each restart.
+  std::string failure{};             ///< Why the trial before this run failed, if it did.
+  std::int64_t shard_map_format = 0; ///< Of the cluster's shard map now, or 0 if the API server does not report it.
 };
 
 [[nodiscard]] api::json::object encode_build(const build& b);
@@ -50,8 +55,8 @@ struct request {
 [[nodiscard]] tl::expected<std::vector<node>, std::string> plan_rollout(const std::vector<node>& all,
                                                                         const request& wanted);
 
-/// Returns a format that `from` writes and `to` cannot read, or an empty string.
-[[nodiscard]] std::string unreadable_format(const build& from, const build& to);
+/// Returns a format that `target` may write on the node and its running build cannot read, or an empty string.
+[[nodiscard]] std::string format_preventing_rollback(const node& n, build target);
 /// Returns why the node cannot change to `target` in this cluster, or an empty string.
 [[nodiscard]] std::string incompatibility(const node& n, const build& target, const std::vector<node>& all);
 

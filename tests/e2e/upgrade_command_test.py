@@ -6,7 +6,7 @@ import pathlib
 import time
 
 from fleet import Fleet
-from harness import deployment, expect, expect_equal, expect_in, run_command, wait_for
+from harness import deployment, expect, expect_equal, expect_in, expect_not_in, run_command, wait_for
 from hosts import Hosts
 from register_load import Writers
 from upgrade_test import workload_identity
@@ -24,6 +24,27 @@ def write_binary(path, content):
 
 def checksum(file):
     return hashlib.sha256(file.read_bytes()).hexdigest()
+
+
+def older_release(troupe):
+    """Returns a script that describes itself like `troupe`, except that it reads only shard map format 4."""
+    build = json.loads(run_command([troupe, "upgrade", "--print-build"]).stdout)
+    build["formats"]["shard map"] = 4
+    return f"#!/bin/sh\necho '{json.dumps(build)}'\n".encode()
+
+
+def test_a_rollback_checks_the_format_of_the_shard_map(c):
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts)
+        installed = write_binary(pathlib.Path(host.folder, "bin/troupe"), pathlib.Path(c.troupe).read_bytes())
+        write_binary(installed.with_suffix(".previous"), older_release(c.troupe))
+        fleet.programs = {host: installed}
+        fleet.up(host)
+        done = host.call(c.troupe, "upgrade", "--rollback", "--data-dir", host.data)
+        expect(done.returncode == 1 and "cannot read shard map format 5" in done.stderr, done.stderr)
+        expect_not_in("restarting", done.stderr)
+        fleet.of(host, "store", "encryption", "disable")
+        expect_in("pending", fleet.of(host, "upgrade", "--rollback", "--dry-run"))
 
 
 def start_cluster(c, hosts, binary):

@@ -56,7 +56,7 @@ void prepare_steps(const upgrade_settings& s, rollout& cluster, std::vector<roll
       step.target = cluster.stage(step.node.name, file, step.target.sha256);
     }
     if (const auto why = rules::incompatibility(step.node, step.target, all); !why.empty()) throw command_error(why);
-    if (const auto format = rules::unreadable_format(step.target, step.node.running); !format.empty())
+    if (const auto format = rules::format_preventing_rollback(step.node, step.target); !format.empty())
       fmt::print(stderr, "Warning: {} cannot be rolled back once it writes {}\n", step.node.name, format);
   }
 }

@@ -5,6 +5,7 @@
 #include "net/registry/digest.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/store/interface/shard_map_format.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/directory.hpp"
 #include "storage/mvcc/command.hpp"
@@ -43,7 +44,8 @@ policies::upgrade::build own_build() {
           {{"store", storage::engine::directory_format},
            {"command", storage::mvcc::command_version},
            {"raft", storage::raft::encoding_version},
-           {"join", policies::joining::protocol_version}}};
+           {"join", policies::joining::protocol_version},
+           {policies::upgrade::shard_map_name, policies::cluster::newest_shard_map_format}}};
 }
 
 std::string file_checksum(const std::filesystem::path& file) {

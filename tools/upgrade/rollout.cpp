@@ -55,13 +55,15 @@ policies::upgrade::cluster_health rollout::health() {
     statuses[cell(each, "name")] = each;
   rules::cluster_health out;
   std::string leader;
-  for (const auto& shard : objects_at(unwrap(queries_->get("/troupe/v1/store/shards")), "shards")) {
+  const auto shard_map = unwrap(queries_->get("/troupe/v1/store/shards"));
+  for (const auto& shard : objects_at(shard_map, "shards")) {
     out.shards_changing = out.shards_changing || api::bool_at(shard, {"placing"});
     if (api::int_at(shard, {"id"}) == 0) leader = cell(shard, "leader");
   }
   for (const auto& member : objects_at(unwrap(queries_->get("/troupe/v1/nodes")), "items")) {
     auto& node = out.nodes.emplace_back(rules::decode_node(member, statuses[cell(member, "name")]));
     node.leader = node.name == leader;
+    node.shard_map_format = api::int_at(shard_map, {"format"});
   }
   for (const auto& m : policies::inspection::members_of(unwrap(queries_->get("/troupe/v1/inspect/store"))))
     if (m.error.empty() || node_named(out, m.node).control_plane)
@@ -124,13 +126,16 @@ void rollout::wait_until_clear(const std::function<std::string()>& blocker) cons
 
 void rollout::restart(const std::string& node, const policies::upgrade::build& target, bool rollback) {
   rules::node before, after;
+  std::string incompatibility;
   wait_until_clear([&] {
     hold_lease();
     const auto now = health();
     before = node_named(now, node);
+    incompatibility = rules::incompatibility(before, target, now.nodes); // Formats can change during a rollout.
     return rules::restart_blocker(now, node);
   });
   if (before.running.sha256 == target.sha256) return; // An interrupted run had already started this restart.
+  if (!incompatibility.empty()) throw command_error(incompatibility);
   const auto query = fmt::format("sha256={}&timeout={}", target.sha256, timeout_.count());
   const auto response = queries_->post(action_path(rollback ? "rollback" : "apply", node, query), {});
   wait_until_clear([&] {

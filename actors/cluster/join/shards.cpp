@@ -3,6 +3,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
+#include "policies/store/interface/shard_map_format.hpp"
 #include <algorithm>
 #include <array>
 
@@ -75,7 +76,10 @@ json::object describe(const shards::shards_status& found, const registry& all) {
   for (auto& m : found.map.moves)
     moves.push_back(json::object{
         {"type", m.type}, {"from", m.from}, {"to", m.to}, {"phase", phases[static_cast<std::size_t>(m.phase)]}});
-  return {{"changes", found.map.changes}, {"shards", std::move(out)}, {"moves", std::move(moves)}};
+  return {{"changes", found.map.changes},
+          {"format", cluster::format_of(found.map)},
+          {"shards", std::move(out)},
+          {"moves", std::move(moves)}};
 }
 
 /// Returns the names in the request's list "hosts". It may be missing.

@@ -1,5 +1,6 @@
 #include "policies/api/json.hpp"
 #include "policies/store/interface/shard_map.hpp"
+#include "policies/store/interface/shard_map_format.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -12,8 +13,7 @@ namespace {
 
 namespace json = api::json;
 
-/// Format 2 adds volatile shards, 3 encrypted values, 4 the hosts of a shard and 5 keys from the keyring. A map is
-/// written in the lowest format that can hold it, so that older releases read what they can.
+/// Format 2 adds volatile shards, 3 encrypted values, 4 the hosts of a shard and 5 keys from the keyring.
 constexpr std::int64_t durable_format = 1, volatile_format = 2, encrypted_format = 3, hosts_format = 4,
                        keyring_format = 5;
 constexpr std::array<std::string_view, 3> phase_names{"begun", "copying", "placed"};
@@ -196,20 +196,23 @@ std::string read_encryption(const json::value& from, shard_map& to) {
 
 } // namespace
 
+std::int64_t format_of(const shard_map& map) {
+  if (map.encrypted && map.encrypted->needs_keyring) return keyring_format;
+  auto format = map.encrypted ? encrypted_format : durable_format;
+  for (const auto& s : map.shards) {
+    if (!s.hosts.empty()) return hosts_format;
+    if (s.in_memory) format = std::max(format, volatile_format);
+  }
+  return format;
+}
+
 std::string encode(const shard_map& map) {
   json::array shards, moves;
   json::object types;
-  auto format = durable_format;
   for (auto& s : map.shards) {
     json::object one{{"id", s.id}, {"founder", s.founder}};
-    if (s.in_memory) {
-      one["volatile"] = written(*s.in_memory);
-      format = std::max(format, volatile_format);
-    }
-    if (!s.hosts.empty()) {
-      one["hosts"] = json::array(s.hosts.begin(), s.hosts.end());
-      format = hosts_format;
-    }
+    if (s.in_memory) one["volatile"] = written(*s.in_memory);
+    if (!s.hosts.empty()) one["hosts"] = json::array(s.hosts.begin(), s.hosts.end());
     shards.push_back(std::move(one));
   }
   for (auto& [type, p] : map.types)
@@ -217,14 +220,13 @@ std::string encode(const shard_map& map) {
   for (auto& m : map.moves)
     moves.push_back(json::object{{"type", m.type}, {"from", m.from}, {"to", m.to},
                                  {"phase", phase_names[static_cast<std::size_t>(m.phase)]}, {"fence", m.fence}});
-  json::object out{{"format", format},
+  json::object out{{"format", format_of(map)},
                    {"changes", map.changes},
                    {"shards", std::move(shards)},
                    {"types", std::move(types)},
                    {"moves", std::move(moves)}};
   if (map.encrypted) {
     auto& e = *map.encrypted;
-    out["format"] = e.needs_keyring ? keyring_format : std::max(format, encrypted_format);
     out["encryption"] = json::object{{"key", e.key}, {"types", json::array(e.types.begin(), e.types.end())}};
   }
   return json::serialize(out);
@@ -237,7 +239,7 @@ tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
   if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
   strict in(value, "it");
   auto format = in.number("format", 0);
-  if (format < durable_format || format > keyring_format)
+  if (format < durable_format || format > newest_shard_map_format)
     return tl::make_unexpected(fmt::format("shard map: format {} is not supported by this version", format));
   shard_map map;
   map.changes = in.number("changes", 0);

@@ -59,6 +59,30 @@ TEST_F(upgrade_policy, rejects_version_skew_and_unreadable_formats) {
   EXPECT_THAT(incompatibility(ahead, v2, {ahead}), HasSubstr("cannot read store format 3"));
 }
 
+TEST_F(upgrade_policy, compares_the_shard_map_format_in_use_on_control_plane_nodes) {
+  const auto reading = [](std::int64_t format) {
+    return build{"0.1.0", std::to_string(format), {{"store", 2}, {shard_map_name, format}}};
+  };
+  for (auto& n : nodes) {
+    n.running = reading(6);
+    n.shard_map_format = 5;
+  }
+  EXPECT_EQ(incompatibility(nodes[1], reading(5), nodes), "");
+  EXPECT_THAT(incompatibility(nodes[1], reading(4), nodes), HasSubstr("cannot read shard map format 5"));
+  EXPECT_EQ(incompatibility(nodes[0], reading(4), nodes), "");
+  EXPECT_EQ(format_preventing_rollback(nodes[1], reading(7)), "shard map format 7");
+  EXPECT_EQ(format_preventing_rollback(nodes[0], reading(7)), "");
+}
+
+TEST_F(upgrade_policy, assumes_shard_map_format_4_for_a_build_that_reports_none) {
+  node ahead{.name = "d", .control_plane = true, .running = v2, .shard_map_format = 5};
+  ahead.running.formats[shard_map_name] = 5;
+  EXPECT_THAT(incompatibility(ahead, v1, {ahead, nodes[0]}), HasSubstr("is not known to read shard map format 5"));
+  EXPECT_EQ(incompatibility(ahead, v1, {ahead, nodes[1]}), "") << "a control-plane node runs that build";
+  ahead.shard_map_format = 4;
+  EXPECT_EQ(incompatibility(ahead, v1, {ahead}), "");
+}
+
 TEST_F(upgrade_policy, waits_for_every_other_store_member) {
   EXPECT_EQ(restart_blocker({nodes, {{"b", true, 5}}}, "c"), "");
   EXPECT_THAT(restart_blocker({nodes, {{"b", true, 5000}}}, "c"), HasSubstr("catching up"));
