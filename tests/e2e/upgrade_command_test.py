@@ -78,6 +78,8 @@ def test_a_rollout_stops_at_a_failure_rolls_back_and_resumes(c):
         def upgrade(*args, error=""):
             done = hosts[0].call(c.troupe, "upgrade", *args, "--data-dir", hosts[0].data, "-o", "json", seconds=600)
             expect(done.returncode == bool(error) and error in done.stderr, done.stderr)
+            left = [file for binary in fleet.programs.values() for file in binary.parent.glob("troupe.*")]
+            expect_equal([file for file in left if file.suffix != ".previous"], [])
             return [(n["name"], n["status"]) for n in json.loads(done.stdout or "{}").get("items", [])]
 
         def expect_binaries(*wanted):

@@ -69,6 +69,19 @@ json::object agent_status(agent_state& a) {
   return out;
 }
 
+/// A failure is only logged, so that it hides neither the result of the upgrade nor an earlier error.
+void discard_next(const installation& files) try { files.discard(); } catch (const std::exception& error) {
+  spdlog::warn("upgrade: cleanup_failed error=\"{}\"", error.what());
+}
+
+/// Like `run_trial`, but removes a new version that fails.
+bool try_version(const installation& files, slot candidate, std::chrono::seconds timeout) try {
+  return run_trial(files.binary(candidate), timeout);
+} catch (const std::exception&) {
+  if (candidate == slot::next) discard_next(files);
+  throw;
+}
+
 json::object change_installation(agent_state& a, std::string_view action, const json::object& request) {
   const auto number = [&](std::string_view key) {
     const auto value = text::parse_integer<std::uint32_t>(api::string_at(request, {key}));
@@ -80,6 +93,10 @@ json::object change_installation(agent_state& a, std::string_view action, const 
   if (action == "upload") {
     const auto bytes = text::decode_base64(api::string_at(request, {"data"}));
     a.files.receive(number("offset"), number("size"), bytes.value_or(""));
+    return {};
+  }
+  if (action == "discard") {
+    a.files.discard();
     return {};
   }
   const std::string sha256(api::string_at(request, {"sha256"}));
@@ -109,8 +126,9 @@ void start_agent(const restarter& process, int ready_fd) {
   const auto candidate = parts[0] == "next" ? slot::next : slot::previous;
   const std::chrono::seconds timeout(text::parse_integer<std::uint32_t>(parts[1]).value_or(0));
   try {
-    if (!run_trial(a.files.binary(candidate), timeout)) std::_Exit(0);
+    if (!try_version(a.files, candidate, timeout)) std::_Exit(0);
     a.files.activate(candidate);
+    discard_next(a.files); // A rollback moves the abandoned version there.
     spdlog::info("upgrade: installed");
     std::_Exit(process.restart(ready_fd, a.files.binary(slot::current).c_str()));
   } catch (const std::exception& error) {

@@ -105,12 +105,18 @@ int run_upgrade(const upgrade_settings& s) {
   std::vector<rollout_step> steps;
   for (const auto& node : unwrap(rules::plan_rollout(health.nodes, wanted)))
     steps.push_back({node, s.rollback && node.previous ? *node.previous : rules::build{{}, wanted.sha256}});
-  prepare_steps(s, cluster, steps, health.nodes, file);
+  try {
+    prepare_steps(s, cluster, steps, health.nodes, file);
+  } catch (const command_error&) {
+    cluster.discard_staged();
+    throw;
+  }
   std::string error;
   if (!s.dry_run)
     error = run_steps(s, cluster, steps);
   else if (!steps.empty())
     error = rules::restart_blocker(health, steps.front().node.name);
+  if (!error.empty()) cluster.discard_staged();
   print_steps(s, steps, error);
   if (!error.empty()) throw command_error(s.dry_run ? "the rollout would have to wait: " + error : error);
   return 0;

@@ -142,6 +142,11 @@ void installation::stage(const std::string& sha256) const {
   fs::rename(upload(), path(slot::next));
 }
 
+void installation::discard() const {
+  remove_entry(upload());
+  remove_entry(path(slot::next));
+}
+
 void installation::activate(slot s) const {
   const auto other = path(s == slot::next ? slot::previous : slot::next);
   remove_entry(other);

@@ -29,6 +29,8 @@ public:
   void receive(std::uint64_t offset, std::uint64_t size, std::string_view bytes) const;
   /// Verifies the upload and moves it to `slot::next`, unless that already has this checksum.
   void stage(const std::string& sha256) const;
+  /// Removes the upload and `slot::next`.
+  void discard() const;
   /// Atomically makes the content of the slot current. After a rollback there is no previous version, so that running
   /// the rollback again cannot undo it.
   void activate(slot s) const;

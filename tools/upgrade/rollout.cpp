@@ -79,6 +79,7 @@ policies::upgrade::build rollout::stage(const std::string& node, std::string_vie
     hold_lease(); // Two commands must not upload to a node at the same time.
     return std::string();
   });
+  staged_.insert(node);
   auto response = transfers_->post(path, {}); // An earlier run may have copied the file.
   if (!response) {
     for (std::size_t offset = 0; offset < file.size(); offset += chunk) {
@@ -89,6 +90,17 @@ policies::upgrade::build rollout::stage(const std::string& node, std::string_vie
     response = transfers_->post(path, {});
   }
   return rules::decode_build(unwrap(std::move(response)).at("staged").as_object());
+}
+
+void rollout::discard_staged() {
+  for (const auto& node : std::exchange(staged_, {})) {
+    try {
+      hold_lease(); // Without the Lease, the files may belong to another rollout.
+      unwrap(queries_->post(action_path("discard", node, ""), {}));
+    } catch (const command_error& error) {
+      fmt::print(stderr, "Warning: troupe.next may remain on {}: {}\n", node, error.what());
+    }
+  }
 }
 
 void rollout::hold_lease() {
@@ -152,6 +164,7 @@ void rollout::restart(const std::string& node, const policies::upgrade::build& t
                                     "details",
                                     target.version, after.failure.empty() ? "it was interrupted" : after.failure,
                                     after.running.version));
+  staged_.erase(node);
 }
 
 } // namespace troupe::tools::upgrade

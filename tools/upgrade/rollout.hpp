@@ -19,6 +19,8 @@ public:
                                                const std::string& sha256);
   /// Waits until the node can restart safely, and then until it is ready with `target` and the cluster is healthy.
   void restart(const std::string& node, const policies::upgrade::build& target, bool rollback);
+  /// Removes the copies of the file from the nodes that have not installed it. A failure is only a warning.
+  void discard_staged();
 
 private:
   /// Calls `blocker` until it returns an empty string. Failed requests are retried, because API servers restart too.
@@ -29,6 +31,7 @@ private:
   std::unique_ptr<api_client> transfers_, queries_; ///< With a long and a short timeout.
   std::chrono::seconds timeout_;
   std::string identity_, lease_version_;
+  std::set<std::string> staged_; ///< The nodes that may have a copy of the file that they do not run.
 };
 
 } // namespace troupe::tools::upgrade
