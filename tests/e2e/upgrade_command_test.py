@@ -91,6 +91,7 @@ def test_a_rollout_stops_at_a_failure_rolls_back_and_resumes(c):
         k.run("create", "clusterrolebinding", "inspector", "--clusterrole=inspector", "--user=jane")
         expect_in("Forbidden", k.fails("--as=jane", "create", "--raw", "/troupe/v1/upgrade/apply?node=host2", "-f", "/dev/null"))
         upgrade(good, "--sha256", "0" * 64, error="differs from --sha256")
+        upgrade(write_binary(home / "troupe.deb", b"!<arch>\ndebian-binary"), error="Install it with 'apt install'")
         upgrade(write_binary(home / "cut", old.read_bytes()[:4096]), error="does not run on this host")
         expect_equal(upgrade(good, "--dry-run"), [("host2", "pending"), ("host3", "pending"), ("host1", "pending")])
 
