@@ -53,6 +53,6 @@ def goes_on(k, archive):
 
 
 def test_what_an_earlier_release_wrote_is_taken_over(k):
-    expect(len(ARCHIVES) >= 4, "no data of earlier releases")
+    expect(len(ARCHIVES) >= 5, "no data of earlier releases")
     for archive in ARCHIVES:
         goes_on(k, archive)

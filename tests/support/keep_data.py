@@ -5,6 +5,7 @@
 With --volatile there is a volatile shard, which the map of shards tells in a format of its own.
 With --encrypted, ConfigMaps are encrypted like Secrets and the key is rotated once (shard map format 3).
 With --hosts, shard 1 is placed on a chosen host (shard map format 4).
+With --keyring, the keyring gets a second secret, which then encrypts the Secrets (shard map format 5).
 """
 
 import argparse
@@ -44,6 +45,7 @@ def main() -> int:
     parser.add_argument("--volatile", action="store_true")
     parser.add_argument("--encrypted", action="store_true")
     parser.add_argument("--hosts", action="store_true")
+    parser.add_argument("--keyring", action="store_true")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as home:
         data = pathlib.Path(home, "data")
@@ -68,6 +70,8 @@ def main() -> int:
             if options.encrypted:
                 troupe("store", "encryption", "enable", "--type", "secrets", "--type", "configmaps")
                 troupe("store", "encryption", "rotate")
+            if options.keyring:
+                troupe("rotate", "encryption-key", "--yes")
             kubectl("rollout", "status", "deployment/kept", "--timeout=60s")
             pathlib.Path(home, "join").write_text(troupe("token", "create", "--ttl", "0"))
             troupe("store", "snapshot", "save", "cluster.backup")
