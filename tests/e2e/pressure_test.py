@@ -56,6 +56,7 @@ def test_a_node_on_a_full_disk_starts_and_serves_deletes(k: Kubectl) -> None:
             own.run("delete", "configmap", "before")
             node.kill()
             fill()
+            node.flags += ["--max-pods", "50"]  # The node must save this in cluster.json.
             node.start()
             fill()
             own.run("delete", "configmap", "after")

@@ -4,6 +4,7 @@
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/machine.hpp"
@@ -70,6 +71,17 @@ bool write_json(const fs::path& file, const json::object& document) {
     return false;
   fs::rename(fresh, file, error);
   return !error;
+}
+
+/// A node must be able to start on a full disk, so the space then comes from the store's reserve.
+bool write_json_with_reserve(const fs::path& file, const json::object& document) {
+  constexpr std::uint64_t file_bytes_max = 64 << 10;
+  if (write_json(file, document)) return true;
+  if (errno != ENOSPC && errno != EDQUOT) return false;
+  std::optional<storage::engine::disk_reserve> reserve;
+  if (!storage::engine::has_disk_reserve()) reserve.emplace(file.parent_path() / "store");
+  storage::engine::release_from_reserve(file_bytes_max);
+  return write_json(file, document);
 }
 
 /// The CIDRs of the other clusters on this machine.
@@ -280,7 +292,7 @@ tl::expected<void, std::string> save_instance(const cluster_config& c) {
   auto file = fs::path(c.data_dir) / "cluster.json";
   auto document = describe(c);
   if (auto there = read_json(file); !there || *there != document)
-    if (!write_json(file, document))
+    if (!write_json_with_reserve(file, document))
       return tl::make_unexpected(fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
   if (geteuid() == 0) write_json(registry / (c.instance + ".json"), document);
   return {};
