@@ -137,6 +137,17 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         expect_equal(encryption_key(fleet, host)[:8], newest[:8])  # This half of the ID names the secret.
 
 
+def test_the_command_waits_for_a_server_that_restarts(c):
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts)
+        fleet.up(host).stop()
+        expect_in("cannot be reached", rotate(fleet, host, "ca", "--yes", "--timeout=1s").stderr)
+        command = host.start(c.troupe, "rotate", "status", "--data-dir", host.data)
+        command.says("Waiting for the API server")
+        fleet.again(host)
+        command.says("No rotation is in progress")
+
+
 def test_a_ca_with_a_path_length_limit_waits_for_clients(c):
     """Earlier releases created such a CA, and derived the encryption keys from its key."""
     with Hosts(1) as hosts:

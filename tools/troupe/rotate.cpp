@@ -21,6 +21,8 @@ using joining::key_kind;
 using joining::rotation_step;
 
 constexpr const char* keys_path = "/troupe/v1/keys";
+constexpr std::chrono::milliseconds poll_interval{200};
+constexpr std::chrono::seconds restart_limit{20};
 
 struct rotate_settings : cluster_choice {
   std::string timeout = "2m", grace = "90s";
@@ -40,8 +42,19 @@ api_result<json::object> exchange_keys(const rotate_settings& s, const json::obj
   return request != nullptr ? (*cluster)->post(keys_path, json::serialize(*request)) : (*cluster)->get(keys_path);
 }
 
+bool is_temporary(const api_error& error) { return error.code < 400 || error.code >= 429; }
+
+/// Waits for a server that is unavailable, because an interrupted rotation can be restarting it.
 json::object key_status(const rotate_settings& s) {
+  unwrap(find_cluster(s));
+  const auto deadline =
+      std::chrono::steady_clock::now() + std::min(duration_flag("--timeout", s.timeout), restart_limit);
   auto status = exchange_keys(s, nullptr);
+  if (!status && is_temporary(status.error())) fmt::print(stderr, "Waiting for the API server\n");
+  while (!status && is_temporary(status.error()) && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(poll_interval);
+    status = exchange_keys(s, nullptr);
+  }
   if (!status && status.error().code == 404)
     throw command_error("this API server does not support key rotation; upgrade the cluster first");
   return unwrap(std::move(status));
@@ -53,10 +66,10 @@ json::object roll_out(const rotate_settings& s, const rotation_step& step, json:
   auto deadline = std::chrono::steady_clock::now() + timeout;
   std::string pending, error;
   bool announced = false;
-  for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+  for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(poll_interval)) {
     const auto status = exchange_keys(s, &request);
     error = status ? "" : status.error().message;
-    if (!status && status.error().code >= 400 && status.error().code < 429) throw command_error(error);
+    if (!status && !is_temporary(status.error())) throw command_error(error);
     if (!status) continue;
     request.clear();
     if (!std::exchange(announced, true)) fmt::print(stderr, "{}\n", step.description);

@@ -202,8 +202,8 @@ class Host:
         return False
 
     def reaches(self, other):
-        """Whether they hear each other."""
-        return self.sends_to(other) and other.sends_to(self)
+        """Whether datagrams pass in both directions. A new link can need a second to come up, and another for ARP."""
+        return self.sends_to(other, 30) and other.sends_to(self, 30)
 
     def logs(self, lines=25):
         return "\n".join(f"--- {self.name}: {' '.join(p.command)}\n{p.tail(lines)}" for p in self.processes[-4:])
