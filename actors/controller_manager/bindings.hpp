@@ -35,6 +35,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding service_account();
 [[nodiscard]] binding root_certificate(std::string certificate);
 [[nodiscard]] binding resource_quota();
+[[nodiscard]] binding event_expiry();
 // Custom resources
 [[nodiscard]] binding definition_names();
 [[nodiscard]] binding definition_removal();

@@ -1,6 +1,7 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/controller_manager/certificates/root_certificate.hpp"
+#include "policies/controller_manager/event/event_expiry.hpp"
 #include "policies/controller_manager/namespace/namespace_deletion.hpp"
 #include "policies/controller_manager/resource_quota/resource_quota.hpp"
 #include "policies/controller_manager/service_account/service_account.hpp"
@@ -126,6 +127,17 @@ binding resource_quota() {
               },
           .more_types = countable_types,
           .keys_of = quota_type};
+}
+
+binding event_expiry() {
+  return {.name = "event-ttl",
+          .types = {controllers::events_type},
+          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
+                     const enqueue& add) { own_key(c, add); },
+          .plan =
+              [](const tables& view, const api::object_key& key, api::time_point now) {
+                return controllers::plan_event_expiry(view.of(controllers::events_type), key, now);
+              }};
 }
 
 } // namespace troupe::actors::controller

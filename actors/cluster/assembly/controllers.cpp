@@ -43,6 +43,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
                     controller::service_account,
                     controller::pod_gc,
                     controller::resource_quota,
+                    controller::event_expiry,
                     controller::role_aggregation,
                     controller::stateful_set,
                     controller::daemon_set,
