@@ -56,7 +56,11 @@ def test_a_new_cluster_starts_with_its_manifests_and_images(c):
         (manifests / ".team").rename(manifests / "team.yaml")
         wait_for("the event", lambda: "team.yaml: other users can change" in k.run("get", "events"))
         expect_not_in("team", k.names("configmaps"))
+        manifests.chmod(0o775)
         (manifests / "team.yaml").chmod(0o644)
+        wait_for("the directory's event", lambda: f"other users can change {manifests};" in k.run("get", "events"))
+        expect_not_in("team", k.names("configmaps"))
+        manifests.chmod(0o755)
         wait_for("the ConfigMap", lambda: "team" in k.names("configmaps"))
 
         node.stop()

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
+#include <optional>
 #include <set>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,13 +16,30 @@ namespace fs = std::filesystem;
 
 /// The files are applied with full permissions, so only a trusted owner may be able to change them. The group root is
 /// no exception: its members need not be root, and an ACL that lets another user write also shows as the group's bit.
-tl::expected<std::string, std::string> read_trusted_manifest(const fs::path& path) {
+bool is_trusted(const struct stat& status) {
+  return (status.st_uid == ::geteuid() || status.st_uid == 0) && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+/// A user who can write to a directory can add a link to any trusted file. Returns the first such directory, if any.
+std::optional<fs::path> untrusted_directory(fs::path directory, const fs::path& relative_file) {
+  for (const auto& name : relative_file) {
+    if (struct stat status{}; ::stat(directory.c_str(), &status) != 0 || !is_trusted(status)) return directory;
+    directory /= name;
+  }
+  return std::nullopt;
+}
+
+tl::expected<std::string, std::string> read_trusted_manifest(const fs::path& root, const fs::path& relative_file) {
+  if (const auto directory = untrusted_directory(root, relative_file))
+    return tl::unexpected(fmt::format("other users can change {}; change its owner to root and run 'chmod go-w' on it",
+                                      directory->string()));
+  const auto path = root / relative_file;
   constexpr off_t bytes_max = 64 << 20;
   const auto failed = [](const char* reason) { return tl::unexpected<std::string>(reason); };
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return failed(std::strerror(errno));
   if (!S_ISREG(status.st_mode)) return failed("not a regular file");
-  if ((status.st_uid != ::geteuid() && status.st_uid != 0) || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+  if (!is_trusted(status))
     return failed("other users can change the file; change its owner to root and run 'chmod go-w' on it");
   if (status.st_size > bytes_max) return failed("the file is larger than 64 MiB");
   std::string content(static_cast<std::size_t>(status.st_size), '\0');
@@ -42,8 +60,9 @@ public:
     for (const auto& path : paths(error)) {
       struct stat status{};
       ::stat(path.c_str(), &status);
-      out += fmt::format("{} {} {} {}.{}\n", path.string(), status.st_ino, status.st_size, status.st_ctim.tv_sec,
-                         status.st_ctim.tv_nsec);
+      out +=
+          fmt::format("{} {} {} {}.{} {}\n", path.string(), status.st_ino, status.st_size, status.st_ctim.tv_sec,
+                      status.st_ctim.tv_nsec, untrusted_directory(root_, path.lexically_relative(root_)).has_value());
     }
     return out + error.message();
   }
@@ -51,8 +70,10 @@ public:
   [[nodiscard]] std::vector<policies::cluster::manifest_file> read() const override {
     std::error_code error;
     std::vector<policies::cluster::manifest_file> out;
-    for (const auto& path : paths(error))
-      out.push_back({path.lexically_relative(root_).string(), read_trusted_manifest(path)});
+    for (const auto& path : paths(error)) {
+      const auto relative = path.lexically_relative(root_);
+      out.push_back({relative.string(), read_trusted_manifest(root_, relative)});
+    }
     if (error && exists()) out.push_back({root_.string(), tl::unexpected(error.message())});
     return out;
   }
