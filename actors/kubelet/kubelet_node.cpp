@@ -186,6 +186,9 @@ task<> kubelet_state::update_node_status() {
   if (stored)
     for (const auto& change : rules::extended_resource_changes(stored->status(), status))
       written["allocatable"].as_object().insert(change);
+  // The patch merges addresses by type, so it keeps an address that it does not mention.
+  if (facts.external_ip == "" && reported_at == api::time_point{})
+    written["addresses"].as_array().push_back(api::json::object{{"type", "ExternalIP"}, {"$patch", "delete"}});
   status_busy = api && (written != status || rules::node_status_due(reported, status, reported_at, now, every));
   if (!status_busy) co_return;
 

@@ -99,6 +99,10 @@ def test_pod_traffic_is_encrypted_and_crosses_nat(c):
         expect_equal(right.start(c.troupe, "down", "--data-dir", right.data, "--purge", "--force").wait(), 0)
         expect_equal(state(right), clean)
 
+        fleet.processes[left].stop()
+        fleet.start(left, "node", "--node-external-ip", "")
+        wait_for("the ExternalIP to be removed", lambda: "ExternalIP" not in str(node(left)["status"]["addresses"]))
+
         fleet.processes[spare].stop()
         [device] = [name for name in state(spare) if name.startswith("tr-") and name.endswith("-w")]
         spare.run("ip", "link", "delete", device)

@@ -75,7 +75,7 @@ void apply_node_options(policies::node::node_facts& facts, const node_options& o
   namespace node = policies::node;
   if (auto labels = node::parse_node_labels(options.labels.value_or(""))) facts.labels.merge(*labels);
   for (auto& taint : node::list_items(options.taints.value_or(""))) facts.taints.push_back(std::move(taint));
-  facts.external_ip = options.external_ip.value_or("");
+  facts.external_ip = options.external_ip;
   facts.pods_max = options.max_pods.value_or(facts.pods_max);
   const auto reserved = node::parse_reserved(options.all_reserved()).value_or(node::reserved_resources{});
   facts.reserved_milli_cpu = reserved.milli_cpu;

@@ -110,8 +110,8 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
                               const api::json::object& present, api::time_point now) {
   api::json::array addresses;
   for (auto& a : f.addresses) addresses.push_back(api::json::object{{"type", "InternalIP"}, {"address", a}});
-  if (!f.external_ip.empty())
-    addresses.push_back(api::json::object{{"type", "ExternalIP"}, {"address", f.external_ip}});
+  if (f.external_ip && !f.external_ip->empty())
+    addresses.push_back(api::json::object{{"type", "ExternalIP"}, {"address", *f.external_ip}});
   addresses.push_back(api::json::object{{"type", "Hostname"}, {"address", f.name}});
   std::int64_t in_pages = 0; // No other memory can be made of them.
   for (auto& [size, bytes] : f.huge_pages) in_pages += bytes;

@@ -33,7 +33,7 @@ struct node_facts {
   std::string arch = "amd64", kernel, os_image, machine_id, system_uuid, boot_id, runtime, version;
   std::uint16_t port = 10250;                          ///< of the kubelet's endpoint
   std::string pod_cidr;                                ///< empty: given by others or none
-  std::string external_ip;                             ///< Reported as ExternalIP unless it is empty
+  std::optional<std::string> external_ip;              ///< Reported as ExternalIP. An empty string removes that.
 };
 
 /// What the limits of its containers depend on.
