@@ -62,6 +62,9 @@ answer<v1::VersionResponse> client::call(const v1::VersionRequest& r) {
 answer<v1::StatusResponse> client::call(const v1::StatusRequest& r) {
   return ask(stubs_->runtime, &runtime_stub::Status, r);
 }
+answer<v1::RuntimeConfigResponse> client::call(const v1::RuntimeConfigRequest& r) {
+  return ask(stubs_->runtime, &runtime_stub::RuntimeConfig, r);
+}
 answer<v1::RunPodSandboxResponse> client::call(const v1::RunPodSandboxRequest& r) {
   return ask(stubs_->runtime, &runtime_stub::RunPodSandbox, r);
 }

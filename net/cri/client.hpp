@@ -34,6 +34,7 @@ public:
 
   answer<v1::VersionResponse> call(const v1::VersionRequest& r);
   answer<v1::StatusResponse> call(const v1::StatusRequest& r);
+  answer<v1::RuntimeConfigResponse> call(const v1::RuntimeConfigRequest& r);
   answer<v1::RunPodSandboxResponse> call(const v1::RunPodSandboxRequest& r);
   answer<v1::StopPodSandboxResponse> call(const v1::StopPodSandboxRequest& r);
   answer<v1::RemovePodSandboxResponse> call(const v1::RemovePodSandboxRequest& r);

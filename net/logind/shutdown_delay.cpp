@@ -1,5 +1,6 @@
 #include "net/logind/shutdown_delay.hpp"
 #include "net/asio/guard.hpp"
+#include "net/systemd/bus.hpp"
 #include <array>
 #include <atomic>
 #include <csignal>
@@ -10,7 +11,6 @@
 #include <fstream>
 #include <poll.h>
 #include <sys/eventfd.h>
-#include <systemd/sd-bus.h>
 #include <thread>
 #include <unistd.h>
 #include <utility>
@@ -20,34 +20,13 @@ namespace troupe::net::logind {
 namespace {
 
 using namespace std::chrono_literals;
+using systemd::bus_ptr, systemd::message_ptr, systemd::reply_error;
 
 constexpr auto* service = "org.freedesktop.login1";
 constexpr auto* path = "/org/freedesktop/login1";
 constexpr auto* manager = "org.freedesktop.login1.Manager";
 /// How long the service may take to read its settings again.
 constexpr auto reload_patience = 5s;
-
-class reply_error {
-public:
-  reply_error() = default;
-  ~reply_error() { sd_bus_error_free(&error_); }
-  reply_error(const reply_error&) = delete;
-  reply_error& operator=(const reply_error&) = delete;
-  sd_bus_error* get() { return &error_; }
-  [[nodiscard]] std::string text(int code) const {
-    return error_.message ? std::string(error_.message) : std::string(std::strerror(-code));
-  }
-
-private:
-  sd_bus_error error_ = SD_BUS_ERROR_NULL;
-};
-
-struct unref {
-  void operator()(sd_bus* b) const { sd_bus_flush_close_unref(b); }
-  void operator()(sd_bus_message* m) const { sd_bus_message_unref(m); }
-};
-using bus_ptr = std::unique_ptr<sd_bus, unref>;
-using message_ptr = std::unique_ptr<sd_bus_message, unref>;
 
 std::chrono::microseconds limit_of(sd_bus* bus) {
   std::uint64_t us = 0;
@@ -68,9 +47,8 @@ tl::expected<void, std::string> raise_limit(sd_bus* bus, const shutdown_delay::o
   file.close();
   if (!file) return tl::unexpected(fmt::format("cannot write {}", o.limit_file));
   reply_error error;
-  auto code = sd_bus_call_method(bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1",
-                                 "org.freedesktop.systemd1.Manager", "KillUnit", error.get(), nullptr, "ssi",
-                                 "systemd-logind.service", "all", SIGHUP);
+  auto code = sd_bus_call_method(bus, systemd::manager_service, systemd::manager_path, systemd::manager_interface,
+                                 "KillUnit", error.get(), nullptr, "ssi", "systemd-logind.service", "all", SIGHUP);
   if (code < 0) return tl::unexpected("cannot reload the configuration of systemd-logind: " + error.text(code));
   for (auto end = std::chrono::steady_clock::now() + reload_patience; limit_of(bus) < o.wanted;) {
     if (std::chrono::steady_clock::now() > end)

@@ -1,12 +1,13 @@
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/cri/network_file.hpp"
+#include "actors/runtime/cri/pod_cgroup.hpp"
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/network_switch.hpp"
 #include "net/owned/directory.hpp"
-#include "policies/runtime/interface/cgroup.hpp"
+#include "policies/runtime/slice.hpp"
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <csignal>
@@ -165,20 +166,23 @@ runtime::backend::outcome cri_backend::prepare_network() {
 
 runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
-  s.cgroup = oci::cgroup_root(config_.node.instance) + "/" + config.cgroup_parent;
+  const auto systemd = uses_systemd(client_, config.handler);
+  if (!systemd) return tl::unexpected(text_of(systemd.error()));
+  s.cgroup = *systemd ? oci::slice_path(config_.node.instance, config.cgroup_parent)
+                      : oci::cgroup_root(config_.node.instance) + "/" + config.cgroup_parent;
   if (!config.host_network)
     if (auto ready = prepare_network(); !ready) return tl::unexpected(ready.error());
   if (!config.log_directory.empty())
     if (auto done = files::make_directories(config.log_directory, runtime::log_mode); !done)
       return tl::unexpected(done.error());
-  if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return tl::unexpected(done.error());
+  if (auto done = apply_pod_cgroup(cgroups_, s.cgroup, config.limits); !done) return tl::unexpected(done.error());
   v1::RunPodSandboxRequest r;
   *r.mutable_config() = sandbox_message(config, config_.node.instance, s.cgroup);
   r.set_runtime_handler(config.handler);
   auto made = client_.call(r);
   if (!made) {
     network_.doubt();
-    return tl::unexpected(with_cgroup_driver_hint(text_of(made.error())));
+    return tl::unexpected(text_of(made.error()));
   }
   s.status.id = made->pod_sandbox_id();
   auto status = client_.call(sandbox_status_request(s.status.id));
@@ -213,7 +217,8 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
   v1::RemovePodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
   if (auto done = ignore_missing(client_.call(r)); !done) return done;
-  if (runtime::is_last_in_cgroup(where_.sandboxes(), s)) (void)cgroups_.remove({config_.node.instance, s.cgroup});
+  if (runtime::is_last_in_cgroup(where_.sandboxes(), s))
+    (void)remove_pod_cgroup(cgroups_, {config_.node.instance, s.cgroup});
   return net::owned::directory(where_.sandboxes()).remove(s.status.id);
 }
 
@@ -229,14 +234,14 @@ runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci
   if (auto fits = runtime::check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   // The pod gets room first, and becomes narrower last.
-  if (auto done = cgroups_.make(s.cgroup, oci::wider(before, wanted)); !done) return done;
+  if (auto done = apply_pod_cgroup(cgroups_, s.cgroup, oci::wider(before, wanted)); !done) return done;
   for (auto& c : containers) {
     auto r = container_request<v1::UpdateContainerResourcesRequest>(c.status.id);
     *r.mutable_linux() = resources_message(cgroups_.supported(c.status.config.limits), limits_.oom_score_min);
     if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
     if (auto done = save(c); !done) return done;
   }
-  if (auto done = cgroups_.make(s.cgroup, wanted); !done) return done;
+  if (auto done = apply_pod_cgroup(cgroups_, s.cgroup, wanted); !done) return done;
   return save(s);
 }
 
@@ -342,8 +347,9 @@ std::vector<std::string> cri_backend::purge_everything() {
   }
   for (auto& stay : network_.remove())
     left.push_back(stay);
-  for (auto& stay : cgroups_.remove(runtime::owned_cgroup::root_of(config_.node.instance)))
-    left.push_back("cgroup " + stay);
+  for (const auto root_of : {runtime::owned_cgroup::root_of, runtime::owned_cgroup::root_slice_of})
+    for (auto& stay : remove_pod_cgroup(cgroups_, root_of(config_.node.instance)))
+      left.push_back("cgroup " + stay);
   note(net::owned::directory(where_.run).remove_self());
   return left;
 }

@@ -1,6 +1,7 @@
 #include "actors/runtime/cri/messages.hpp"
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
+#include "policies/runtime/slice.hpp"
 #include "policies/runtime/spec.hpp"
 #include <algorithm>
 #include <array>
@@ -288,18 +289,9 @@ std::uint32_t process_of(const google::protobuf::Map<std::string, std::string>& 
 }
 
 std::string cgroup_of(const google::protobuf::Map<std::string, std::string>& info, const std::string& expected) {
-  const std::string reported(api::string_at(details(info), {"runtimeSpec", "linux", "cgroupsPath"}));
-  const auto parent = [](const std::string& path) { return path.substr(0, path.rfind('/')); };
-  return parent(reported) == parent(expected) ? reported : expected;
-}
-
-std::string with_cgroup_driver_hint(std::string error) {
-  if (error.find("for systemd cgroups") != std::string::npos)
-    return error + ": the runtime must use the cgroupfs driver; in containerd, set SystemdCgroup = false";
-  if (error.find("configured with systemd cgroup manager") != std::string::npos)
-    return error + ": the runtime must use the cgroupfs driver; in CRI-O, set cgroup_manager = \"cgroupfs\" and "
-                   "conmon_cgroup = \"pod\"";
-  return error;
+  const auto reported = oci::container_cgroup(expected.substr(0, expected.rfind('/')),
+                                              api::string_at(details(info), {"runtimeSpec", "linux", "cgroupsPath"}));
+  return reported.empty() ? expected : reported;
 }
 
 std::string network_of(const google::protobuf::Map<std::string, std::string>& info) {

@@ -37,9 +37,6 @@ void take_status(const v1::ContainerStatus& from, runtime::container_status& to)
 [[nodiscard]] runtime::sandbox_status sandbox_of(const v1::PodSandboxStatus& from);
 [[nodiscard]] std::vector<std::string> addresses_of(const v1::PodSandboxStatus& from);
 
-/// Adds the fix to the error with which a runtime that uses the systemd cgroup driver rejects a pod.
-[[nodiscard]] std::string with_cgroup_driver_hint(std::string error);
-
 /// The process of a container or sandbox, from the extra information that runtimes give; 0 if it is not there.
 [[nodiscard]] std::uint32_t process_of(const google::protobuf::Map<std::string, std::string>& info);
 /// The cgroup of a container, likewise. containerd names it "<id>" and CRI-O "crio-<id>". Returns `expected` unless the

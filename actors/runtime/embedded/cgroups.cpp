@@ -4,6 +4,7 @@
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "policies/runtime/interface/control_group.hpp"
+#include "policies/runtime/slice.hpp"
 #include <cerrno>
 #include <charconv>
 #include <fcntl.h>
@@ -39,9 +40,15 @@ owned_cgroup owned_cgroup::root_of(std::string_view instance) {
   return out;
 }
 
+owned_cgroup owned_cgroup::root_slice_of(std::string_view instance) {
+  owned_cgroup out;
+  if (root_of(instance)) out.path_ = oci::slice_root(instance);
+  return out;
+}
+
 owned_cgroup::owned_cgroup(std::string_view instance, std::string_view path) {
-  const auto root = root_of(instance);
-  if (path.starts_with(root.path_ + "/")) *this = root.child(path.substr(root.path_.size() + 1));
+  for (const auto& root : {root_of(instance), root_slice_of(instance)})
+    if (path.starts_with(root.path_ + "/")) *this = root.child(path.substr(root.path_.size() + 1));
 }
 
 owned_cgroup owned_cgroup::child(std::string_view name) const {
@@ -143,6 +150,10 @@ cgroups::outcome cgroups::enter(const std::string& path, int pid) const {
   for (auto* controller : {"cpu", "memory", "pids"})
     if (auto done = files::put(file(controller, path, "cgroup.procs"), text); !done) return done;
   return {};
+}
+
+bool cgroups::exists(const owned_cgroup& group) const {
+  return group && files::exists(file("pids", group.path(), ""));
 }
 
 std::vector<int> cgroups::processes(const owned_cgroup& group) const {

@@ -13,7 +13,9 @@ namespace troupe::actors::runtime {
 class owned_cgroup {
 public:
   [[nodiscard]] static owned_cgroup root_of(std::string_view instance);
-  /// A path that is not strictly below the root of the instance gives a value that names no cgroup.
+  /// The root of the instance's systemd slices.
+  [[nodiscard]] static owned_cgroup root_slice_of(std::string_view instance);
+  /// A path that is not strictly below a root of the instance gives a value that names no cgroup.
   owned_cgroup(std::string_view instance, std::string_view path);
 
   [[nodiscard]] owned_cgroup child(std::string_view name) const;
@@ -44,6 +46,7 @@ public:
   [[nodiscard]] outcome make(const std::string& path, const policies::oci::resources& limits) const;
   /// Puts a process into the group.
   [[nodiscard]] outcome enter(const std::string& path, int pid) const;
+  [[nodiscard]] bool exists(const owned_cgroup& group) const;
   /// The PIDs in the cgroup and in those below it.
   [[nodiscard]] std::vector<int> processes(const owned_cgroup& group) const;
   /// Sends SIGKILL to these processes. Returns false if some remain after the timeout.

@@ -60,6 +60,9 @@ TEST_F(cgroups_test, only_cgroups_below_the_root_of_the_instance_can_be_named) {
     EXPECT_TRUE(fs::exists(mount / "pids/kubepods-ab/pod1")) << path;
   }
   EXPECT_FALSE(owned_cgroup::root_of("a/.."));
+  EXPECT_TRUE(owned_cgroup("a", "/kubepods_a.slice/kubepods_a-pod1.slice"));
+  EXPECT_FALSE(owned_cgroup("a", "/kubepods_a.slice/../system.slice"));
+  EXPECT_FALSE(owned_cgroup("a", "/kubepods.slice/kubepods-pod1.slice"));
   const auto pids = c.processes({"a", "/kubepods-a/pod1"});
   EXPECT_EQ(std::set<int>(pids.begin(), pids.end()), (std::set<int>{10, 11, 12}));
   EXPECT_EQ(c.children(owned_cgroup::root_of("a")), std::set<std::string>{"pod1"});

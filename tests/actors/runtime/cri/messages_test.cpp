@@ -1,5 +1,6 @@
 #include "actors/runtime/cri/image_import.hpp"
 #include "actors/runtime/cri/messages.hpp"
+#include "actors/runtime/cri/pod_cgroup.hpp"
 #include "actors/runtime/cri/remote_session.hpp"
 #include <gmock/gmock.h>
 
@@ -110,10 +111,15 @@ TEST(cri_messages, the_runtime_names_the_cgroup_of_a_container_within_its_pod) {
   EXPECT_EQ(cgroup_of(info, "/kubepods-a/pod2/c1"), "/kubepods-a/pod2/c1");
 }
 
-TEST(cri_messages, a_systemd_cgroup_driver_error_names_the_setting) {
-  EXPECT_TRUE(with_cgroup_driver_hint("expected cgroupsPath for systemd cgroups").ends_with("SystemdCgroup = false"));
-  EXPECT_TRUE(with_cgroup_driver_hint("cri-o configured with systemd cgroup manager").ends_with("= \"pod\""));
-  EXPECT_EQ(with_cgroup_driver_hint("no space left"), "no space left");
+TEST(cri_messages, containerd_has_a_cgroup_driver_for_each_handler) {
+  google::protobuf::Map<std::string, std::string> info;
+  EXPECT_EQ(handler_uses_systemd(info, ""), std::nullopt);
+  info["config"] = R"({"containerd":{"defaultRuntimeName":"runc",
+    "runtimes":{"runc":{"options":{"SystemdCgroup":true}},"crun":{"options":null}}}})";
+  EXPECT_EQ(handler_uses_systemd(info, ""), true);
+  EXPECT_EQ(handler_uses_systemd(info, "crun"), false);
+  info["config"] = R"({"sandboxImage":"pause"})";
+  EXPECT_EQ(handler_uses_systemd(info, ""), std::nullopt);
 }
 
 TEST(cri_messages, errors_read_as_users_of_kubernetes_know_them) {

@@ -1,0 +1,23 @@
+#pragma once
+#include "actors/runtime/embedded/cgroups.hpp"
+#include "net/cri/client.hpp"
+
+/// The cgroups of pods in a CRI runtime. They are systemd slices if the runtime uses the systemd cgroup driver.
+namespace troupe::actors::cri {
+
+/// Reads the driver of a handler from containerd's verbose status. Returns nothing for other runtimes.
+[[nodiscard]] std::optional<bool> handler_uses_systemd(const google::protobuf::Map<std::string, std::string>& info,
+                                                       const std::string& handler);
+
+/// Whether the runtime uses the systemd cgroup driver for pods with this handler.
+[[nodiscard]] net::cri::answer<bool> uses_systemd(net::cri::client& client, const std::string& handler);
+
+/// Creates the cgroup if it is missing, and sets its limits.
+[[nodiscard]] runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
+                                                         const policies::oci::resources& limits);
+
+/// Removes the cgroup and those below it. Returns a description of everything that remains.
+[[nodiscard]] std::vector<std::string> remove_pod_cgroup(const runtime::cgroups& groups,
+                                                         const runtime::owned_cgroup& group);
+
+} // namespace troupe::actors::cri
