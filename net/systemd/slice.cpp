@@ -16,7 +16,8 @@ constexpr std::chrono::seconds job_timeout{30};
 tl::expected<bus_ptr, std::string> connect_to_bus() {
   sd_bus* bus = nullptr;
   if (const int code = sd_bus_open_system(&bus); code < 0)
-    return tl::unexpected(fmt::format("cannot connect to the system bus: {}", std::strerror(-code)));
+    return tl::unexpected(
+        fmt::format("cannot connect to the system bus: {}; install and start dbus", std::strerror(-code)));
   return bus_ptr(bus);
 }
 
@@ -28,7 +29,7 @@ outcome await_job(sd_bus* bus, sd_bus_message* reply) {
   for (std::uint32_t id = 0; sd_bus_get_property_trivial(bus, manager_service, job, "org.freedesktop.systemd1.Job",
                                                          "Id", nullptr, 'u', &id) >= 0;) {
     if (std::chrono::steady_clock::now() > deadline)
-      return tl::unexpected<std::string>("systemd did not finish in time");
+      return tl::unexpected<std::string>("systemd did not finish in time; see 'systemctl list-jobs'");
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   return {};

@@ -41,7 +41,6 @@ std::map<std::string, std::uint64_t> slice_properties(cgroup_version version, co
     const auto period = limits.cpu_period_us > 0 ? limits.cpu_period_us : second_us / 10;
     const auto per_second = limits.cpu_quota_us * second_us / period;
     out["CPUQuotaPerSecUSec"] = (per_second + percent_us - 1) / percent_us * percent_us;
-    out["CPUQuotaPeriodUSec"] = period;
   }
   if (limits.memory_limit_bytes > 0) out[v1 ? "MemoryLimit" : "MemoryMax"] = limits.memory_limit_bytes;
   if (limits.swap_limit_bytes >= 0 && !v1) out["MemorySwapMax"] = limits.swap_limit_bytes;

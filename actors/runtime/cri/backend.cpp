@@ -182,7 +182,8 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
   auto made = client_.call(r);
   if (!made) {
     network_.doubt();
-    return tl::unexpected(text_of(made.error()));
+    release_cgroup(s);
+    return tl::unexpected(with_cgroup_driver_hint(text_of(made.error())));
   }
   s.status.id = made->pod_sandbox_id();
   auto status = client_.call(sandbox_status_request(s.status.id));
@@ -217,9 +218,14 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
   v1::RemovePodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
   if (auto done = ignore_missing(client_.call(r)); !done) return done;
-  if (runtime::is_last_in_cgroup(where_.sandboxes(), s))
-    (void)remove_pod_cgroup(cgroups_, {config_.node.instance, s.cgroup});
+  release_cgroup(s);
   return net::owned::directory(where_.sandboxes()).remove(s.status.id);
+}
+
+void cri_backend::release_cgroup(const sandbox_record& s) {
+  if (!runtime::is_last_in_cgroup(where_.sandboxes(), s)) return;
+  for (const auto& left : remove_pod_cgroup(cgroups_, {config_.node.instance, s.cgroup}))
+    spdlog::warn("runtime: cgroup_not_removed why=\"{}\"", left);
 }
 
 bool cri_backend::sandbox_lives(const sandbox_record& s) {

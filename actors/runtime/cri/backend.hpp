@@ -88,6 +88,8 @@ private:
   outcome save(const sandbox_record& s) const;
   outcome save(const container_record& c) const;
   outcome prepare_network();
+  /// Removes the pod's cgroup unless another sandbox uses it.
+  void release_cgroup(const sandbox_record& s);
   void remove_own_network_file();
   void look_after(const std::string& id, process p);
   void forget(const std::string& id);

@@ -36,6 +36,11 @@ net::cri::answer<bool> uses_systemd(net::cri::client& client, const std::string&
   return config->has_linux() && config->linux().cgroup_driver() == net::cri::v1::SYSTEMD;
 }
 
+std::string with_cgroup_driver_hint(std::string error) {
+  if (error.find("configured with systemd cgroup manager") == std::string::npos) return error;
+  return error + R"(; upgrade CRI-O to 1.28 or later, or set cgroup_manager = "cgroupfs" and conmon_cgroup = "pod")";
+}
+
 runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
                                            const policies::oci::resources& limits) {
   if (policies::oci::is_slice(path)) {

@@ -12,6 +12,9 @@ namespace troupe::actors::cri {
 /// Whether the runtime uses the systemd cgroup driver for pods with this handler.
 [[nodiscard]] net::cri::answer<bool> uses_systemd(net::cri::client& client, const std::string& handler);
 
+/// Adds the solution to the error of a CRI-O that uses the systemd driver, but is too old to report that.
+[[nodiscard]] std::string with_cgroup_driver_hint(std::string error);
+
 /// Creates the cgroup if it is missing, and sets its limits.
 [[nodiscard]] runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
                                                          const policies::oci::resources& limits);

@@ -12,7 +12,7 @@ namespace troupe::actors::runtime {
 
 namespace {
 
-constexpr std::string_view root = "/kubepods-", pod = "/pod";
+constexpr std::string_view root = "/kubepods-", slice_root = "/kubepods_", pod = "/pod";
 
 std::string content(const std::filesystem::path& file) {
   std::ifstream in(file);
@@ -21,9 +21,27 @@ std::string content(const std::filesystem::path& file) {
   return text.str();
 }
 
+/// Parses "<instance>.slice/.../<parents>-pod<uid>.slice/<prefix>-<container>.scope".
+std::optional<living_container> container_in_slice(std::string_view path) {
+  constexpr std::string_view pod_prefix = "-pod", slice = ".slice/";
+  const auto pod_at = path.find(pod_prefix), pod_end = path.find(slice, pod_at), id_end = path.find(".scope", pod_end);
+  if (id_end == std::string_view::npos) return std::nullopt;
+  const auto uid_at = pod_at + pod_prefix.size(), id_at = path.rfind('-', id_end) + 1;
+  living_container out;
+  out.instance = path.substr(0, path.find(slice));
+  out.pod_uid = path.substr(uid_at, pod_end - uid_at);
+  std::ranges::replace(out.pod_uid, '_', '-');
+  out.id = path.substr(id_at, id_end - id_at);
+  return out;
+}
+
 } // namespace
 
 std::optional<living_container> container_of(std::string_view cgroup) {
+  if (const auto at = cgroup.find(slice_root); at != std::string_view::npos) {
+    const auto path = cgroup.substr(at + slice_root.size());
+    return container_in_slice(path.substr(0, path.find('\n')));
+  }
   // "/kubepods-<instance>/<class>/pod<uid>/<container>", in one line for each hierarchy; all say the same.
   auto at = cgroup.find(root);
   if (at == cgroup.npos) return std::nullopt;

@@ -15,6 +15,17 @@ TEST(living_containers, a_process_is_known_by_its_control_group) {
     EXPECT_FALSE(container_of(other)) << other;
 }
 
+TEST(living_containers, a_process_is_known_by_its_systemd_scope) {
+  const std::string pod = "0::/kubepods_a1.slice/kubepods_a1-burstable.slice/kubepods_a1-burstable-podu_1.slice";
+  for (const auto* scope : {"/cri-containerd-c9.scope\n", "/crio-c9.scope/container\n"}) {
+    const auto c = container_of(pod + scope);
+    ASSERT_TRUE(c) << scope;
+    EXPECT_EQ(std::tuple(c->instance, c->pod_uid, c->id), std::tuple("a1", "u-1", "c9"));
+  }
+  EXPECT_FALSE(container_of(pod + "\n"));
+  EXPECT_FALSE(container_of("0::/kubepods_a1.slice\n"));
+}
+
 TEST(living_containers, live_as_long_as_the_first_process) {
   EXPECT_TRUE(is_first("Name:\thttpd\nNSpid:\t4711\t52\t1\nThreads:\t1\n"));
   EXPECT_FALSE(is_first("Name:\thttpd\nNSpid:\t4711\t52\t11\n"));

@@ -1,4 +1,5 @@
 #include "net/logind/shutdown_delay.hpp"
+#include "tests/support/private_bus.hpp"
 #include <atomic>
 #include <condition_variable>
 #include <cstdlib>
@@ -9,8 +10,6 @@
 #include <gtest/gtest.h>
 #include <mutex>
 #include <poll.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <systemd/sd-bus.h>
 #include <thread>
 #include <unistd.h>
@@ -25,7 +24,7 @@ using namespace std::chrono_literals;
 class bus_of_ours : public ::testing::Test {
 protected:
   std::string folder = ::testing::TempDir() + "logind-" + std::to_string(getpid());
-  pid_t daemon = 0;
+  private_bus daemon{folder};
   std::thread thread;
   std::atomic<bool> over = false;
   std::atomic<int> announce = -1; ///< a signal to send: 1 for a shutdown, 0 for its end
@@ -33,24 +32,6 @@ protected:
   int waits = -1; ///< our end of the lock
 
   void SetUp() override {
-    std::filesystem::create_directories(folder);
-    auto address = "unix:path=" + folder + "/bus";
-    std::ofstream(folder + "/bus.conf")
-        << "<busconfig><type>system</type><listen>" << address
-        << "</listen><policy context='default'><allow send_destination='*' eavesdrop='true'/><allow eavesdrop='true'/>"
-           "<allow own='*'/><allow user='*'/></policy></busconfig>";
-    auto config = "--config-file=" + folder + "/bus.conf";
-    int ready[2] = {};
-    ASSERT_EQ(pipe(ready), 0);
-    auto say = "--print-address=" + std::to_string(ready[1]);
-    std::string name = "dbus-daemon", stay = "--nofork";
-    char* arguments[] = {name.data(), config.data(), stay.data(), say.data(), nullptr};
-    ASSERT_EQ(posix_spawnp(&daemon, "dbus-daemon", nullptr, nullptr, arguments, environ), 0);
-    close(ready[1]);
-    char letter = 0;
-    EXPECT_EQ(read(ready[0], &letter, 1), 1) << "no bus";
-    close(ready[0]);
-    setenv("DBUS_SYSTEM_BUS_ADDRESS", address.c_str(), 1);
     sd_bus* bus = nullptr;
     ASSERT_GE(sd_bus_open_system(&bus), 0);
     static const sd_bus_vtable login[] = {
@@ -72,12 +53,7 @@ protected:
   void TearDown() override {
     over = true;
     if (thread.joinable()) thread.join();
-    if (daemon != 0) {
-      kill(daemon, SIGTERM);
-      waitpid(daemon, nullptr, 0);
-    }
     if (waits >= 0) close(waits);
-    std::filesystem::remove_all(folder);
   }
   void serve(sd_bus* bus) {
     while (!over) {

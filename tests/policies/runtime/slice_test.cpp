@@ -28,8 +28,7 @@ TEST(slice, limits_become_the_properties_of_the_cgroup_version) {
 TEST(slice, the_cpu_quota_is_rounded_up_to_a_percent) {
   resources limits;
   limits.cpu_quota_us = 10'100;
-  EXPECT_EQ(slice_properties(cgroup_version::v2, limits),
-            (unit_properties{{"CPUQuotaPerSecUSec", 110'000}, {"CPUQuotaPeriodUSec", 100'000}}));
+  EXPECT_EQ(slice_properties(cgroup_version::v2, limits), (unit_properties{{"CPUQuotaPerSecUSec", 110'000}}));
 }
 
 TEST(slice, a_container_is_a_scope_in_the_slice_of_its_pod) {

@@ -122,6 +122,11 @@ TEST(cri_messages, containerd_has_a_cgroup_driver_for_each_handler) {
   EXPECT_EQ(handler_uses_systemd(info, ""), std::nullopt);
 }
 
+TEST(cri_messages, an_old_crio_with_the_systemd_driver_gets_a_hint) {
+  EXPECT_TRUE(with_cgroup_driver_hint("cri-o configured with systemd cgroup manager, but").ends_with("= \"pod\""));
+  EXPECT_EQ(with_cgroup_driver_hint("no such image"), "no such image");
+}
+
 TEST(cri_messages, errors_read_as_users_of_kubernetes_know_them) {
   EXPECT_EQ(error_text(5, "image not found"), "rpc error: code = NotFound desc = image not found");
   EXPECT_EQ(error_text(99, "x"), "rpc error: code = Code(99) desc = x");

@@ -1,0 +1,1 @@
+troupe_test(net_systemd_test LINKS net PkgConfig::SYSTEMD)
