@@ -6,6 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/events/reminder.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/network_policy/planner.hpp"
@@ -40,6 +41,7 @@ struct enforcer_state {
   void changed(const informer::update& u);
   void settle();
   void write();
+  void report_skipped(const api::object& policy);
   void report_limited();
   void check();
   void answered(bool was_write, bool there);
@@ -54,11 +56,12 @@ struct enforcer_state {
   model::planner plan;
   std::set<model::input> synced;
   std::set<api::object_key> limited; ///< as last reported
-  bool known = false;                ///< the kernel holds what was taken from the plan
-  bool dirty = false;                ///< the plan may have something new
-  bool asking = false;               ///< the kernel actor has a request: the next one waits
-  bool armed = false;                ///< a timer for `write` runs
-  bool watching = false;             ///< one for `check` does
+  events::reminder reminder;
+  bool known = false;    ///< the kernel holds what was taken from the plan
+  bool dirty = false;    ///< the plan may have something new
+  bool asking = false;   ///< the kernel actor has a request: the next one waits
+  bool armed = false;    ///< a timer for `write` runs
+  bool watching = false; ///< one for `check` does
   caf::timespan retry_after{0};
 };
 
@@ -74,12 +77,7 @@ void enforcer_state::changed(const informer::update& u) {
     plan.put(what, (c.after ? c.after : c.before)->key(), c.after);
   if (what == model::input::policies)
     for (auto& c : u.changes)
-      if (auto skipped = c.after ? model::read_policy(*c.after).skipped_rules : 0)
-        events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, *c.after, true,
-                       "TooManyRules",
-                       fmt::format("{} rules allow no traffic, because the policy has too many combinations of peers "
-                                   "and ports; split it into smaller policies",
-                                   skipped));
+      if (c.after) report_skipped(*c.after);
   synced.insert(what);
   if (known && !kernel && plan.objects(model::input::policies).empty()) return;
   dirty = true;
@@ -96,6 +94,15 @@ template <class... Ts> void enforcer_state::ask_kernel(bool is_write, Ts&&... xs
   asking = true;
   self->request(kernel, config.kernel_timeout, std::forward<Ts>(xs)...)
       .then([this, is_write](bool there) { answered(is_write, there); }, [this](caf::error& e) { failed(e); });
+}
+
+void enforcer_state::report_skipped(const api::object& policy) {
+  if (const auto skipped = model::read_policy(policy).skipped_rules)
+    events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, policy, true,
+                   "TooManyRules",
+                   fmt::format("{} rules allow no traffic, because the policy has too many combinations of peers and "
+                               "ports; split it into smaller policies",
+                               skipped));
 }
 
 void enforcer_state::report_limited() {
@@ -128,7 +135,13 @@ void enforcer_state::check() {
   watching = static_cast<bool>(kernel);
   if (!watching) return;
   self->delayed_send(self, config.check, status_atom::value);
-  if (known && !asking && !armed) ask_kernel(false, status_atom::value);
+  if (!known || asking || armed) return;
+  ask_kernel(false, status_atom::value);
+  if (!reminder.is_due_after(config.check)) return;
+  for (const auto& policy : plan.objects(model::input::policies))
+    report_skipped(*policy);
+  limited.clear();
+  report_limited();
 }
 
 void enforcer_state::answered(bool was_write, bool there) {

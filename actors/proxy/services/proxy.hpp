@@ -4,6 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/framework/events/reminder.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/proxy/services/config.hpp"
@@ -45,6 +46,7 @@ struct proxy_state {
   policies::services::reserved_addresses reserved;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
   std::map<api::object_key, std::map<std::string, std::string>> problems; ///< those that already have an event
+  events::reminder reminder;
   bool services_synced = false, slices_synced = false, nodes_synced = false;
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; without those labelled as headless
   std::set<api::object_key> dirty; ///< services whose rules may have changed
@@ -63,6 +65,7 @@ private:
   void update_local_node();
   void update_reserved();
   std::size_t plan_service(const api::object_key& key);
+  void report_problems(const api::object_key& key);
   void touch_service(const informer::change& c);
   void touch_slice(const informer::change& c);
 };

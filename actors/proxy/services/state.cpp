@@ -180,9 +180,7 @@ std::size_t proxy_state::plan_service(const api::object_key& key) {
   if (next.problems.empty()) {
     problems.erase(key);
   } else if (recorder && std::exchange(problems[key], next.problems) != next.problems) {
-    for (auto& [reason, message] : next.problems)
-      events::record(recorder, events::host_identity{config.node_name, config.has_node}.user(), "service-proxy",
-                     config.node_name, *service, true, reason, message);
+    report_problems(key);
   }
   std::size_t entries = 0;
   for (auto& [front, route] : next.routes)
@@ -190,6 +188,14 @@ std::size_t proxy_state::plan_service(const api::object_key& key) {
   health.set(key, std::move(check));
   routes.replace(key, std::move(next));
   return entries;
+}
+
+void proxy_state::report_problems(const api::object_key& key) {
+  const auto service = services.find(key);
+  if (!service) return;
+  for (const auto& [reason, message] : problems.at(key))
+    events::record(recorder, events::host_identity{config.node_name, config.has_node}.user(), "service-proxy",
+                   config.node_name, *service, true, reason, message);
 }
 
 void proxy_state::flush() {
@@ -231,6 +237,9 @@ void proxy_state::write(bool replace) {
 void proxy_state::check() {
   health.open_missing();
   status->open_ports();
+  if (reminder.is_due_after(config.check))
+    for (const auto& entry : problems)
+      report_problems(entry.first);
   if (!known || writing) return;
   self->request(kernel, config.kernel_timeout, status_atom::value)
       .then(

@@ -80,5 +80,19 @@ TEST_F(enforcer_test, a_table_that_is_lost_or_refused_is_written_whole) {
   EXPECT_FALSE(jobs[2].before);
 }
 
+TEST_F(enforcer_test, a_warning_is_repeated_before_its_event_expires) {
+  api::json::array peers, ports;
+  for (int i = 1; i <= 101; ++i) {
+    peers.push_back(api::json::object{{"podSelector", {{"matchLabels", {{"n", std::to_string(i)}}}}}});
+    ports.push_back(api::json::object{{"port", i}});
+  }
+  auto large = policy->body();
+  large["spec"] = {{"ingress", api::json::array{api::json::object{{"from", peers}, {"ports", ports}}}}};
+  update(model::policies_type, true, {{{}, api::object::parse(api::json::serialize(large))}});
+  EXPECT_EQ(reasons, std::vector<std::string>(1, "TooManyRules"));
+  pass(31min);
+  EXPECT_EQ(reasons, std::vector<std::string>(2, "TooManyRules"));
+}
+
 } // namespace
 } // namespace troupe::actors::network_policy

@@ -236,5 +236,21 @@ TEST_F(proxy_test, port_53_of_the_dns_address_leads_to_the_dns_server_without_an
               (net::nftables::endpoint{0x0a60000a, 40053}));
 }
 
+TEST_F(proxy_test, a_warning_is_repeated_before_its_event_expires) {
+  auto reasons = std::make_shared<std::vector<std::string>>();
+  const auto recorder = own(sys.spawn([reasons]() -> caf::behavior {
+    return {[reasons](event_atom, const shared<events::report>& r) { reasons->push_back(r->what.reason); }};
+  }));
+  actors::notify(dir, offer_atom::value, std::string("events"), caf::actor_cast<caf::strong_actor_ptr>(recorder));
+  start();
+  auto thief = service("thief", "10.96.0.20")->body();
+  thief["spec"].as_object()["externalIPs"] = api::json::array{"10.96.0.9"};
+  update(services, false, {{{}, api::object::parse(api::json::serialize(thief))}});
+  pass(20ms);
+  EXPECT_EQ(*reasons, std::vector<std::string>(1, "AddressReserved"));
+  pass(31min);
+  EXPECT_EQ(*reasons, std::vector<std::string>(2, "AddressReserved"));
+}
+
 } // namespace
 } // namespace troupe::actors::proxy
