@@ -100,7 +100,9 @@ def test_pod_traffic_is_encrypted_and_crosses_nat(c):
         expect_equal(state(right), clean)
 
         fleet.processes[left].stop()
-        fleet.start(left, "node", "--node-external-ip", "")
+        failed = left.start(c.troupe, "node", "--data-dir", left.data, "--node-external-ip", "", "--etcd-listen", "127.0.0.1:1")
+        expect_equal(failed.wait(), 1)
+        fleet.start(left, "node")
         wait_for("the ExternalIP to be removed", lambda: "ExternalIP" not in str(node(left)["status"]["addresses"]))
 
         fleet.processes[spare].stop()

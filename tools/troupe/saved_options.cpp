@@ -24,6 +24,8 @@ api::json::object encode_options(const node_options& options) {
   api::json::object out;
   for (const auto& [key, member] : saved_lists)
     if (const auto& list = options.*member; list && !list->empty()) out[key] = *list;
+  // An empty value is saved too, because the address must be removed from the Node even if this start fails.
+  if (options.external_ip) out["externalIP"] = *options.external_ip;
   if (options.max_pods) out["maxPods"] = *options.max_pods;
   return out;
 }
