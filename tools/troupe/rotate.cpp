@@ -50,7 +50,8 @@ json::object key_status(const rotate_settings& s) {
   const auto deadline =
       std::chrono::steady_clock::now() + std::min(duration_flag("--timeout", s.timeout), restart_limit);
   auto status = exchange_keys(s, nullptr);
-  if (!status && is_temporary(status.error())) fmt::print(stderr, "Waiting for the API server\n");
+  if (!status && is_temporary(status.error()))
+    fmt::print(stderr, "Waiting for the API server: {}\n", status.error().message);
   while (!status && is_temporary(status.error()) && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(poll_interval);
     status = exchange_keys(s, nullptr);
