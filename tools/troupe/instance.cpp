@@ -73,7 +73,7 @@ bool write_json(const fs::path& file, const json::object& document) {
   return !error;
 }
 
-/// A node must be able to start on a full disk, so the space then comes from the store's reserve.
+/// A control-plane node must be able to start on a full disk, so the space then comes from the store's reserve.
 bool write_json_with_reserve(const fs::path& file, const json::object& document) {
   constexpr std::uint64_t file_bytes_max = 64 << 10;
   if (write_json(file, document)) return true;
