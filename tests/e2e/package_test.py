@@ -1,5 +1,6 @@
 """The program as a package has it: installed to a prefix, run as a service, and what shells and man(1) know of it."""
 
+import fnmatch
 import gzip
 import os
 import pathlib
@@ -44,11 +45,18 @@ class Service:
             self.ear.close()
 
 
-def taken_by_purge(data: str) -> list[str]:
-    """What a purge of the package would remove from a data directory."""
+def taken_by_purge(names: list[str]) -> list[str]:
+    """Returns the entries of a data directory that a purge of the package would remove."""
     script = (ROOT / "tools/package/debian/postrm").read_text()
-    patterns = script.partition("rm -rf --one-file-system ")[2].partition("\n")[0].split()
-    return sorted({f.name for pattern in patterns for f in pathlib.Path(data).glob(pattern)})
+    patterns = script.partition("for entry in ")[2].partition(";")[0].split()
+    return sorted(name for name in names if any(fnmatch.fnmatch(name, pattern) for pattern in patterns))
+
+
+def test_a_purge_of_the_package_keeps_only_the_users_files(k):
+    section = (ROOT / "docs/reference/files.md").read_text().partition("## Data directory")[2].partition("\n## ")[0]
+    first_cells = " ".join(re.findall(r"^\| (`.*?) \|", section, re.MULTILINE))
+    names = set(re.findall(r"`([^`/]+)[^`]*`", first_cells))
+    expect_equal(names - set(taken_by_purge(names)), {"certs.d", "config.json", "replaced-<time>", "seccomp", "volumes"})
 
 
 def test_a_service_takes_over_and_says_when_it_is_ready(k):
@@ -63,7 +71,7 @@ def test_a_service_takes_over_and_says_when_it_is_ready(k):
             expect_equal(service.status(), "STATUS=ready")
             expect_in(f"taking over from process {by_hand}", service.log.read_text())
             expect_equal(int(pathlib.Path(data, "lock").read_text()), service.process.pid)
-            expect_equal(taken_by_purge(data), sorted(os.listdir(data)))
+            expect_equal(taken_by_purge(os.listdir(data)), sorted(os.listdir(data)))
             # systemd starts again what ends with another status.
             expect_equal(run_command([troupe, "down", "--data-dir", data], timeout=90).returncode, 0)
             expect_equal(service.process.wait(90), 0)
