@@ -3,6 +3,10 @@ of this file, on one machine, each on what the ones before have left. `m` is the
 there as root and fails if it does, `m.wait_for(SCRIPT)` repeats it until it succeeds. A new check is a new function.
 """
 
+import contextlib
+import re
+from collections.abc import Iterator
+
 from machine import Machine, MachineFailure
 
 KUBECTL = "export KUBECONFIG=/var/lib/troupe/kubeconfig\n"
@@ -24,6 +28,27 @@ spec:
   shareProcessNamespace: %s
   containers: [{name: c, image: "docker.io/library/troupe-sample:1", command: [sh, -c, "%s"]}]
 """
+LIMITED = """apiVersion: v1
+kind: Pod
+metadata: {name: limited}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers:
+  - name: c
+    image: docker.io/library/troupe-sample:1
+    command: [sleep, "8888"]
+    resources: {limits: {cpu: 500m, memory: 64Mi}, requests: {cpu: 10m, memory: 32Mi}}
+"""
+CONTAINERD = """version = 2
+[plugins."io.containerd.grpc.v1.cri"]
+  sandbox_image = "docker.io/library/troupe-pause:1"
+  cni.bin_dir = "/usr/lib/cni"
+  containerd.runtimes.runc = {runtime_type = "io.containerd.runc.v2", options = {SystemdCgroup = true}}
+"""
+SECOND_HOST = """set -e; ip netns add second
+ip link add first type veth peer name eth0 netns second; ip addr add 10.88.0.1/24 dev first; ip link set first up
+ip -n second addr add 10.88.0.2/24 dev eth0; ip -n second link set eth0 up; ip -n second link set lo up
+ip -n second route add default via 10.88.0.1"""
 PODS = "for p in $(pgrep -f '^.*sh /bin/serve'); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done | sort"
 
 
@@ -129,6 +154,18 @@ def check_upgrade_leaves_pods_alone(m: Machine) -> None:
     expect(pods(m) == before, "pods were restarted")
 
 
+def check_upgrade_command(m: Machine) -> None:
+    before, main = pods(m), m.run("systemctl show -P MainPID troupe").strip()
+    m.run("cp /usr/bin/troupe /root/next && echo another build >>/root/next && troupe upgrade /root/next --timeout 15m", 1800)
+    m.run(f"systemctl is-active troupe && cmp /root/next /proc/{main}/exe")
+    sample_answers(m)
+    expect(pods(m) == before, "pods were restarted")
+
+
+def check_doctor(m: Machine) -> None:
+    m.wait_for("troupe doctor", 120)
+
+
 def check_reboot(m: Machine) -> None:
     lonely(m, "deaf", "trap : TERM; while :; do sleep 1; done")
     m.run("mkdir -p /var/log/journal && journalctl --flush")
@@ -159,6 +196,73 @@ def check_down_stays_down(m: Machine) -> None:
     expect(m.run(PODS) == "", "pods run on")
     m.run("systemctl start troupe", 1800)
     sample_answers(m)
+
+
+@contextlib.contextmanager
+def other_cluster(m: Machine, flags: str) -> Iterator[str]:
+    """Replaces the service with a new cluster that has these flags. Yields the prefix of scripts that use it."""
+    m.run("troupe down")
+    prefix = "set -e; export TROUPE_DATA_DIR=/var/lib/other KUBECONFIG=/var/lib/other/kubeconfig\n"
+    try:
+        m.run(prefix + f"troupe up --detach {flags}; troupe image load /mnt/web.tar", 1800)
+        yield prefix
+    except MachineFailure as e:
+        state = m.call(prefix + "kubectl get pods -o wide; kubectl events --types=Warning; tail -n 30 /var/lib/other/troupe.log")
+        raise MachineFailure(f"{e}\n{state[1]}") from None
+    finally:
+        m.run(prefix + "troupe down --purge --force; systemctl start troupe", 1800)
+
+
+def check_containerd_with_the_systemd_cgroup_driver(m: Machine) -> None:
+    m.run(f"cat >/etc/containerd/config.toml <<'END'\n{CONTAINERD}END")
+    m.run("systemctl start containerd && ctr --namespace k8s.io images import /mnt/pause.tar")
+    slices = "systemctl list-units --all --no-legend 'kubepods*'; ls -d /sys/fs/cgroup/kubepods*.slice 2>/dev/null; true"
+    with other_cluster(m, "--runtime unix:///run/containerd/containerd.sock") as cluster:
+        m.run(cluster + f"kubectl apply -f - <<'END'\n{LIMITED}END")
+        m.wait_for(cluster + "kubectl wait --for=condition=Ready pod/limited --timeout=60s", 300)
+        scope = m.run("cut -d: -f3 /proc/$(pgrep -f '^sleep 8888')/cgroup").strip()
+        expect(re.fullmatch(r"/kubepods_.*-burstable-pod\w+\.slice/cri-containerd-\w+\.scope", scope) is not None, scope)
+        pod = "/sys/fs/cgroup" + scope.rpartition("/")[0]
+
+        def expect_limits(memory_mib: int) -> None:
+            limits = m.run(f"systemctl daemon-reload; cat {pod}/memory.max {pod}/cpu.max")
+            expect(limits == f"{memory_mib << 20}\n50000 100000\n", f"the pod's limits after a reload: {limits}")
+
+        expect_limits(64)
+        patch = '{"spec": {"containers": [{"name": "c", "resources": {"limits": {"memory": "96Mi"}}}]}}'
+        m.run(cluster + f"troupe kubectl patch pod limited --subresource resize -p '{patch}'")
+        m.wait_for(f"grep -x {96 << 20} /sys/fs/cgroup{scope}/memory.max", 120)
+        expect_limits(96)
+        usage = "kubectl get --raw /api/v1/nodes/debian/proxy/metrics/resource"
+        m.wait_for(cluster + usage + " | grep '^container_memory_working_set_bytes.*limited.*} [1-9]'", 120)
+        m.run(cluster + "kubectl delete pod limited")
+        m.wait_for(f"test ! -e {pod}", 120)
+        m.run(cluster + f"kubectl apply -f - <<'END'\n{LIMITED}END")
+        m.wait_for(cluster + "kubectl wait --for=condition=Ready pod/limited --timeout=60s", 300)
+    expect(m.run(slices) == "", f"left behind: {m.run(slices)}")
+    m.run("systemctl stop containerd")
+
+
+def check_kernel_wireguard(m: Machine) -> None:
+    m.run(SECOND_HOST)
+    second = "nsenter --net=/run/netns/second troupe"
+    data = "--data-dir /var/lib/second"
+    with other_cluster(m, "--network wireguard --node-ip 10.88.0.1") as cluster:
+        token = m.run(cluster + "troupe token create --roles worker").split()[-1]
+        m.run(f"{second} node --detach --join {token} --node-name second {data} && {second} image load /mnt/web.tar {data}", 1800)
+        for node in ("debian", "second"):
+            overrides = f'{{"spec": {{"nodeName": "{node}", "terminationGracePeriodSeconds": 1}}}}'
+            m.run(cluster + f"kubectl run {node} --image docker.io/library/troupe-sample:1 --overrides '{overrides}'")
+        m.wait_for(cluster + "kubectl wait --for=condition=Ready pod --all --timeout=60s", 300)
+        for caller, target in (("debian", "second"), ("second", "debian")):
+            address = m.run(cluster + f"kubectl get pod {target} -o jsonpath={{.status.podIP}}")
+            page = m.wait_for(cluster + f"kubectl exec {caller} -- timeout 10 wget -qO- http://{address}:8080/", 120)
+            expect(f"Hello from {target}" in page, page)
+        [device] = m.run("ip -o link show type wireguard | cut -d: -f2").split()
+        address = m.run(cluster + "kubectl get pod second -o jsonpath={.status.podIP}")
+        expect(f"dev {device}" in m.run(f"ip route get {address}"), "pod traffic bypasses the WireGuard device")
+        m.run(f"{second} down --purge --force {data}", 1800)
+    expect(m.run("ip netns delete second; ip -o link show type wireguard") == "", "the WireGuard device was left behind")
 
 
 def check_purge_leaves_nothing(m: Machine) -> None:

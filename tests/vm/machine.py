@@ -14,7 +14,7 @@ import subprocess
 import time
 
 SYSTEM = """linux-image-amd64 systemd-sysv udev dbus kmod procps iproute2 apparmor nftables ca-certificates less man-db
-bash-completion libpam-systemd ufw firewalld""".split()
+bash-completion libpam-systemd ufw firewalld containerd wireguard-tools""".split()
 
 # Runs what the host asks for: a number comes in, the script of that number lies in the shared folder, its status goes out.
 AGENT = """#!/bin/bash
@@ -80,7 +80,7 @@ class Machine:
         self._put("usr/local/sbin/orders", AGENT).chmod(0o755)
         within = ["chroot", str(self.root), "systemctl"]
         subprocess.run([*within, "enable", "systemd-networkd", "orders"], check=True, capture_output=True)
-        subprocess.run([*within, "disable", "firewalld"], check=True, capture_output=True)  # Until its turn.
+        subprocess.run([*within, "disable", "firewalld", "containerd"], check=True, capture_output=True)  # Checks start them.
         subprocess.run(["mke2fs", "-q", "-F", "-t", "ext4", "-d", self.root, self.folder / "disk.img", "8G"], check=True)
 
     def _make(self, command: list[str]) -> None:

@@ -15,7 +15,9 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import checks  # noqa: E402
+from containerd import pause_image  # noqa: E402
 from machine import Machine, MachineFailure, dependencies  # noqa: E402
 
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / "tools/sample/make-image"
@@ -80,6 +82,7 @@ def run(options: argparse.Namespace, folder: pathlib.Path) -> dict[str, str]:
     shutil.copyfile(package, machine.share / "troupe.deb")
     (machine.share / "web.tar").unlink(missing_ok=True)  # Of the run before.
     subprocess.run([SAMPLE, machine.share / "web.tar"], check=True, capture_output=True)
+    (machine.share / "pause.tar").write_bytes(pause_image())
     try:
         machine.start()
         return run_checks(machine, all_checks(options.only))
