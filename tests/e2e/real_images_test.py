@@ -4,11 +4,13 @@ A normal run kills the node 3 times and the nightly run 100 times. TROUPE_KILLS 
 """
 
 import contextlib
+import functools
 import http.client
 import json
 import os
 import pathlib
 import random
+import tempfile
 
 import real_images
 from fleet import Fleet
@@ -47,8 +49,13 @@ class Bystanders:
         expect_equal(self.state(), self.before)
 
 
+@functools.cache
+def image_layout(home):
+    return os.environ.get("TROUPE_IMAGES") or real_images.build(pathlib.Path(tempfile.mkdtemp(dir=home), "real-images"))
+
+
 def serve_images(bench, host):
-    layout = os.environ.get("TROUPE_IMAGES") or real_images.build(pathlib.Path(bench.home, "real-images"))
+    layout = image_layout(bench.home)
     config = pathlib.Path(host.folder, "registry.json")
     storage = {"filesystem": {"rootdirectory": f"{host.folder}/registry"}}
     log = {"level": "error", "accesslog": {"disabled": True}}
@@ -60,10 +67,10 @@ def serve_images(bench, host):
         host.run("skopeo", "copy", "--insecure-policy", "--dest-tls-verify=false", source, target)
 
 
-def request(hosts, method, path):
+def request(hosts, method, path, entry=0):
     try:
         with contextlib.closing(http.client.HTTPConnection("shop.test")) as connection:
-            connection.sock = hosts.outside.connect(hosts[0].address, 80, 20)
+            connection.sock = hosts.outside.connect(hosts[entry].address, 80, 20)
             connection.request(method, path)
             response = connection.getresponse()
             body = response.read().decode()
