@@ -122,7 +122,7 @@ shutdown_delay::shutdown_delay(std::unique_ptr<parts> p) : parts_(std::move(p)) 
 shutdown_delay::~shutdown_delay() = default;
 void shutdown_delay::release() { parts_->release(); }
 
-tl::expected<std::unique_ptr<shutdown_delay>, std::string> shutdown_delay::begin(options wanted,
+tl::expected<std::unique_ptr<shutdown_delay>, std::string> shutdown_delay::begin(const options& wanted,
                                                                                  std::function<void(bool)> told) {
   auto p = std::make_unique<parts>();
   p->told = std::move(told);

@@ -185,7 +185,7 @@ api::json::object describe(const enforcer_state& s) {
           {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};
 }
 
-caf::behavior enforcer(enforcer_state::self_pointer self, directory::directory_actor directory,
+caf::behavior enforcer(enforcer_state::self_pointer self, const directory::directory_actor& directory,
                        enforcer_config config) {
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
