@@ -1,12 +1,13 @@
 #include "policies/api/schema/embedded_tables.hpp"
 
 // The assembler copies the files as they are: nothing to generate, and nothing for the compiler to parse.
+// The labels are local, so they are declared hidden. On arm64, access through the GOT would lose their offsets.
 #define TROUPE_EMBED_FILE(NAME, FILE)                                                                                  \
   asm(".pushsection .rodata\n"                                                                                         \
       "troupe_schema_" #NAME ":\n.incbin \"" TROUPE_SCHEMA_TABLES "/" FILE "\"\n"                                      \
       "troupe_schema_" #NAME "_end:\n.byte 0\n.popsection\n");                                                         \
-  extern "C" const char troupe_schema_##NAME[];                                                                        \
-  extern "C" const char troupe_schema_##NAME##_end[];
+  extern "C" [[gnu::visibility("hidden")]] const char troupe_schema_##NAME[];                                          \
+  extern "C" [[gnu::visibility("hidden")]] const char troupe_schema_##NAME##_end[];
 #define TROUPE_EMBED(NAME) TROUPE_EMBED_FILE(NAME, #NAME ".json")
 #define TROUPE_EMBED_DESCRIPTIONS(NAME) TROUPE_EMBED_FILE(NAME##_descriptions, "descriptions/" #NAME ".txt")
 

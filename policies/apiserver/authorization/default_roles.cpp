@@ -6,8 +6,8 @@
 asm(".pushsection .rodata\n"
     "troupe_default_objects:\n.incbin \"" TROUPE_DEFAULT_OBJECTS "\"\n"
     "troupe_default_objects_end:\n.byte 0\n.popsection\n");
-extern "C" const char troupe_default_objects[];
-extern "C" const char troupe_default_objects_end[];
+extern "C" [[gnu::visibility("hidden")]] const char troupe_default_objects[];
+extern "C" [[gnu::visibility("hidden")]] const char troupe_default_objects_end[];
 
 namespace troupe::policies::authorization {
 
