@@ -31,7 +31,7 @@ troupe_link_archives(troupe_rocksdb ARCHIVES rocksdb NEEDING snappy lz4 zstd bz2
 # pkg-config takes most of a minute to resolve the dependencies of gRPC and RE2, so they are listed here.
 find_program(PROTOC protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
-file(GLOB abseil /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libabsl_*.a)
+file(GLOB abseil ${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libabsl_*.a)
 list(TRANSFORM abseil REPLACE ".*/lib(.*)\\.a" "\\1")
 add_library(troupe_grpc INTERFACE)
 troupe_link_archives(troupe_grpc ARCHIVES grpc++ grpc gpr absl_synchronization
