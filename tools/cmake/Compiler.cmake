@@ -30,6 +30,10 @@ target_link_options(troupe_flags INTERFACE -Wl,--as-needed)
 target_compile_definitions(troupe_flags INTERFACE
   BOOST_ALL_NO_LIB BOOST_ASIO_SEPARATE_COMPILATION
   $<$<NOT:$<CONFIG:Release>>:TROUPE_MUTATIONS>)
+# The code assumes that char is signed, as it is on x86.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  target_compile_options(troupe_flags INTERFACE -fsigned-char)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers)
   # Warnings are errors only with the compiler that CI uses, so that a newer one cannot break a user's build.
