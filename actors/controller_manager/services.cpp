@@ -1,5 +1,6 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
@@ -8,6 +9,8 @@
 #include "policies/controller_manager/endpoints/mirrored_endpoints.hpp"
 #include "policies/controller_manager/endpoints/topology_hints.hpp"
 #include "policies/controller_manager/service_cidr/service_addresses.hpp"
+#include <algorithm>
+#include <set>
 
 namespace troupe::actors::controller {
 
@@ -49,20 +52,24 @@ constexpr std::string_view service_range_mark = "range/";
 void service_address_keys(const api::group_resource& type, const informer::change& c, const tables& view,
                           const enqueue& add) {
   namespace strategy = policies::strategy;
-  auto address_of = [](const object_handle& service) {
-    return service ? corev1::service(*service).spec().cluster_ip() : std::string_view();
+  const auto addresses_of = [](const api::object* service) {
+    std::set<std::string, std::less<>> out;
+    if (service)
+      for (const auto& address : policies::services::cluster_ips_of(*service)) out.insert(address.to_string());
+    return out;
   };
   if (type == services) {
     if (c.after) add(c.after->key());
-    if (address_of(c.before).empty() || address_of(c.before) == address_of(c.after)) return;
-    add({"", std::string(address_of(c.before))});
+    const auto before = addresses_of(c.before.pointer().get()), after = addresses_of(c.after.pointer().get());
+    if (std::ranges::includes(after, before)) return;
+    for (const auto& address : before) add({"", address});
   } else if (type == strategy::addresses_type) {
     if (c.after) return add(c.after->key());
     if (strategy::is_of_service(c.before->body()))
       add(strategy::parent_of(*c.before));
     else
       for (auto& service : view.of(services))
-        if (address_of(service) == c.before->name()) add(service->key());
+        if (addresses_of(service.get()).contains(c.before->name())) add(service->key());
   }
   // A range that is deleted waits for addresses to go, or for another range.
   for (auto& range : view.of(strategy::ranges_type))

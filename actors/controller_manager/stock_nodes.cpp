@@ -20,8 +20,6 @@ bool changes_addresses(const informer::change& c) {
   return !c.before || !c.after || addresses(*c.before).document() != addresses(*c.after).document();
 }
 
-bool lacks_pod_cidr(const api::object& node) { return corev1::node(node).spec().pod_cidr().empty(); }
-
 } // namespace
 
 binding cluster_info(std::string authority) {
@@ -63,22 +61,22 @@ binding node_approval(controllers::certificate_maker maker, controllers::reserve
           .member_keys = enqueue_undecided_requests};
 }
 
-binding pod_cidrs(std::string cluster_cidr) {
+binding pod_cidrs(const std::string& cluster_cidr) {
   return {.name = "node-ipam",
           .types = {nodes},
           .keys =
-              [](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
-                if (c.after && lacks_pod_cidr(*c.after)) add(c.after->key());
+              [cluster_cidr](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
+                if (c.after && controllers::lacks_pod_cidr(*c.after, cluster_cidr)) add(c.after->key());
               },
           .plan =
-              [cluster_cidr = std::move(cluster_cidr), offers = std::make_shared<controllers::pod_cidr_offers>()](
+              [cluster_cidr, offers = std::make_shared<controllers::pod_cidr_offers>()](
                   const tables& view, const api::object_key& key, api::time_point) {
                 return controllers::plan_pod_cidr({view.of(nodes), view.members, cluster_cidr}, key, *offers);
               },
           .member_keys =
-              [](const tables& view, const enqueue& add) {
+              [cluster_cidr](const tables& view, const enqueue& add) {
                 for (const auto& node : view.of(nodes))
-                  if (lacks_pod_cidr(*node)) add(node->key());
+                  if (controllers::lacks_pod_cidr(*node, cluster_cidr)) add(node->key());
               }};
 }
 

@@ -8,6 +8,6 @@ namespace troupe::actors::controller {
 /// `authority` is the cluster's CA as PEM.
 [[nodiscard]] binding cluster_info(std::string authority);
 [[nodiscard]] binding node_approval(controllers::certificate_maker maker, controllers::reserved_names reserved);
-[[nodiscard]] binding pod_cidrs(std::string cluster_cidr);
+[[nodiscard]] binding pod_cidrs(const std::string& cluster_cidr);
 
 } // namespace troupe::actors::controller

@@ -3,6 +3,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "net/dns/loopback_address.hpp"
+#include "net/netlink/address.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -149,10 +150,10 @@ api::json::object describe(const dns_state& s) {
 }
 
 tl::expected<running_server, std::string> start_server(const dns_config& config, std::uint64_t seed) {
-  auto address = policies::services::parse_ipv4(config.address);
+  auto address = policies::services::parse_address(config.address);
   if (!address) return tl::unexpected("invalid IP address: " + config.address);
   service_config how{.address = *address, .port = 0, .own_address = false};
-  how.node_address = policies::services::parse_ipv4(config.node_ip).value_or(0);
+  how.node_address = policies::services::parse_address(config.node_ip).value_or(text::ip_address());
   how.cluster_port = policies::services::cluster_dns_port;
   if (config.resolv_conf) {
     how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
@@ -164,7 +165,7 @@ tl::expected<running_server, std::string> start_server(const dns_config& config,
   spdlog::info("dns: listening address={} port={} cluster_port={}", config.address, running->port(),
                running->cluster_port());
   return running_server{[running](auto index) { running->publish(std::move(index)); }, running->port(),
-                        [own = *address] { return net::dns::add_loopback_address(own); }, running->cluster_port(),
+                        [own = *address] { return net::netlink::add_loopback_address(own); }, running->cluster_port(),
                         [running](policies::services::dns_clients clients) { running->admit(std::move(clients)); }};
 }
 
@@ -203,7 +204,7 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
 
 caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
                      dns_config config) {
-  if (const auto address = policies::services::parse_ipv4(config.address))
+  if (const auto address = policies::services::parse_address(config.address))
     config.release_address = [own = *address](std::uint16_t port) {
       if (auto done = net::dns::release_loopback_address(own, port); !done)
         spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());

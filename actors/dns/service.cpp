@@ -1,6 +1,7 @@
 #include "actors/dns/service.hpp"
+#include "net/asio/address.hpp"
 #include "net/asio/guard.hpp"
-#include "net/dns/loopback_address.hpp"
+#include "net/netlink/address.hpp"
 #include <sstream>
 
 namespace troupe::actors::dns {
@@ -17,10 +18,8 @@ wire::record to_record(const dns_record& r) {
   wire::record out{r.name, static_cast<wire::type>(r.type), 1, ttl, {}};
   switch (r.type) {
   case dns_type::a:
-    out.data = wire::a_data(r.address);
-    break;
   case dns_type::aaaa:
-    out.data.assign(r.ipv6.begin(), r.ipv6.end());
+    out.data = wire::a_data(r.address);
     break;
   case dns_type::srv:
     out.data = wire::srv_data(0, r.weight, r.port, r.target);
@@ -52,7 +51,7 @@ wire::message to_message(const wire::message& asked, const policies::services::d
   return out;
 }
 
-wire::upstream_list upstreams_of(std::string_view resolv_conf, std::uint32_t except) {
+wire::upstream_list upstreams_of(std::string_view resolv_conf, const text::ip_address& except) {
   wire::upstream_list out;
   std::istringstream lines{std::string(resolv_conf)};
   for (std::string line; std::getline(lines, line);) {
@@ -61,7 +60,7 @@ wire::upstream_list upstreams_of(std::string_view resolv_conf, std::uint32_t exc
     if (!(words >> key >> value) || key != "nameserver") continue;
     boost::system::error_code malformed;
     const auto address = boost::asio::ip::make_address(value, malformed);
-    if (!malformed && address != boost::asio::ip::address_v4(except)) out.push_back(address);
+    if (!malformed && address != net::to_asio(except)) out.push_back(address);
   }
   return out;
 }
@@ -89,7 +88,7 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
       wire::server::listen(context_, {.address = config.address, .port = config.port, .free_bind = true}, resolver);
   if (!local) return tl::unexpected(local.error());
   server_ = std::move(*local);
-  if (config.node_address == 0) return {};
+  if (config.node_address.unspecified()) return {};
   // One client address stands for all pods of a node here, because they are masqueraded.
   wire::server_config shared{.address = config.node_address,
                              .port = config.cluster_port,
@@ -97,7 +96,7 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
                              .client_in_flight_max = 1000,
                              .client_connections_max = 128,
                              .free_bind = true};
-  shared.admits = [this](std::uint32_t client) {
+  shared.admits = [this](const text::ip_address& client) {
     const auto clients = clients_.load();
     return clients && clients->admits(client);
   };
@@ -113,7 +112,7 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
 
 tl::expected<std::unique_ptr<service>, std::string> service::start(const service_config& config, std::uint64_t seed) {
   if (config.own_address)
-    if (auto done = wire::add_loopback_address(config.address); !done) return tl::unexpected(done.error());
+    if (auto done = net::netlink::add_loopback_address(config.address); !done) return tl::unexpected(done.error());
   std::unique_ptr<service> out(new service(config, seed));
   if (auto done = out->listen(config); !done) return tl::unexpected(done.error());
   if (out->look_) out->look_at_upstreams();
@@ -144,11 +143,8 @@ wire::forwarder& service::forwarder_for(const std::string& name) {
   if (entry == nullptr) return forwarder_;
   const auto& [domain, servers] = *entry;
   wire::upstream_list upstreams;
-  for (const auto& address : servers.addresses) {
-    const auto v4 = policies::services::as_ipv4(address);
-    upstreams.push_back(v4 ? boost::asio::ip::address(boost::asio::ip::address_v4(*v4))
-                           : boost::asio::ip::address(boost::asio::ip::address_v6(address)));
-  }
+  for (const auto& address : servers.addresses)
+    upstreams.push_back(net::to_asio(policies::services::narrowed(address)));
   const wire::forwarder_config config{.port = servers.port};
   auto& out = custom_forwarders_.try_emplace({domain, servers.port}, context_, config, ++seed_).first->second;
   if (out.upstreams() != upstreams) out.use(std::move(upstreams));

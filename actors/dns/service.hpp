@@ -25,7 +25,7 @@ inline constexpr std::uint32_t ttl = 30;
                                            const std::string& domain);
 
 struct service_config {
-  std::uint32_t address = 0; ///< where it listens; added to the loopback interface
+  text::ip_address address; ///< where it listens; added to the loopback interface
   std::uint16_t port = 53;
   bool own_address = true;              ///< false: the caller adds the address
   net::dns::upstream_list upstreams;    ///< for names outside the cluster
@@ -33,12 +33,12 @@ struct service_config {
   std::function<net::dns::upstream_list()> look;
   std::chrono::milliseconds look_every{5000};
   std::uint16_t upstream_port = 53;
-  std::uint32_t node_address = 0; ///< A second listener for other hosts; 0: none
+  text::ip_address node_address{}; ///< A second listener for other hosts, unless it is unspecified
   std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
 };
 
 /// The name servers of a resolv.conf's text, without `except`, which would be asked in a circle.
-[[nodiscard]] net::dns::upstream_list upstreams_of(std::string_view resolv_conf, std::uint32_t except);
+[[nodiscard]] net::dns::upstream_list upstreams_of(std::string_view resolv_conf, const text::ip_address& except);
 
 /// The DNS server with its thread. The actor puts an index in, the thread reads the last one: nothing else is shared.
 class service {

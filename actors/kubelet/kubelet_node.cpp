@@ -6,6 +6,7 @@
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/node/extended_resources.hpp"
+#include "policies/kubelet/node/node_addresses.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -186,12 +187,17 @@ task<> kubelet_state::update_node_status() {
   if (stored)
     for (const auto& change : rules::extended_resource_changes(stored->status(), status))
       written["allocatable"].as_object().insert(change);
-  // The patch merges addresses by type, so it keeps an address that it does not mention.
-  if (facts.external_ip == "" && reported_at == api::time_point{})
-    written["addresses"].as_array().push_back(api::json::object{{"type", "ExternalIP"}, {"$patch", "delete"}});
+  const bool first_report = reported_at == api::time_point{};
   status_busy = api && (written != status || rules::node_status_due(reported, status, reported_at, now, every));
   if (!status_busy) co_return;
 
+  // An empty setting removes an old ExternalIP once, and then leaves the type to the cloud controller.
+  const bool owns_external_ip = facts.external_ip && (!facts.external_ip->empty() || first_report);
+  if (auto addresses = rules::addresses_patch(stored ? corev1::node(*stored).status() : corev1::node_status(), status,
+                                              owns_external_ip))
+    written["addresses"] = std::move(*addresses);
+  else
+    written.erase("addresses");
   const auto patch = apiserver::strategic_patch(node_user(), nodes, key, {{"status", written}}, "status");
   const auto reply = co_await try_call(patch);
   status_busy = false;

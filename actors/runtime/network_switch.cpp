@@ -24,12 +24,15 @@ void log_switch_error(const backend::outcome& done) {
 /// A plugin's bridge, such as cni0, keeps the gateway address after its last pod, and its route would hide ours.
 void reclaim_gateway(const embedded_config& config) {
   namespace netlink = net::netlink;
-  const auto subnet = net::cni::parse_subnet(config.pod_cidr);
+  const auto cidrs = policies::network::parse_subnets(config.pod_cidr);
   const auto links = netlink::links();
   const auto addresses = netlink::addresses();
-  if (!subnet || !links || !addresses) return;
+  if (!links || !addresses) return;
   for (const auto& address : *addresses) {
-    if (address.ip != subnet->base + 1 || address.bits != subnet->bits) continue;
+    const auto is_gateway = [&](const auto& cidr) {
+      return address.ip == cidr.first_host() && address.bits == cidr.bits;
+    };
+    if (std::ranges::none_of(cidrs, is_gateway)) continue;
     const auto link = std::ranges::find(*links, address.index, &netlink::link::index);
     if (link != links->end() && !link->name.starts_with("tr-")) log_switch_error(netlink::remove_address(address));
   }

@@ -6,6 +6,7 @@
 #include "actors/runtime/embedded/stream_pump.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/netlink/namespace.hpp"
+#include "net/netlink/socket_address.hpp"
 #include <arpa/inet.h>
 #include <cerrno>
 #include <cstring>
@@ -46,12 +47,13 @@ std::shared_ptr<pump> failed_session(caf::actor_addr session, std::string status
 std::shared_ptr<pump> open_forward(const session_context& c, const session_request& r, caf::actor_addr s) {
   auto port = r.what.port;
   auto& address = r.what.container;
-  in_addr there{htonl(INADDR_LOOPBACK)};
-  if (!address.empty() && ::inet_pton(AF_INET, address.c_str(), &there) != 1)
+  const auto there = text::parse_strict_ip(address);
+  if (!address.empty() && !there)
     return std::make_shared<failed_pump>(s, "address " + address + ": missing port in address");
   auto failure = [&](std::string_view why) {
     if (!address.empty())
-      return std::make_shared<failed_pump>(s, fmt::format("dial tcp {}:{}: connect: {}", address, port, why));
+      return std::make_shared<failed_pump>(
+          s, fmt::format("dial tcp {}: connect: {}", text::join_host_port(address, port), why));
     return std::make_shared<failed_pump>(
         s,
         fmt::format(
@@ -62,18 +64,15 @@ std::shared_ptr<pump> open_forward(const session_context& c, const session_reque
   fd socket;
   int error = 0;
   auto connect = [&] {
-    for (int family : {AF_INET, AF_INET6}) {
-      if (family == AF_INET6 && !address.empty()) return; // Another family has another loopback, but no such address.
-      socket.reset(::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const std::vector<text::ip_address> loopbacks{INADDR_LOOPBACK,
+                                                  text::ip_address::any(text::ip_family::ipv6).plus(1)};
+    for (const auto& ip : there ? std::vector{*there} : loopbacks) {
+      const net::netlink::socket_address target(ip, port);
+      socket.reset(::socket(target.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
       // To one's own loopback the answer is immediate, unless the listener is overrun.
       timeval limit{.tv_sec = 2, .tv_usec = 0};
       ::setsockopt(socket.number(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-      sockaddr_in v4{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = there, .sin_zero = {}};
-      sockaddr_in6 v6{};
-      v6.sin6_family = AF_INET6, v6.sin6_port = htons(port), v6.sin6_addr = in6addr_loopback;
-      auto done = family == AF_INET ? ::connect(socket.number(), reinterpret_cast<sockaddr*>(&v4), sizeof v4)
-                                    : ::connect(socket.number(), reinterpret_cast<sockaddr*>(&v6), sizeof v6);
-      if (done == 0) return;
+      if (::connect(socket.number(), target.get(), target.size()) == 0) return;
       if (error == 0) error = errno;
       socket.reset();
     }

@@ -71,9 +71,8 @@ result<request_facts> inspect_signing_request(std::string_view pem) {
   const auto names = alternative_names(request.get());
   out.dns_names = tls::names_of_type(names, GEN_DNS);
   for (const auto& bytes : tls::names_of_type(names, GEN_IPADD)) {
-    text::ip_address address{.v6 = bytes.size() != 4};
+    const auto address = text::ip_address::from_bytes(bytes.data(), bytes.size());
     if (bytes.size() != address.size()) return failure(error{errc::malformed, "an IP address has an invalid length"});
-    std::ranges::copy(bytes, address.bytes.begin());
     out.ip_addresses.push_back(address.to_string());
   }
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {

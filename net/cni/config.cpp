@@ -1,7 +1,6 @@
 #include "net/cni/config.hpp"
 #include "policies/api/plain_text.hpp"
-#include "policies/text/address.hpp"
-#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::cni {
@@ -13,13 +12,15 @@ constexpr std::string_view spec_version = "1.0.0";
 constexpr std::size_t interface_name_limit = 15; // IFNAMSIZ without the zero.
 } // namespace
 
-std::string subnet::gateway() const { return policies::services::to_text(base + 1); }
-
-tl::expected<subnet, std::string> parse_subnet(std::string_view text) {
-  const auto cidr = text::parse_cidr(text);
-  if (!cidr || cidr->base.v6 || cidr->prefix < 8 || cidr->prefix > 29 || cidr->network() != cidr->base)
-    return tl::unexpected(fmt::format("\"{}\" is not an IPv4 subnet for pods", text));
-  return subnet{cidr->base.v4(), cidr->prefix};
+tl::expected<std::vector<policies::network::subnet>, std::string> parse_pod_cidrs(std::string_view list) {
+  std::vector<policies::network::subnet> out;
+  for (const auto item : text::split(list, ',')) {
+    const auto cidr = policies::network::parse_subnet(item);
+    if (!cidr || cidr->bits < 8 || cidr->bits > cidr->base.bits() - 3)
+      return tl::unexpected(fmt::format("\"{}\" is not a subnet for pods", item));
+    out.push_back(*cidr);
+  }
+  return out;
 }
 
 std::string bridge_name(std::string_view instance) {
@@ -29,11 +30,11 @@ std::string bridge_name(std::string_view instance) {
 }
 
 json::object bridge_config(const bridge_network& n) {
-  json::object range{{"subnet", n.subnet}};
-  if (auto s = parse_subnet(n.subnet)) {
-    range["gateway"] = s->gateway();
-    range["rangeStart"] = policies::services::to_text(s->base + 2);
-  }
+  json::array range_sets; // A pod gets one address from each set.
+  for (const auto& cidr : policies::network::parse_subnets(n.subnet))
+    range_sets.push_back(json::array(1, json::object{{"subnet", to_text(cidr)},
+                                                     {"gateway", cidr.first_host().to_string()},
+                                                     {"rangeStart", cidr.base.plus(2).to_string()}}));
   return {{"cniVersion", spec_version},
           {"name", n.name},
           {"type", "bridge"},
@@ -45,14 +46,14 @@ json::object bridge_config(const bridge_network& n) {
           {"mtu", n.mtu},
           {"ipam", json::object{{"type", "host-local"},
                                 {"dataDir", n.data_dir},
-                                {"ranges", json::array(1, json::array(1, std::move(range)))}}}};
+                                {"ranges", std::move(range_sets)}}}};
 }
 
 json::object portmap_config(const bridge_network& n, const std::vector<port>& ports, const json::object& previous) {
   json::array mappings;
   for (auto& p : ports) {
     json::object m{{"hostPort", p.host}, {"containerPort", p.container}, {"protocol", p.protocol}};
-    if (!p.host_ip.empty() && p.host_ip != "0.0.0.0") m["hostIP"] = p.host_ip;
+    if (!p.host_ip.empty()) m["hostIP"] = p.host_ip;
     mappings.push_back(std::move(m));
   }
   return {{"cniVersion", spec_version},

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,7 +14,7 @@ namespace troupe::net::cni {
 struct bridge_network {
   std::string name;     ///< of the network: the folder of its addresses below `data_dir`
   std::string bridge;   ///< interface name, at most 15 characters
-  std::string subnet;   ///< "10.244.0.0/24"
+  std::string subnet;   ///< "10.244.0.0/24", or a dual-stack list
   std::string data_dir; ///< where the host-local plugin keeps addresses
   std::uint32_t mtu = 1500;
 };
@@ -24,14 +25,8 @@ struct port {
   std::string host_ip;
 };
 
-/// An IPv4 subnet of a node's pods.
-struct subnet {
-  std::uint32_t base = 0; ///< host byte order
-  int bits = 0;
-  [[nodiscard]] std::string gateway() const; ///< the first address
-};
-/// Refuses what is no IPv4 network with room for at least two pods.
-[[nodiscard]] tl::expected<subnet, std::string> parse_subnet(std::string_view text);
+/// Parses the dual-stack list of a node's pod CIDRs. Each must have room for at least two pods.
+[[nodiscard]] tl::expected<std::vector<policies::network::subnet>, std::string> parse_pod_cidrs(std::string_view list);
 
 /// Interface name of an instance: "tr-" and the instance, cut and hashed where that is longer than the kernel takes.
 [[nodiscard]] std::string bridge_name(std::string_view instance);

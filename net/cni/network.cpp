@@ -117,7 +117,7 @@ json::array port_args(const oci::sandbox_config& pod) {
     json::object mapping{{"hostPort", port.host_port},
                          {"containerPort", port.container_port},
                          {"protocol", protocols.at(static_cast<std::size_t>(port.proto))}};
-    if (!port.host_ip.empty() && port.host_ip != "0.0.0.0") mapping["hostIP"] = port.host_ip;
+    if (!port.host_ip.empty()) mapping["hostIP"] = port.host_ip;
     out.emplace_back(std::move(mapping));
   }
   return out;

@@ -1,9 +1,11 @@
 #include "net/discovery/listener.hpp"
+#include "net/asio/address.hpp"
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
 #include "net/discovery/message.hpp"
 #include <array>
 #include <boost/asio/ip/udp.hpp>
+#include <boost/asio/ip/v6_only.hpp>
 #include <cstring>
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -20,8 +22,21 @@ namespace {
 
 constexpr auto look_again = std::chrono::seconds(10);
 
-bool set(int fd, int name, const void* value, socklen_t size) {
-  return setsockopt(fd, IPPROTO_IP, name, value, size) == 0;
+template <class Value> bool set(udp::socket& socket, int level, int name, const Value& value) {
+  return setsockopt(socket.native_handle(), level, name, &value, sizeof value) == 0;
+}
+
+bool join_group(udp::socket& socket, const text::ip_address& address, unsigned interface) {
+  if (address.v6) {
+    ipv6_mreq request{};
+    std::memcpy(&request.ipv6mr_multiaddr, address.bytes.data(), address.size());
+    request.ipv6mr_interface = interface;
+    return set(socket, IPPROTO_IPV6, IPV6_ADD_MEMBERSHIP, request);
+  }
+  ip_mreqn request{};
+  request.imr_multiaddr.s_addr = htonl(address.v4());
+  request.imr_ifindex = static_cast<int>(interface);
+  return set(socket, IPPROTO_IP, IP_ADD_MEMBERSHIP, request);
 }
 
 } // namespace
@@ -48,32 +63,29 @@ struct listener::core : std::enable_shared_from_this<core> {
 
 error_code listener::core::open() {
   error_code e;
-  socket.open(udp::v4(), e);
+  const bool v6 = where.address.v6;
+  socket.open(v6 ? udp::v6() : udp::v4(), e);
   if (!e) socket.set_option(udp::socket::reuse_address(true), e);
-  // Bound to the group: what is sent to the port of this host alone does not arrive at all.
-  if (!e) socket.bind({asio::ip::address_v4(where.address), where.port}, e);
+  if (!e && v6) socket.set_option(asio::ip::v6_only(true), e);
+  // Bound to the group: what is sent to the port of this host alone does not arrive at all. Binding to a link-local
+  // IPv6 group would select a single interface, so `answer` checks the sender instead.
+  if (!e) socket.bind({v6 ? asio::ip::address_v6::any() : to_asio(where.address), where.port}, e);
   if (!e) socket.non_blocking(true, e);
-  if (e) return e;
+  if (e || v6) return e;
   // Answers stay on the network of the question too; groups of others' sockets are not heard.
-  int one = 1, zero = 0;
-  if (!set(socket.native_handle(), IP_TTL, &one, sizeof one) ||
-      !set(socket.native_handle(), IP_MULTICAST_ALL, &zero, sizeof zero))
+  if (!set(socket, IPPROTO_IP, IP_TTL, 1) || !set(socket, IPPROTO_IP, IP_MULTICAST_ALL, 0))
     return {errno, boost::system::system_category()};
   return {};
 }
 
 void listener::core::join() {
-  auto found = where.interfaces.empty() ? multicast_interfaces() : where.interfaces;
+  auto found = where.interfaces.empty() ? multicast_interfaces(where.address.family()) : where.interfaces;
   std::set<unsigned> now(found.begin(), found.end());
   // A member stays one while its interface is down, and none when it is gone for good.
   std::erase_if(joined, [&](unsigned each) { return !now.contains(each); });
   for (auto index : found) {
     if (joined.contains(index)) continue;
-    ip_mreqn request{};
-    request.imr_multiaddr.s_addr = htonl(where.address);
-    request.imr_ifindex = static_cast<int>(index);
-    if (set(socket.native_handle(), IP_ADD_MEMBERSHIP, &request, sizeof request) || errno == EADDRINUSE)
-      joined.insert(index);
+    if (join_group(socket, where.address, index) || errno == EADDRINUSE) joined.insert(index);
   }
   start_timer(timer, look_again, [self = shared_from_this()] {
     if (!self->closed) self->join();
@@ -89,7 +101,7 @@ void listener::core::receive() {
 }
 
 void listener::core::answer(std::size_t size) {
-  if (size > datagram_max) return;
+  if (size > datagram_max || (where.address.v6 && !from_asio(from.address()).link_local())) return;
   auto reply = handle({buffer.data(), size}, from.address().to_string(), std::chrono::steady_clock::now());
   error_code ignored; // An answer that finds no room is lost, as on the way: the question is repeated.
   if (reply) socket.send_to(asio::buffer(*reply), from, 0, ignored);
@@ -117,7 +129,7 @@ tl::expected<listener, std::string> listener::open(asio::io_context& context, co
   auto c = std::make_shared<core>(context, where, std::move(handle));
   if (auto e = c->open(); e)
     return tl::make_unexpected(fmt::format("listen for discovery on {} port {} (UDP): {}",
-                                           asio::ip::address_v4(where.address).to_string(), where.port, e.message()));
+                                           where.address.to_string(), where.port, e.message()));
   c->join();
   c->receive();
   return listener(std::move(c));

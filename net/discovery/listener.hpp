@@ -14,7 +14,7 @@ namespace troupe::net::discovery {
 /// Hears what is sent to a group and answers to the sender alone. All of it runs on the thread of its context.
 class listener {
 public:
-  /// Called for each datagram of at most `datagram_max` bytes with the IPv4 address of its sender, which may be forged;
+  /// Called for each datagram of at most `datagram_max` bytes with the address of its sender, which may be forged;
   /// the answer, or nothing.
   using handler = std::function<std::optional<std::string>(std::string_view datagram, const std::string& from,
                                                            std::chrono::steady_clock::time_point now)>;

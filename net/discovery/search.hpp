@@ -13,6 +13,7 @@ struct search_config {
   group where;
   std::chrono::milliseconds repeat{500}; ///< from query to query
   std::chrono::milliseconds limit{30'000};
+  std::optional<group> also{}; ///< The group of the other family. It is skipped if the kernel lacks that family.
 };
 
 /// Sees a datagram that came back, with its sender; how much longer to listen from now on, if that is decided.

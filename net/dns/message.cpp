@@ -294,11 +294,7 @@ std::vector<std::uint8_t> encode(const message& m, std::size_t limit) {
   return out;
 }
 
-bytes a_data(std::uint32_t address) {
-  bytes out;
-  put32(out, address);
-  return out;
-}
+bytes a_data(const text::ip_address& address) { return {address.bytes.data(), address.bytes.data() + address.size()}; }
 
 bytes name_data(std::string_view name) {
   bytes out;

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/ip.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -76,7 +77,7 @@ struct message {
 [[nodiscard]] std::vector<std::uint8_t> encode(const message& m, std::size_t limit = 65535);
 
 /// Wire form of data; empty if a name is not one.
-[[nodiscard]] std::vector<std::uint8_t> a_data(std::uint32_t address);
+[[nodiscard]] std::vector<std::uint8_t> a_data(const text::ip_address& address);
 [[nodiscard]] std::vector<std::uint8_t> name_data(std::string_view name);
 [[nodiscard]] std::vector<std::uint8_t> srv_data(std::uint16_t priority, std::uint16_t weight, std::uint16_t port,
                                                  std::string_view target);

@@ -1,4 +1,5 @@
 #include "net/dns/server.hpp"
+#include "net/asio/address.hpp"
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
 #include <algorithm>
@@ -14,7 +15,7 @@ using asio::ip::tcp;
 using asio::ip::udp;
 using boost::system::error_code;
 
-bool client_budget::take(std::uint32_t client) {
+bool client_budget::take(const text::ip_address& client) {
   auto found = taken_.find(client);
   if (found == taken_.end()) {
     if (each_ == 0) return false;
@@ -26,7 +27,7 @@ bool client_budget::take(std::uint32_t client) {
   return true;
 }
 
-void client_budget::give(std::uint32_t client) {
+void client_budget::give(const text::ip_address& client) {
   auto found = taken_.find(client);
   if (found != taken_.end() && --found->second == 0) taken_.erase(found);
 }
@@ -37,7 +38,7 @@ struct server::core : std::enable_shared_from_this<core> {
         asking(c.client_in_flight_max), connected(c.client_connections_max) {}
 
   error_code open();
-  [[nodiscard]] bool admits(std::uint32_t client) const { return !config.admits || config.admits(client); }
+  [[nodiscard]] bool admits(const text::ip_address& client) const { return !config.admits || config.admits(client); }
   void receive();
   void datagram(std::size_t size);
   void accept();
@@ -59,7 +60,7 @@ struct server::core : std::enable_shared_from_this<core> {
 /// One client over TCP: question after question (RFC 7766), each answered before the next is read.
 class server::connection : public std::enable_shared_from_this<connection> {
 public:
-  connection(std::shared_ptr<core> c, tcp::socket s, std::uint32_t client)
+  connection(std::shared_ptr<core> c, tcp::socket s, const text::ip_address& client)
       : core_(std::move(c)), socket_(std::move(s)), timer_(socket_.get_executor()), client_(client) {}
   ~connection() { core_->connected.give(client_); }
   connection(const connection&) = delete;
@@ -100,7 +101,7 @@ private:
   std::shared_ptr<core> core_;
   tcp::socket socket_;
   asio::steady_timer timer_;
-  std::uint32_t client_; ///< its share of the connections is taken
+  text::ip_address client_; ///< its share of the connections is taken
   std::array<std::uint8_t, 2> head_;
   std::vector<std::uint8_t> bytes_;
 };
@@ -118,15 +119,16 @@ std::size_t datagram_room(const message& asked) {
 
 error_code server::core::open() {
   error_code e;
-  auto address = asio::ip::address_v4(config.address);
+  const auto address = to_asio(config.address);
+  // The kernel applies this option to IPv6 sockets too.
   const asio::detail::socket_option::boolean<IPPROTO_IP, IP_FREEBIND> free_bind(config.free_bind);
-  socket.open(udp::v4(), e);
+  socket.open(udp::endpoint(address, 0).protocol(), e);
   if (!e) socket.set_option(free_bind, e);
   if (!e) socket.bind({address, config.port}, e);
   if (!e) socket.non_blocking(true, e); // An answer that finds no room is lost, as on the way.
   if (e) return e;
   auto port = socket.local_endpoint().port();
-  acceptor.open(tcp::v4(), e);
+  acceptor.open(tcp::endpoint(address, 0).protocol(), e);
   if (!e) acceptor.set_option(tcp::acceptor::reuse_address(true), e);
   if (!e) acceptor.set_option(free_bind, e);
   if (!e) acceptor.bind({address, port}, e);
@@ -143,7 +145,7 @@ void server::core::receive() {
 }
 
 void server::core::datagram(std::size_t size) {
-  const auto client = from.address().to_v4().to_uint();
+  const auto client = from_asio(from.address());
   if (!admits(client)) return;
   auto asked = decode({buffer.data(), size});
   if (!asked || asked->response) return; // Nobody to answer safely: it may be forged, or an answer itself.
@@ -168,7 +170,7 @@ void server::core::accept() {
     if (self->closed) return;
     error_code gone;
     auto peer = e ? tcp::endpoint() : s.remote_endpoint(gone);
-    auto client = !e && !gone ? peer.address().to_v4().to_uint() : 0;
+    auto client = from_asio(peer.address());
     bool room = !e && !gone && self->connections.size() < self->config.connections_max;
     if (room && self->admits(client) && self->connected.take(client)) {
       auto c = std::make_shared<connection>(self, std::move(s), client);

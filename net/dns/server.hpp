@@ -1,5 +1,6 @@
 #pragma once
 #include "net/dns/message.hpp"
+#include "policies/text/ip.hpp"
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <cstddef>
@@ -17,18 +18,18 @@ public:
   explicit client_budget(std::size_t each) : each_(each) {}
 
   /// One more for that client; false if it has as many as it may. What was taken must be given back.
-  [[nodiscard]] bool take(std::uint32_t client);
-  void give(std::uint32_t client);
+  [[nodiscard]] bool take(const text::ip_address& client);
+  void give(const text::ip_address& client);
   /// How many clients have something under way.
   [[nodiscard]] std::size_t clients() const noexcept { return taken_.size(); }
 
 private:
   std::size_t each_;
-  std::map<std::uint32_t, std::size_t> taken_; ///< never zero
+  std::map<text::ip_address, std::size_t> taken_; ///< never zero
 };
 
 struct server_config {
-  std::uint32_t address = 0; ///< IPv4 in host byte order
+  text::ip_address address;
   std::uint16_t port = 53;   ///< 0: any free one, the same for both transports
   std::size_t connections_max = 128;
   std::size_t in_flight_max = 2000;       ///< datagrams that wait for an answer; more are dropped
@@ -37,7 +38,7 @@ struct server_config {
   std::chrono::milliseconds idle{10'000}; ///< of a connection
   bool free_bind = false;                 ///< The host need not have the address yet.
   /// Clients for which it returns false get no response at all. If null, all clients are served.
-  std::function<bool(std::uint32_t client)> admits{};
+  std::function<bool(const text::ip_address& client)> admits{};
 };
 
 /// Answers DNS over UDP and TCP. All of it runs on the thread of its context.

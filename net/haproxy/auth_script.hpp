@@ -53,7 +53,8 @@ core.register_action("ask_auth_server", {"http-req"}, function(txn, method, back
                ["x-original-url"] = var("proto") .. "://" .. var("authority") .. var("uri"),
                ["x-original-method"] = txn.sf:method(), ["x-auth-request-redirect"] = var("auth_redirect"),
                ["x-sent-from"] = "nginx-ingress-controller"}
-  local lines = {("PROXY TCP4 %s %s 1 %d"):format(txn.sf:src(), txn.sf:dst(), txn.f:dst_port()),
+  local family = txn.sf:src():find(":") and "TCP6" or "TCP4"
+  local lines = {("PROXY %s %s %s 1 %d"):format(family, txn.sf:src(), txn.sf:dst(), txn.f:dst_port()),
                  method .. " " .. var("auth_path"):gsub("[%c ]", "") .. " HTTP/1.1", "x-original-uri: " .. var("uri")}
   for name, value in pairs(own) do lines[#lines + 1] = name .. ": " .. value end
   for name, values in pairs(txn.http:req_get_headers()) do

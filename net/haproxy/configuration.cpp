@@ -150,6 +150,11 @@ certificate_list certificates_of(const routing_table& table, const routes::front
   return out;
 }
 
+/// Separate sockets keep IPv4 clients from appearing as mapped IPv6 addresses.
+std::string bind_line(const settings& how, std::uint16_t port) {
+  return how.ipv6 ? fmt::format("  bind 0.0.0.0:{0},[::]:{0} v6only", port) : fmt::format("  bind 0.0.0.0:{}", port);
+}
+
 /// One that has taken the node's port for ingresses serves these, too, behind its own rules.
 std::string frontend_section(const settings& how, const routing_table& table, std::uint16_t port,
                              const certificate_list& of_routes, const shared_parts& parts, configuration& to) {
@@ -158,7 +163,7 @@ std::string frontend_section(const settings& how, const routing_table& table, st
   const bool secure = frontend.speaks == protocol::https, http = secure || frontend.speaks == protocol::http;
   const bool shared = http && table.has_routes && frontend.on_node_address &&
                       frontend.public_port == (secure ? how.https_port : how.http_port);
-  auto out = fmt::format("\nfrontend port{0}\n  mode {1}\n  bind 0.0.0.0:{0}", port, http ? "http" : "tcp");
+  auto out = fmt::format("\nfrontend port{0}\n  mode {1}\n{2}", port, http ? "http" : "tcp", bind_line(how, port));
   if (secure || frontend.speaks == protocol::tls_terminated) {
     auto list = certificates_of(table, frontend, shared ? of_routes : certificate_list{}, to).text();
     auto file = certificates::sha256(list) + ".list";
@@ -181,9 +186,9 @@ std::string frontend_sections(const settings& how, const routing_table& table, c
   to.files["certificates.list"] = list.text();
   if (table.has_routes) {
     out = "\nfrontend ingress\n";
-    if (how.http_port != 0) out += fmt::format("  bind 0.0.0.0:{}\n", how.http_port);
+    if (how.http_port != 0) out += bind_line(how, how.http_port) + "\n";
     if (how.https_port != 0)
-      out += fmt::format("  bind 0.0.0.0:{} ssl crt-list certificates.list alpn h2,http/1.1{}\n", how.https_port,
+      out += fmt::format("{} ssl crt-list certificates.list alpn h2,http/1.1{}\n", bind_line(how, how.https_port),
                          parts.bind_options());
     out.append(request_lines()).append(forwarding_rules).append(parts.lookup.all_hosts).append(route_choice);
   }
@@ -204,12 +209,12 @@ std::string backend_name(std::string_view name_in_table) {
 }
 
 std::string server_name(const policies::services::endpoint& endpoint) {
-  return fmt::format("s{:08x}_{}", endpoint.address, endpoint.port);
+  return fmt::format("s{:08x}_{}", endpoint.address.number(), endpoint.port);
 }
 
 std::string server_line(const policies::services::endpoint& endpoint, const routes::backend& backend) {
-  return fmt::format("{} {}:{}{}", server_name(endpoint), policies::services::to_text(endpoint.address), endpoint.port,
-                     server_options(backend));
+  return fmt::format("{} {}{}", server_name(endpoint),
+                     text::join_host_port(endpoint.address.to_string(), endpoint.port), server_options(backend));
 }
 
 std::string pem_of(const policies::http_routes::certificate& certificate) {

@@ -11,6 +11,7 @@ struct settings {
   std::string directory;                          ///< absolute, and the proxy's alone
   std::uint16_t http_port = 80, https_port = 443; ///< 0: it does not listen
   std::string user = "haproxy";                   ///< who it is once it has its ports and files
+  bool ipv6 = false;                              ///< It also listens on all IPv6 addresses.
 };
 
 inline constexpr std::string_view main_file = "haproxy.cfg", socket_file = "admin.sock",

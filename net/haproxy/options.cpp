@@ -99,11 +99,11 @@ std::string affinity_lines(const std::string& name, const model::route_options& 
 /// The proxy runs in the host's network, so an Ingress must not reach the host's own or link-local addresses with it.
 std::string remote_lines(const model::backend& backend, const model::route_options& from) {
   if (!model::is_host(from.remote_host)) return {};
-  const bool numeric = policies::services::parse_ipv4(from.remote_host).has_value();
+  const bool numeric = policies::services::parse_address(from.remote_host).has_value();
   return fmt::format("  http-request {} str({})\n"
                      "  http-request deny deny_status 503 unless {{ var(txn.address) -m found }}\n"
                      "  http-request deny deny_status 503 if {{ var(txn.address) -m ip 0.0.0.0/8 127.0.0.0/8"
-                     " 169.254.0.0/16 }}\n"
+                     " 169.254.0.0/16 ::/127 fe80::/10 }}\n"
                      "  http-request set-dst var(txn.address)\n  server {} 0.0.0.0:{}{}\n",
                      numeric ? "set-var(txn.address)" : "do-resolve(txn.address,system,ipv4)", from.remote_host,
                      remote_server, from.remote_port, server_options(backend));
@@ -162,7 +162,7 @@ std::string options_writer::limit_lines(const options& from) {
   auto track = [&](int counter, std::int64_t seconds, const std::string& store) {
     const auto table = backend_name(fmt::format("limit {} {} {}", counter, store, from.owner));
     sections_.insert(
-        fmt::format("\nbackend {}\n  stick-table type ip size 100k expire {}s store {}\n", table, seconds, store));
+        fmt::format("\nbackend {}\n  stick-table type ipv6 size 100k expire {}s store {}\n", table, seconds, store));
     out += fmt::format("  http-request track-sc{} src table {}{}\n", counter, table,
                        limits.exempt.empty() ? "" : " unless " + address_test(limits.exempt));
   };

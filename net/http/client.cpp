@@ -1,6 +1,7 @@
 #include "net/http/client.hpp"
 #include "net/asio/operations.hpp"
 #include "net/http/client_session.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <boost/asio/connect.hpp>
 #include <deque>
@@ -155,7 +156,8 @@ private:
       --count_;
       --opening_;
       fail_waiting({client_errc::connect,
-                    fmt::format("connect to {}:{}: {}", config_.host, config_.port, error.message()), false});
+                    fmt::format("connect to {}: {}", text::join_host_port(config_.host, config_.port), error.message()),
+                    false});
       return serve();
     }
     auto link = std::make_shared<connection>(*io_, std::move(*socket), traffic_);

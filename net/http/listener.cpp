@@ -2,6 +2,7 @@
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
 #include "net/http/connection.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <boost/asio/ip/v6_only.hpp>
 #include <condition_variable>
@@ -91,7 +92,8 @@ tl::expected<void, std::string> listener::impl::listen() {
   const auto address = asio::ip::make_address(config.address, error);
   if (error) return tl::unexpected(fmt::format("\"{}\" is not an IP address", config.address));
   const auto fail = [&](std::string_view what) {
-    return tl::unexpected(fmt::format("{} {}:{}: {}", what, config.address, config.port, error.message()));
+    return tl::unexpected(
+        fmt::format("{} {}: {}", what, text::join_host_port(config.address, config.port), error.message()));
   };
   acceptor = std::make_unique<tcp::acceptor>(loops.front()->context());
   const tcp::endpoint endpoint(address, config.port);

@@ -4,6 +4,7 @@
 #include "net/lan/interfaces.hpp"
 #include "net/lan/relay.hpp"
 #include "net/netlink/address.hpp"
+#include "policies/text/address_span.hpp"
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstring>
 #include <map>
@@ -19,6 +20,7 @@ namespace troupe::net::lan {
 namespace {
 
 using descriptor = boost::asio::posix::stream_descriptor;
+using policies::services::narrowed;
 using std::chrono::steady_clock;
 
 constexpr hardware_address everybody{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -90,7 +92,7 @@ private:
     listed_ = {};
     for (auto& each : held_)
       if (auto* on = find(each); on && is_leased(each) && !addresses.contains(each))
-        complain(netlink::end_lease(on->index, each));
+        complain(netlink::remove_address({on->index, narrowed(each), narrowed(each).bits()}));
     held_ = std::move(addresses);
     for (auto& each : held_)
       if (!find(each))
@@ -101,7 +103,8 @@ private:
   void renew() {
     renewed_ = steady_clock::now();
     for (auto& each : held_)
-      if (auto* on = find(each); on && is_leased(each)) complain(netlink::lease_address(on->index, each, lease_time));
+      if (auto* on = find(each); on && is_leased(each))
+        complain(netlink::lease_address(on->index, narrowed(each), lease_time));
     relay_.open_missing();
   }
 

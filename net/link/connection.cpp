@@ -1,4 +1,5 @@
 #include "net/link/connection.hpp"
+#include "net/asio/address.hpp"
 #include "net/asio/operations.hpp"
 #include <algorithm>
 #include <boost/asio/dispatch.hpp>
@@ -41,7 +42,7 @@ connection::connection(asio::ip::tcp::socket socket, std::chrono::milliseconds s
       life_(socket_.get_executor()), soon_(socket_.get_executor()), silence_(silence) {
   error_code error;
   auto remote = socket_.remote_endpoint(error);
-  if (!error) address_ = fmt::format("{}:{}", remote.address().to_string(), remote.port());
+  if (!error) address_ = text::join_host_port(from_asio(remote.address()).to_string(), remote.port());
 }
 
 void connection::handshake(const tls::context& context, tls::role side, std::chrono::milliseconds limit,

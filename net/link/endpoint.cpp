@@ -1,6 +1,7 @@
 #include "net/link/endpoint.hpp"
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
+#include "policies/text/ip.hpp"
 #include <fmt/format.h>
 #include <pthread.h>
 #include <spdlog/spdlog.h>
@@ -46,11 +47,13 @@ tl::expected<std::unique_ptr<endpoint>, std::string> endpoint::start(endpoint_co
   auto& a = out->acceptor_;
   a.open(at.protocol(), error);
   if (!error) a.set_option(asio::socket_base::reuse_address(true), error);
+  if (!error && where.is_v6()) a.set_option(asio::ip::v6_only(false), error);
   if (!error) a.bind(at, error);
   if (!error) a.listen(asio::socket_base::max_listen_connections, error);
   if (error)
-    return tl::make_unexpected(fmt::format("listen for other nodes on {}:{}: {}; choose another port with --link-port",
-                                           out->config_.address, out->config_.port, error.message()));
+    return tl::make_unexpected(fmt::format("listen for other nodes on {}: {}; choose another port with --link-port",
+                                           text::join_host_port(out->config_.address, out->config_.port),
+                                           error.message()));
   out->port_ = a.local_endpoint().port();
   out->accept();
   out->thread_ = std::thread([e = out.get()] {
@@ -137,7 +140,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
       a->timer.cancel();
       if (e) {
         auto why = e == asio::error::operation_aborted ? std::string("timed out") : e.message();
-        return a->done(tl::make_unexpected(fmt::format("connect to {}:{}: {}", address, port, why)));
+        return a->done(tl::make_unexpected(fmt::format("connect to {}: {}", text::join_host_port(address, port), why)));
       }
       // As a socket that is new to the event loop: one that has connected tells with each wait that it could write.
       tcp::socket fresh(io_, protocol, a->socket.release());

@@ -1,35 +1,35 @@
 #pragma once
-#include <array>
+#include "policies/text/ip.hpp"
 #include <chrono>
-#include <cstdint>
-#include <string>
 #include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::netlink {
 
-/// An IPv4 address of an interface, in host byte order.
+using text::ip_address;
+
+/// An address of an interface.
 struct address {
   std::uint32_t index = 0; ///< of the interface
-  std::uint32_t ip = 0;
+  ip_address ip;
   int bits = 32;
   bool permanent = true; ///< false: it has a lifetime, as after DHCP
+  bool stable = true;    ///< It is not an IPv6 address that is temporary, deprecated or still tentative.
 };
 
-/// All IPv4 addresses of the calling thread's network namespace.
+/// All addresses of the calling thread's network namespace.
 [[nodiscard]] tl::expected<std::vector<address>, std::string> addresses();
-/// Fine if it is there.
-[[nodiscard]] tl::expected<void, std::string> add_address(const std::string& device, std::uint32_t ip, int bits);
+
+/// Succeeds if the address is already there. An IPv6 address skips duplicate address detection and is usable at once.
+[[nodiscard]] tl::expected<void, std::string> add_address(const std::string& device, const ip_address& ip, int bits);
+/// Adds a single address to the loopback interface. It is not chosen as the source of connections to other hosts.
+[[nodiscard]] tl::expected<void, std::string> add_loopback_address(const ip_address& ip);
 /// Succeeds if the address is already gone.
 [[nodiscard]] tl::expected<void, std::string> remove_address(const address& assigned);
 
-using ipv6_address = std::array<std::uint8_t, 16>;
-
 /// Adds a single address that the kernel removes after `lease` unless it is added again. It can be used at once, and is
-/// not chosen as the source of connections to other hosts. An IPv4 address is given as ::ffff:a.b.c.d.
-[[nodiscard]] tl::expected<void, std::string> lease_address(std::uint32_t index, const ipv6_address& ip,
+/// not chosen as the source of connections to other hosts.
+[[nodiscard]] tl::expected<void, std::string> lease_address(std::uint32_t index, const ip_address& ip,
                                                             std::chrono::seconds lease);
-/// Fine if it is gone.
-[[nodiscard]] tl::expected<void, std::string> end_lease(std::uint32_t index, const ipv6_address& ip);
 
 } // namespace troupe::net::netlink

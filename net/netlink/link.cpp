@@ -1,5 +1,6 @@
 #include "net/netlink/link.hpp"
 #include "net/netlink/request.hpp"
+#include <algorithm>
 #include <arpa/inet.h>
 #include <cerrno>
 #include <cstring>
@@ -24,7 +25,8 @@ void read_tunnel(const nlattr* data, vxlan& out) {
     switch (mnl_attr_get_type(a)) {
       case IFLA_VXLAN_ID: out.number = mnl_attr_get_u32(a); break;
       case IFLA_VXLAN_PORT: out.port = ntohs(mnl_attr_get_u16(a)); break;
-      case IFLA_VXLAN_LOCAL: out.local = ntohl(mnl_attr_get_u32(a)); break;
+      case IFLA_VXLAN_LOCAL:
+      case IFLA_VXLAN_LOCAL6: out.local = address_in(a); break;
       default: break;
     }
   });
@@ -95,10 +97,10 @@ tl::expected<std::optional<link>, std::string> find_link(const std::string& name
   return out;
 }
 
-outcome make_bridge(const std::string& name, std::uint32_t ipv4, std::uint32_t mtu) {
+outcome make_bridge(const std::string& name, const text::ip_address& gateway, std::uint32_t mtu) {
   if (!fits(name)) return bad_name(name);
-  hardware_address hardware{0x0a, 0x58, std::uint8_t(ipv4 >> 24), std::uint8_t(ipv4 >> 16), std::uint8_t(ipv4 >> 8),
-                            std::uint8_t(ipv4)};
+  hardware_address hardware{0x0a, 0x58};
+  std::copy_n(&gateway.bytes[gateway.v6 ? 4 : 0], 4, &hardware[2]); // These bytes differ between nodes.
   request<ifinfomsg> m(RTM_NEWLINK, fresh);
   describe(m, name, hardware, mtu);
   auto* nest = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
@@ -120,7 +122,7 @@ outcome make_vxlan(const std::string& name, const vxlan& kind, const hardware_ad
   mnl_attr_put_u32(m.header, IFLA_VXLAN_ID, kind.number);
   mnl_attr_put_u16(m.header, IFLA_VXLAN_PORT, htons(kind.port));
   mnl_attr_put_u8(m.header, IFLA_VXLAN_LEARNING, 0);
-  if (kind.local != 0) mnl_attr_put_u32(m.header, IFLA_VXLAN_LOCAL, htonl(kind.local));
+  put_address(m.header, kind.local.v6 ? IFLA_VXLAN_LOCAL6 : IFLA_VXLAN_LOCAL, kind.local);
   mnl_attr_nest_end(m.header, data);
   mnl_attr_nest_end(m.header, nest);
   if (auto error = exchange(m.header)) return failure("create VXLAN device " + name, error);

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/ip.hpp"
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -6,8 +7,7 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-/// Network interfaces through rtnetlink. Each call works in the network namespace of the calling thread. Addresses are
-/// IPv4 in host byte order.
+/// Network interfaces through rtnetlink. Each call works in the network namespace of the calling thread.
 namespace troupe::net::netlink {
 
 using hardware_address = std::array<std::uint8_t, 6>;
@@ -16,7 +16,7 @@ using hardware_address = std::array<std::uint8_t, 6>;
 struct vxlan {
   std::uint32_t number = 0; ///< VNI, 24 bits
   std::uint16_t port = 0;   ///< UDP, of both ends
-  std::uint32_t local = 0;  ///< outer source address; 0: the kernel chooses
+  text::ip_address local;   ///< The outer source address. If it is unspecified, it only selects the family.
   bool operator==(const vxlan&) const = default;
 };
 
@@ -32,9 +32,9 @@ struct link {
 /// The interface of this name, if there is one.
 [[nodiscard]] tl::expected<std::optional<link>, std::string> find_link(const std::string& name);
 
-/// Makes a bridge that is up, with a hardware address made from an IPv4 address (host byte order), so that the
+/// Makes a bridge that is up, with a hardware address made from its gateway address, so that the
 /// bridge keeps it while ports come and go. Fine if it exists.
-[[nodiscard]] tl::expected<void, std::string> make_bridge(const std::string& name, std::uint32_t ipv4,
+[[nodiscard]] tl::expected<void, std::string> make_bridge(const std::string& name, const text::ip_address& gateway,
                                                           std::uint32_t mtu);
 /// Makes a VXLAN device that is up. Fails if an interface of this name is there, or another device with this port and
 /// number.

@@ -24,7 +24,7 @@ tl::expected<std::unique_ptr<monitor>, std::string> monitor::start(std::function
   if (s < 0) return fail(-1, -1);
   sockaddr_nl address{};
   address.nl_family = AF_NETLINK;
-  address.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE;
+  address.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR | RTMGRP_IPV6_ROUTE;
   if (::bind(s, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) return fail(s, -1);
   int stop = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (stop < 0) return fail(s, -1);

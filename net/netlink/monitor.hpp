@@ -7,7 +7,7 @@
 
 namespace troupe::net::netlink {
 
-/// Watches interfaces, IPv4 addresses and IPv4 routes of the network namespace of the thread that starts it, on a
+/// Watches interfaces, addresses and routes of the network namespace of the thread that starts it, on a
 /// thread of its own.
 class monitor {
 public:

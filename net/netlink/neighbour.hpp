@@ -5,23 +5,23 @@ namespace troupe::net::netlink {
 
 /// A static neighbour of a device: packets to the next hop `ip` go to this hardware address.
 struct neighbour {
-  std::uint32_t ip = 0; ///< host byte order
+  text::ip_address ip;
   hardware_address hardware{};
   bool operator==(const neighbour&) const = default;
 };
 /// A static entry of a VXLAN device's forwarding table: frames to this hardware address go to the node `ip`.
 struct forwarding {
   hardware_address hardware{};
-  std::uint32_t ip = 0; ///< host byte order
+  text::ip_address ip;
   bool operator==(const forwarding&) const = default;
 };
 
-/// The permanent IPv4 neighbours of a device.
+/// The permanent neighbours of a device.
 [[nodiscard]] tl::expected<std::vector<neighbour>, std::string> neighbours(const std::string& device);
 /// Replaces what was known of this address.
 [[nodiscard]] tl::expected<void, std::string> put_neighbour(const std::string& device, const neighbour& n);
 /// Fine if it is not there.
-[[nodiscard]] tl::expected<void, std::string> remove_neighbour(const std::string& device, std::uint32_t ip);
+[[nodiscard]] tl::expected<void, std::string> remove_neighbour(const std::string& device, const text::ip_address& ip);
 
 [[nodiscard]] tl::expected<std::vector<forwarding>, std::string> forwardings(const std::string& device);
 /// In place of another node for this hardware address.

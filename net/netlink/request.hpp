@@ -1,10 +1,12 @@
 #pragma once
+#include "policies/text/ip.hpp"
 #include <array>
 #include <cstdint>
 #include <functional>
 #include <libmnl/libmnl.h>
 #include <string>
 #include <string_view>
+#include <sys/socket.h>
 #include <tl/expected.hpp>
 
 /// Of this folder only: one request to the kernel's rtnetlink and its answers.
@@ -31,6 +33,14 @@ template <class Body> struct request {
 [[nodiscard]] int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message = {});
 
 [[nodiscard]] tl::unexpected<std::string> failure(std::string_view what, int error);
+
+[[nodiscard]] inline std::uint8_t socket_family(const text::ip_address& ip) { return ip.v6 ? AF_INET6 : AF_INET; }
+inline void put_address(nlmsghdr* header, std::uint16_t type, const text::ip_address& ip) {
+  mnl_attr_put(header, type, ip.size(), ip.bytes.data());
+}
+[[nodiscard]] inline text::ip_address address_in(const nlattr* attribute) {
+  return text::ip_address::from_bytes(mnl_attr_get_payload(attribute), mnl_attr_get_payload_len(attribute));
+}
 
 /// Calls `each` for the attributes behind a message's fixed header, or inside a nest.
 void for_attributes(const nlmsghdr* message, std::size_t body_size, const std::function<void(const nlattr*)>& each);

@@ -1,7 +1,5 @@
 #include "net/netlink/route.hpp"
 #include "net/netlink/request.hpp"
-#include "policies/text/address.hpp"
-#include <arpa/inet.h>
 #include <cerrno>
 #include <fmt/format.h>
 #include <linux/rtnetlink.h>
@@ -10,16 +8,16 @@ namespace troupe::net::netlink {
 
 namespace {
 
-std::string text(const route& r) { return fmt::format("{}/{}", policies::services::to_text(r.to), r.bits); }
+std::string destination_of(const route& r) { return fmt::format("{}/{}", r.to.to_string(), r.bits); }
 
 void describe(request<rtmsg>& m, const route& r) {
-  m.body->rtm_family = AF_INET;
+  m.body->rtm_family = socket_family(r.to);
   m.body->rtm_dst_len = static_cast<std::uint8_t>(r.bits);
   m.body->rtm_table = RT_TABLE_MAIN;
   m.body->rtm_protocol = r.protocol;
   m.body->rtm_type = r.unreachable ? RTN_UNREACHABLE : RTN_UNICAST;
-  m.body->rtm_scope = r.via != 0 || r.unreachable ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
-  mnl_attr_put_u32(m.header, RTA_DST, htonl(r.to));
+  m.body->rtm_scope = !r.via.unspecified() || r.unreachable ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
+  put_address(m.header, RTA_DST, r.to);
   if (r.index != 0) mnl_attr_put_u32(m.header, RTA_OIF, r.index);
   if (r.metric != 0) mnl_attr_put_u32(m.header, RTA_PRIORITY, r.metric);
 }
@@ -27,10 +25,10 @@ void describe(request<rtmsg>& m, const route& r) {
 void read_attribute(const nlattr* a, route& out, std::uint32_t& table) {
   switch (mnl_attr_get_type(a)) {
     case RTA_TABLE: table = mnl_attr_get_u32(a); break;
-    case RTA_DST: out.to = ntohl(mnl_attr_get_u32(a)); break;
-    case RTA_GATEWAY: out.via = ntohl(mnl_attr_get_u32(a)); break;
+    case RTA_DST: out.to = address_in(a); break;
+    case RTA_GATEWAY: out.via = address_in(a); break;
     case RTA_OIF: out.index = mnl_attr_get_u32(a); break;
-    case RTA_PREFSRC: out.source = ntohl(mnl_attr_get_u32(a)); break;
+    case RTA_PREFSRC: out.source = address_in(a); break;
     case RTA_PRIORITY: out.metric = mnl_attr_get_u32(a); break;
     default: break;
   }
@@ -40,16 +38,18 @@ void read_attribute(const nlattr* a, route& out, std::uint32_t& table) {
 
 tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
   request<rtmsg> m(RTM_GETROUTE, NLM_F_DUMP);
-  m.body->rtm_family = AF_INET;
   std::vector<route> out;
   auto error = exchange(m.header, [&](const nlmsghdr* h) {
     auto* info = static_cast<const rtmsg*>(mnl_nlmsg_get_payload(h));
+    if (info->rtm_family != AF_INET && info->rtm_family != AF_INET6) return;
     route r;
+    r.to.v6 = info->rtm_family == AF_INET6;
     r.bits = info->rtm_dst_len;
     r.protocol = info->rtm_protocol;
     r.unreachable = info->rtm_type == RTN_UNREACHABLE;
     std::uint32_t table = info->rtm_table;
     for_attributes(h, sizeof *info, [&](const nlattr* a) { read_attribute(a, r, table); });
+    if (r.unreachable) r.index = 0; // IPv6 reports the loopback interface.
     // The kernel's cache of exceptions is dumped along with the table.
     bool cached = (info->rtm_flags & RTM_F_CLONED) != 0;
     const bool wanted = info->rtm_type == RTN_UNICAST || (with_unreachable && r.unreachable);
@@ -62,12 +62,12 @@ tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
 tl::expected<void, std::string> put_route(const route& r) {
   request<rtmsg> m(RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_REPLACE);
   describe(m, r);
-  if (r.via != 0) {
-    m.body->rtm_flags |= RTNH_F_ONLINK;
-    mnl_attr_put_u32(m.header, RTA_GATEWAY, htonl(r.via));
+  if (!r.via.unspecified()) {
+    if (!r.via.v6) m.body->rtm_flags |= RTNH_F_ONLINK;
+    put_address(m.header, RTA_GATEWAY, r.via);
   }
-  if (r.source != 0) mnl_attr_put_u32(m.header, RTA_PREFSRC, htonl(r.source));
-  if (auto error = exchange(m.header)) return failure("add route to " + text(r), error);
+  if (!r.source.unspecified()) put_address(m.header, RTA_PREFSRC, r.source);
+  if (auto error = exchange(m.header)) return failure("add route to " + destination_of(r), error);
   return {};
 }
 
@@ -76,7 +76,7 @@ tl::expected<void, std::string> remove_route(const route& r) {
   describe(m, r);
   m.body->rtm_scope = RT_SCOPE_NOWHERE; // Any.
   auto error = exchange(m.header);
-  if (error != 0 && error != ESRCH) return failure("remove route to " + text(r), error);
+  if (error != 0 && error != ESRCH) return failure("remove route to " + destination_of(r), error);
   return {};
 }
 

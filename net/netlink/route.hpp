@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/ip.hpp"
 #include <cstdint>
 #include <string>
 #include <tl/expected.hpp>
@@ -6,13 +7,13 @@
 
 namespace troupe::net::netlink {
 
-/// An IPv4 route of the main table. Addresses in host byte order.
+/// A route of the main table.
 struct route {
-  std::uint32_t to = 0;
+  text::ip_address to;
   int bits = 0;
-  std::uint32_t via = 0;    ///< next hop; 0: the destination is on the link
-  std::uint32_t index = 0;  ///< of the interface; 0 for routes with several next hops
-  std::uint32_t source = 0; ///< preferred source address; 0: the kernel chooses
+  text::ip_address via{};    ///< The next hop. If it is unspecified, the destination is on the link.
+  std::uint32_t index = 0;   ///< of the interface; 0 for routes with several next hops
+  text::ip_address source{}; ///< The preferred source address. If it is unspecified, the kernel chooses.
   std::uint32_t metric = 0;
   std::uint8_t protocol = 0; ///< who made it (RTPROT_*)
   bool unreachable = false;  ///< The route rejects packets, and has no interface.
@@ -22,8 +23,8 @@ struct route {
 /// Returns the unicast routes, and optionally the unreachable ones.
 [[nodiscard]] tl::expected<std::vector<route>, std::string> routes(bool with_unreachable = false);
 
-/// Adds the route, in place of one to the same destination with the same metric. The next hop need not be in a range of
-/// the interface.
+/// Adds the route, in place of one to the same destination with the same metric. An IPv4 next hop need not be in a
+/// range of the interface.
 [[nodiscard]] tl::expected<void, std::string> put_route(const route& r);
 /// Removes a route to this destination with this interface, metric and protocol; fine if there is none.
 [[nodiscard]] tl::expected<void, std::string> remove_route(const route& r);

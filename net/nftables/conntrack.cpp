@@ -1,8 +1,8 @@
 #include "net/nftables/conntrack.hpp"
+#include "net/netlink/address.hpp"
 #include <arpa/inet.h>
 #include <cerrno>
 #include <cstring>
-#include <ifaddrs.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 #include <memory>
 #include <netinet/in.h>
@@ -23,36 +23,40 @@ using entry = std::unique_ptr<nf_conntrack, free_entry>;
 struct search {
   const std::set<udp_flow>& wanted;
   const udp_targets& targets;
-  std::set<std::uint32_t> local_addresses;
+  std::set<ip_address> local_addresses;
   std::vector<entry> found;
 
   [[nodiscard]] bool misses_target(const udp_flow& flow) const {
     auto target = targets.find({flow.address, flow.port});
     // Flows to other hosts may use the number of a node port.
-    if (target == targets.end() && local_addresses.contains(flow.address)) target = targets.find({0, flow.port});
+    if (target == targets.end() && local_addresses.contains(flow.address))
+      target = targets.find({ip_address::any(flow.address.family()), flow.port});
     return target != targets.end() && !target->second.contains(flow.to);
   }
 };
 
-std::set<std::uint32_t> local_ipv4_addresses() {
-  std::set<std::uint32_t> out;
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return out;
-  for (auto* each = all; each; each = each->ifa_next)
-    if (each->ifa_addr && each->ifa_addr->sa_family == AF_INET)
-      out.insert(ntohl(reinterpret_cast<const sockaddr_in*>(each->ifa_addr)->sin_addr.s_addr));
-  ::freeifaddrs(all);
+std::set<ip_address> addresses_of_host() {
+  std::set<ip_address> out;
+  for (const auto& each : netlink::addresses().value_or(std::vector<netlink::address>{}))
+    out.insert(each.ip);
   return out;
+}
+
+ip_address address_in(const nf_conntrack* flow, nf_conntrack_attr of_ipv4, nf_conntrack_attr of_ipv6) {
+  const bool v6 = nfct_get_attr_u8(flow, ATTR_L3PROTO) == AF_INET6;
+  const auto* bytes = nfct_get_attr(flow, v6 ? of_ipv6 : of_ipv4);
+  return bytes ? ip_address::from_bytes(bytes, v6 ? 16 : 4) : ip_address();
 }
 
 int visit(nf_conntrack_msg_type, nf_conntrack* flow, void* data) {
   auto& s = *static_cast<search*>(data);
   if (nfct_get_attr_u8(flow, ATTR_L4PROTO) != IPPROTO_UDP) return NFCT_CB_CONTINUE;
-  udp_flow f{ntohl(nfct_get_attr_u32(flow, ATTR_ORIG_IPV4_DST)),
-             ntohs(nfct_get_attr_u16(flow, ATTR_ORIG_PORT_DST)),
-             {ntohl(nfct_get_attr_u32(flow, ATTR_REPL_IPV4_SRC)), ntohs(nfct_get_attr_u16(flow, ATTR_REPL_PORT_SRC))}};
+  udp_flow f{
+      address_in(flow, ATTR_ORIG_IPV4_DST, ATTR_ORIG_IPV6_DST),
+      ntohs(nfct_get_attr_u16(flow, ATTR_ORIG_PORT_DST)),
+      {address_in(flow, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC), ntohs(nfct_get_attr_u16(flow, ATTR_REPL_PORT_SRC))}};
   auto any = f;
-  any.address = 0;
+  any.address = ip_address::any(f.address.family());
   if (s.wanted.contains(f) || s.wanted.contains(any) || s.misses_target(f)) s.found.emplace_back(nfct_clone(flow));
   return NFCT_CB_CONTINUE;
 }
@@ -67,9 +71,9 @@ tl::expected<std::size_t, std::string> for_each_entry(const std::set<udp_flow>& 
   if (flows.empty() && targets.empty()) return 0;
   handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
   if (!reader || !writer) return failed("cannot open the conntrack table");
-  search s{flows, targets, local_ipv4_addresses(), {}};
+  search s{flows, targets, addresses_of_host(), {}};
   nfct_callback_register(reader.get(), NFCT_T_ALL, visit, &s);
-  std::uint32_t family = AF_INET;
+  std::uint32_t family = AF_UNSPEC;
   if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) return failed("cannot read the conntrack table");
   for (auto& e : s.found)
     if (change_entry(writer.get(), e.get()) != 0 && errno != ENOENT) return failed("cannot change a conntrack entry");

@@ -6,9 +6,10 @@
 
 namespace troupe::net::nftables {
 
-/// A UDP flow's destination as the client sees it, and the endpoint that it was sent to. Address 0: any.
+/// A UDP flow's destination as the client sees it, and the endpoint that it was sent to. An unspecified address
+/// matches every address of its family.
 struct udp_flow {
-  std::uint32_t address = 0;
+  ip_address address;
   std::uint16_t port = 0;
   endpoint to;
   auto operator<=>(const udp_flow&) const = default;
@@ -17,8 +18,8 @@ struct udp_flow {
 /// The flows that a change cuts off: those to endpoints that a frontend loses.
 [[nodiscard]] std::set<udp_flow> cut_flows(const change& c);
 
-/// The endpoints of UDP frontends, by address and port. Address 0 stands for every address of the node.
-using udp_targets = std::map<std::pair<std::uint32_t, std::uint16_t>, std::set<endpoint>>;
+/// The endpoints of UDP frontends, by address and port. An unspecified address stands for those of the node.
+using udp_targets = std::map<std::pair<ip_address, std::uint16_t>, std::set<endpoint>>;
 
 /// The frontends that get their first endpoints. Flows that began earlier bypass the new rules: the kernel translates
 /// only the first packet of a flow.

@@ -1,4 +1,5 @@
 #include "net/nftables/filter.hpp"
+#include "policies/text/address.hpp"
 #include <algorithm>
 
 namespace troupe::net::nftables {
@@ -59,13 +60,21 @@ std::size_t match(const std::vector<std::string>& words, std::size_t at, const w
 
 } // namespace
 
+passage passage_for(std::string_view table_family, const passage& p) {
+  if (table_family == "inet") return p;
+  const auto family = table_family == "ip6" ? text::ip_family::ipv6 : text::ip_family::ipv4;
+  return {policies::services::item_for(family, p.pods), policies::services::item_for(family, p.services), p.api_port};
+}
+
 std::vector<accepted> accepted_at(std::string_view hook, const passage& p) {
-  if (p.pods.empty()) return {};
-  if (hook == "forward") return {{p.pods, "", 0}, {"", p.pods, 0}};
-  if (hook == "output") return {{"", p.pods, 0}};
-  if (hook != "input") return {};
-  std::vector<accepted> out{{p.pods, p.services, 0}};
-  if (p.api_port != 0) out.push_back({p.pods, "", p.api_port});
+  std::vector<accepted> out;
+  for (const auto family : policies::services::families_in(p.pods)) {
+    const auto pods = policies::services::item_for(family, p.pods);
+    if (hook == "forward") out.push_back({pods, "", 0});
+    if (hook == "forward" || hook == "output") out.push_back({"", pods, 0});
+    if (hook == "input") out.push_back({pods, policies::services::item_for(family, p.services), 0});
+    if (hook == "input" && p.api_port != 0) out.push_back({pods, "", p.api_port});
+  }
   return out;
 }
 

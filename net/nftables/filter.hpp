@@ -31,7 +31,7 @@ using filter_chains = std::map<std::string, filter_chain, std::less<>>;
 /// What pods need: to reach each other and the world, the cluster's services (its DNS is one), and this node's API
 /// server.
 struct passage {
-  std::string pods, services; ///< ranges of the whole cluster; no pods: nothing is accepted
+  std::string pods, services; ///< Dual-stack lists for the whole cluster. Without pods, nothing is accepted.
   std::uint16_t api_port = 0; ///< 0: there is no API server on this node
   bool operator==(const passage&) const = default;
 };
@@ -41,6 +41,8 @@ struct accepted {
   std::string from, to;
   std::uint16_t port = 0; ///< TCP
 };
+/// Returns the part of a passage for a table of the nftables family "ip", "ip6" or "inet".
+[[nodiscard]] passage passage_for(std::string_view table_family, const passage& p);
 [[nodiscard]] std::vector<accepted> accepted_at(std::string_view hook, const passage& p);
 
 struct filter_fix {

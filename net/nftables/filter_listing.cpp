@@ -1,4 +1,5 @@
 #include "net/nftables/filter_listing.hpp"
+#include "net/nftables/family.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
@@ -67,8 +68,8 @@ filter_rule parse_rule(std::string_view line, std::string_view comment) {
 
 std::string text_of(const accepted& a) {
   std::string out;
-  if (!a.from.empty()) out += fmt::format("ip saddr {} ", a.from);
-  if (!a.to.empty()) out += fmt::format("ip daddr {} ", a.to);
+  if (!a.from.empty()) out += fmt::format("{} saddr {} ", keyword_of(text::family_of(a.from)), a.from);
+  if (!a.to.empty()) out += fmt::format("{} daddr {} ", keyword_of(text::family_of(a.to)), a.to);
   if (a.port != 0) out += fmt::format("tcp dport {} ", a.port);
   return out + "accept";
 }
@@ -83,7 +84,7 @@ std::vector<filter_table> parse_filter_tables(std::string_view listing, std::str
     auto line = line_of(listing);
     if (line.starts_with("table ")) {
       auto words = words_of(line);
-      wanted = (words[1] == "ip" || words[1] == "inet") && !words[2].starts_with("troupe");
+      wanted = (words[1] == "ip" || words[1] == "ip6" || words[1] == "inet") && !words[2].starts_with("troupe");
       if (wanted) out.push_back({words[1], words[2], {}});
     } else if (wanted && line.starts_with("chain ")) {
       now = &out.back().chains[words_of(line)[1]];
@@ -105,7 +106,7 @@ std::string fix_filter_table(const filter_table& table, const passage& p, std::s
   for (auto& [name, chain] : table.chains) {
     if (chain.hook.empty()) continue;
     std::vector<std::string> wanted;
-    for (auto& a : accepted_at(chain.hook, p))
+    for (auto& a : accepted_at(chain.hook, passage_for(table.family, p)))
       wanted.push_back(text_of(a));
     auto fix = fix_filter(table.chains, chain, wanted);
     auto place = fmt::format("{} {} {}", table.family, table.name, name);

@@ -5,11 +5,11 @@
 namespace troupe::net::nftables {
 
 struct filter_table {
-  std::string family, name; ///< "ip" or "inet"
+  std::string family, name; ///< "ip", "ip6" or "inet"
   filter_chains chains;
 };
 
-/// The tables for IPv4 in a listing of all rules, with handles, but those of this program's instances; `comment` marks
+/// The tables for IP in a listing of all rules, with handles, but those of this program's instances; `comment` marks
 /// our rules.
 [[nodiscard]] std::vector<filter_table> parse_filter_tables(std::string_view listing, std::string_view comment);
 

@@ -4,6 +4,7 @@
 #include "net/nftables/filter_listing.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <fstream>
 
@@ -27,28 +28,29 @@ tl::expected<void, std::string> open_tables(const passage& p, std::string_view c
   return {};
 }
 
-/// The kernel has rules of iptables-legacy in this network namespace.
-bool has_legacy_filter() {
-  std::ifstream names("/proc/thread-self/net/ip_tables_names");
+/// The kernel has rules of iptables-legacy in this network namespace. `ip` is "ip" or "ip6".
+bool has_legacy_filter(const std::string& ip) {
+  std::ifstream names("/proc/thread-self/net/" + ip + "_tables_names");
   for (std::string name; std::getline(names, name);)
     if (name == "filter") return true;
   return false;
 }
 
 /// "iptables-legacy", or "iptables" where that is the same; empty if neither is installed.
-std::string legacy_program() {
-  if (!process::find_program("iptables-legacy").empty()) return "iptables-legacy";
-  auto version = process::run({.argv = {"iptables", "--version"}});
-  return version.ok() && version.out.find("nf_tables") == std::string::npos ? "iptables" : "";
+std::string legacy_program(const std::string& ip) {
+  if (!process::find_program(ip + "tables-legacy").empty()) return ip + "tables-legacy";
+  auto version = process::run({.argv = {ip + "tables", "--version"}});
+  return version.ok() && version.out.find("nf_tables") == std::string::npos ? ip + "tables" : "";
 }
 
-void open_legacy(const passage& p, std::string_view comment, firewall_report& report) {
-  if (!has_legacy_filter()) return;
-  auto program = legacy_program();
+void open_legacy(const std::string& ip, const passage& p, std::string_view comment, firewall_report& report) {
+  if (!has_legacy_filter(ip)) return;
+  auto program = legacy_program(ip);
   if (program.empty()) {
     if (!p.pods.empty())
-      report.closed.emplace_back("this host has firewall rules from iptables-legacy, which is not installed: install "
-                                 "it, or remove the kernel module iptable_filter");
+      report.closed.push_back(fmt::format("this host has firewall rules from {0}tables-legacy, which is not installed: "
+                                          "install it, or remove the kernel module {0}table_filter",
+                                          ip));
     return;
   }
   auto listing = process::run({.argv = {program, "-w", "5", "-S"}});
@@ -69,7 +71,7 @@ std::string firewall_advice(std::string_view family, std::string_view table, std
   if (table == "firewalld")
     return fmt::format("firewalld blocks pod traffic: run 'firewall-cmd --permanent --zone=trusted --add-source={} && "
                        "firewall-cmd --reload'",
-                       p.pods);
+                       text::replace_all(p.pods, ",", " --add-source="));
   return fmt::format("the nftables table \"{} {}\" blocks pod traffic, and adding rules to allow it failed: {}", family,
                      table, error.substr(0, error.find('\n')));
 }
@@ -86,7 +88,8 @@ tl::expected<firewall_report, std::string> open_firewall(std::string_view instan
     // Read before the look: what others have changed meanwhile is seen the next time.
     memory = {out.changed ? 0 : now, p, out.closed};
   }
-  open_legacy(p, comment, out);
+  for (const std::string ip : {"ip", "ip6"})
+    if (const auto part = passage_for(ip, p); p.pods.empty() || !part.pods.empty()) open_legacy(ip, part, comment, out);
   return out;
 }
 

@@ -1,23 +1,34 @@
 #include "net/nftables/masquerade.hpp"
 #include "net/nftables/ruleset.hpp"
+#include "policies/text/address.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::nftables {
 
 std::string masquerade_table(std::string_view instance) { return fmt::format("troupe-{}-pods", instance); }
 
-std::string no_masquerade(std::string_view instance) { return no_table(masquerade_table(instance)); }
+std::string no_masquerade(std::string_view instance, std::string_view pods) {
+  std::string out;
+  for (const auto family : policies::services::families_in(pods)) out += no_table(masquerade_table(instance), family);
+  return out;
+}
 
 std::string masquerade(std::string_view instance, std::string_view pods, const std::vector<std::string>& inside) {
-  auto ranges = std::string(pods);
-  for (auto& r : inside)
-    if (r != pods) ranges += ", " + r;
-  return no_masquerade(instance) +
-         fmt::format(
-           "table ip {} {{\n  set inside {{ type ipv4_addr; flags interval; auto-merge; elements = {{ {} }}; }}\n"
-           "  chain post {{\n    type nat hook postrouting priority srcnat;\n"
-           "    ip saddr {} ip daddr != @inside ip daddr != 224.0.0.0/4 masquerade\n  }}\n}}\n",
-           masquerade_table(instance), ranges, pods);
+  using policies::services::item_for;
+  auto out = no_masquerade(instance, pods);
+  for (const auto family : policies::services::families_in(pods)) {
+    const auto own = item_for(family, pods);
+    auto ranges = own;
+    for (auto& list : inside)
+      if (const auto range = item_for(family, list); !range.empty() && range != own) ranges += ", " + range;
+    out +=
+        fmt::format("table {0} {1} {{\n  set inside {{ type {2}; flags interval; auto-merge; elements = {{ {3} }}; }}\n"
+                    "  chain post {{\n    type nat hook postrouting priority srcnat;\n"
+                    "    {0} saddr {4} {0} daddr != @inside {0} daddr != {5} masquerade\n  }}\n}}\n",
+                    keyword_of(family), masquerade_table(instance), address_type_of(family), ranges, own,
+                    family == ip_family::ipv6 ? "{ fe80::/10, ff00::/8 }" : "224.0.0.0/4");
+  }
+  return out;
 }
 
 } // namespace troupe::net::nftables

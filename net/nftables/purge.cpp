@@ -9,7 +9,9 @@ tl::expected<void, std::string> purge(std::string_view instance) {
   client c;
   auto done = c.run(no_table(table_name(instance)));
   if (done) done = c.run("list tables");
-  if (done) done = c.run(mend_all(instance, *done));
+  // The kernel may lack IPv6, so that table is named only if it exists.
+  const bool has_ipv6 = done && done->find("table ip6 " + table_name(instance) + "\n") != std::string::npos;
+  if (done) done = c.run(mend_all(instance, *done) + (has_ipv6 ? no_table(table_name(instance), ip_family::ipv6) : ""));
   if (!done) return tl::unexpected(done.error());
   return {};
 }

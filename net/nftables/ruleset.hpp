@@ -1,4 +1,5 @@
 #pragma once
+#include "net/nftables/family.hpp"
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -18,7 +19,7 @@
 ///
 /// Before all that, packets to a frontend in the set guarded_* are dropped unless allowed_* has their sender.
 ///
-/// Addresses are IPv4 in host byte order.
+/// Each family has its own table. IPv6 remembers clients in another way (client_maps.hpp).
 namespace troupe::net::nftables {
 
 struct table_config {
@@ -26,13 +27,15 @@ struct table_config {
   std::string service_cidr; ///< what is sent there and matches no rule is refused
   std::string cluster_cidr; ///< clients with these addresses are inside the cluster
   std::vector<std::uint16_t> own_ports{}; ///< TCP ports that no rule captures on any address of this node
+
+  [[nodiscard]] ip_family family() const noexcept { return text::family_of(service_cidr); }
 };
 
 /// "troupe_" and the instance with '_' for '-'.
 [[nodiscard]] std::string table_name(std::string_view instance);
 
 struct endpoint {
-  std::uint32_t address = 0;
+  ip_address address;
   std::uint16_t port = 0;
   auto operator<=>(const endpoint&) const = default;
 };
@@ -40,37 +43,39 @@ struct endpoint {
 struct frontend {
   bool udp = false;
   bool inside = false;       ///< only for clients in the cluster and the node itself; goes before the others
-  std::uint32_t address = 0; ///< 0: every address of the node
+  ip_address address;  ///< If it is unspecified, every address of the node in that family
   std::uint16_t port = 0;
+  [[nodiscard]] bool is_node_port() const noexcept { return address.unspecified(); }
   auto operator<=>(const frontend&) const = default;
 };
 
 struct balance {
-  std::vector<endpoint> endpoints; ///< at most 32768
+  std::vector<endpoint> endpoints; ///< sorted; at most 32768
   std::uint32_t sticky_seconds = 0; ///< a client keeps its endpoint until it was silent for so long; 0: not at all
   bool masquerade = false;
   bool drop_when_empty = false; ///< else refuse
   /// First and last addresses of the clients that are let in, apart from each other; nothing: all are. Not of node
   /// ports, and not of frontends for clients inside, whom that of the same address guards.
-  std::optional<std::vector<std::pair<std::uint32_t, std::uint32_t>>> sources{};
+  std::optional<std::vector<std::pair<ip_address, ip_address>>> sources{};
 };
 
 /// A frontend that changes is in both maps.
 struct change {
   std::map<frontend, balance> removed, added;
-  std::vector<std::uint32_t> hairpins_removed, hairpins_added;
-  std::vector<std::uint32_t> outlying_removed{}, outlying_added{}; ///< treated as if they were in `service_cidr`
+  std::vector<ip_address> hairpins_removed, hairpins_added;
+  std::vector<ip_address> outlying_removed{}, outlying_added{}; ///< treated as if they were in `service_cidr`
 };
 
 /// Commands that make the table with its maps and fixed chains, in place of whatever has its name.
 [[nodiscard]] std::string fresh_table(const table_config& config);
 /// Commands that remove the table; fine if there is none.
-[[nodiscard]] std::string no_table(std::string_view table);
-/// Whether a table for IPv4 has a rule with this text, by a listing of all rules.
-[[nodiscard]] bool has_rule(std::string_view listing, std::string_view table, std::string_view text);
+[[nodiscard]] std::string no_table(std::string_view table, ip_family family = ip_family::ipv4);
+/// Whether a table has a rule with this text, by a listing of all rules.
+[[nodiscard]] bool has_rule(std::string_view listing, std::string_view table, std::string_view text,
+                            ip_family family = ip_family::ipv4);
 /// Commands that add the chain of this name ("tcp3", "nptcpsm2"), as `script` uses it.
 [[nodiscard]] std::string add_chain(std::string_view table, const frontend& kind, const balance& to);
-/// The chain that remembers a client's endpoint for so many seconds, as `script` uses it: "learn_tcp_10800".
+/// The chain that remembers an IPv4 client's endpoint for so many seconds, as `script` uses it: "learn_tcp_10800".
 [[nodiscard]] std::string learn_chain_name(bool udp, std::uint32_t seconds);
 [[nodiscard]] std::string add_learn_chain(std::string_view table, bool udp, std::uint32_t seconds);
 /// A name for each way to balance: protocol, "n" for node ports, "i" inside, "s" sticky, "m" masquerade, count.

@@ -1,4 +1,5 @@
 #include "net/nftables/script.hpp"
+#include "net/nftables/client_maps.hpp"
 #include "policies/text/address.hpp"
 #include <fmt/format.h>
 
@@ -13,12 +14,15 @@ using elements = std::map<std::pair<std::string, std::string>, std::string>;
 
 void add_elements(elements& out, const frontend& f, const balance& b) {
   std::string_view proto = f.udp ? "udp" : "tcp";
-  auto node_port = f.address == 0;
+  auto node_port = f.is_node_port();
   auto key = node_port ? fmt::format("{}", f.port) : fmt::format("{} . {}", to_text(f.address), f.port);
   // The rule for clients inside shares the address with one for all: that one has the entry.
-  if (b.sticky_seconds > 0 && !f.inside)
+  if (b.sticky_seconds > 0 && !f.inside) {
+    const auto maps = client_maps{f, b.sticky_seconds}.name();
     out[{fmt::format("{}_{}", node_port ? "nst" : "st", proto), key}] =
-        "goto " + learn_chain_name(f.udp, b.sticky_seconds);
+        "goto " + (f.address.v6 ? "learn_" + maps : learn_chain_name(f.udp, b.sticky_seconds));
+    if (f.address.v6) out[{fmt::format("{}_{}", node_port ? "nrc" : "rc", proto), key}] = "jump recall_" + maps;
+  }
   if (b.sources) {
     out[{fmt::format("guarded_{}", proto), key}] = "";
     for (auto [first, last] : *b.sources)
@@ -38,10 +42,10 @@ void add_elements(elements& out, const frontend& f, const balance& b) {
         fmt::format("{} . {}", to_text(e.address), e.port);
 }
 
-std::string hairpin(std::uint32_t a) { return fmt::format("{0} . {0}", to_text(a)); }
+std::string hairpin(const ip_address& a) { return fmt::format("{0} . {0}", to_text(a)); }
 
-elements elements_of(const std::map<frontend, balance>& fronts, const std::vector<std::uint32_t>& hairpins,
-                     const std::vector<std::uint32_t>& outlying) {
+elements elements_of(const std::map<frontend, balance>& fronts, const std::vector<ip_address>& hairpins,
+                     const std::vector<ip_address>& outlying) {
   elements out;
   for (auto a : outlying)
     out[{"vips", to_text(a)}] = "";
@@ -55,11 +59,12 @@ elements elements_of(const std::map<frontend, balance>& fronts, const std::vecto
 enum class verb { add, remove };
 
 /// One command per map, with all of its elements.
-std::string commands(const std::string& table, verb v, elements::const_iterator from, elements::const_iterator to) {
+std::string commands(const table_config& c, verb v, elements::const_iterator from, elements::const_iterator to) {
   std::string out;
   for (; from != to;) {
     auto& map = from->first.first;
-    out += fmt::format("{} element ip {} {} {{ ", v == verb::add ? "add" : "delete", table, map);
+    out +=
+        fmt::format("{} element {} {} {} {{ ", v == verb::add ? "add" : "delete", keyword_of(c.family()), c.table, map);
     for (bool first = true; from != to && from->first.first == map; ++from, first = false) {
       if (!first) out += ", ";
       out += from->first.second;
@@ -74,14 +79,35 @@ std::string missing_chains(const table_config& c, const std::map<frontend, balan
                            std::set<std::string>& known) {
   std::string out;
   for (auto& [f, b] : fronts) {
-    if (b.sticky_seconds > 0 && !f.inside && known.insert(learn_chain_name(f.udp, b.sticky_seconds)).second)
+    if (b.sticky_seconds > 0 && !f.inside && !f.address.v6 &&
+        known.insert(learn_chain_name(f.udp, b.sticky_seconds)).second)
       out += add_learn_chain(c.table, f.udp, b.sticky_seconds);
     if (!b.endpoints.empty() && known.insert(chain_name(f, b)).second) out += add_chain(c.table, f, b);
   }
   return out;
 }
 
+/// Returns the commands of `action` for each of the maps that `frontends` need and `others` do not.
+std::string for_own_client_maps(const table_config& c, const std::map<frontend, balance>& frontends,
+                                const std::map<frontend, balance>& others,
+                                std::string (client_maps::*action)(std::string_view) const) {
+  std::string out;
+  const auto shared = client_maps_of(others);
+  for (const auto& maps : client_maps_of(frontends))
+    if (!shared.contains(maps)) out += (maps.*action)(c.table);
+  return out;
+}
+
 } // namespace
+
+change part_of(change all, ip_family family) {
+  const auto is_other = [family](const ip_address& address) { return address.family() != family; };
+  for (auto* frontends : {&all.removed, &all.added})
+    std::erase_if(*frontends, [&](const auto& each) { return is_other(each.first.address); });
+  for (auto* addresses : {&all.hairpins_removed, &all.hairpins_added, &all.outlying_removed, &all.outlying_added})
+    std::erase_if(*addresses, is_other);
+  return all;
+}
 
 std::string script_writer::apply(const change& c) {
   auto before = elements_of(c.removed, c.hairpins_removed, c.outlying_removed),
@@ -96,14 +122,17 @@ std::string script_writer::apply(const change& c) {
     }
   }
   return missing_chains(config_, c.added, chains_) +
-         commands(config_.table, verb::remove, before.begin(), before.end()) +
-         commands(config_.table, verb::add, after.begin(), after.end());
+         for_own_client_maps(config_, c.added, c.removed, &client_maps::create) +
+         commands(config_, verb::remove, before.begin(), before.end()) +
+         commands(config_, verb::add, after.begin(), after.end()) +
+         for_own_client_maps(config_, c.removed, c.added, &client_maps::destroy);
 }
 
 std::vector<std::string> script_writer::replace(const change& all, std::size_t elements_max) {
   chains_.clear();
   // The first transaction has all chains; a verdict may come before its endpoints for the time of a few transactions.
-  std::vector<std::string> out{fresh_table(config_) + missing_chains(config_, all.added, chains_)};
+  std::vector<std::string> out{fresh_table(config_) + missing_chains(config_, all.added, chains_) +
+                               for_own_client_maps(config_, all.added, {}, &client_maps::create)};
   auto content = elements_of(all.added, all.hairpins_added, all.outlying_added);
   std::size_t left = elements_max;
   for (auto at = content.cbegin(); at != content.cend();) {
@@ -114,7 +143,7 @@ std::vector<std::string> script_writer::replace(const change& all, std::size_t e
     auto end = at;
     for (; end != content.cend() && left > 0; ++end)
       --left;
-    out.back() += commands(config_.table, verb::add, at, end);
+    out.back() += commands(config_, verb::add, at, end);
     at = end;
   }
   return out;

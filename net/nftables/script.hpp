@@ -4,6 +4,9 @@
 
 namespace troupe::net::nftables {
 
+/// Returns the part of a change that concerns the table of one family.
+[[nodiscard]] change part_of(change all, ip_family family);
+
 /// Turns changes into transactions. Knows which chains the table has, so it belongs to one table from its making on.
 class script_writer {
 public:

@@ -1,4 +1,5 @@
 #include "net/policy_table/commands.hpp"
+#include "net/nftables/family.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -7,31 +8,51 @@ namespace troupe::net::policy_table {
 namespace {
 
 namespace model = policies::network_policy;
+using nftables::address_type_of;
+using nftables::keyword_of;
+using policies::services::item_for;
 using policies::services::to_text;
+using text::ip_address;
+using text::ip_family;
 
 constexpr std::string_view direction_names[] = {"ingress", "egress"}, protocol_names[] = {"tcp", "udp", "sctp"};
 
-std::string pod_chain(model::direction way, model::ipv4 pod) {
-  return fmt::format("{}_{:08x}", way == model::inbound ? "in" : "out", pod);
+std::string pod_chain(model::direction way, const ip_address& pod) {
+  return fmt::format("{}_{:08x}{}", way == model::inbound ? "in" : "out", pod.number(), pod.v6 ? "_6" : "");
 }
 
-std::string ranges_text(const std::vector<model::range>& all, bool addresses) {
-  auto number = [=](std::uint32_t n) { return addresses ? to_text(n) : std::to_string(n); };
+std::string_view suffix_of(ip_family family) { return family == ip_family::ipv6 ? "_6" : ""; }
+std::string set_name(model::set_id id, ip_family family) { return fmt::format("s{}{}", id, suffix_of(family)); }
+std::string pod_map(model::direction way, ip_family family) {
+  return fmt::format("{}{}", direction_names[way], suffix_of(family));
+}
+
+std::string to_text(std::uint32_t port) { return std::to_string(port); }
+
+template <class T> std::string ranges_text(const std::vector<model::interval<T>>& all) {
   std::string out;
   for (auto& [first, last] : all)
-    out += (out.empty() ? "" : ", ") + number(first) + (first == last ? "" : "-" + number(last));
+    out += (out.empty() ? "" : ", ") + to_text(first) + (first == last ? "" : "-" + to_text(last));
   return all.size() == 1 ? out : "{ " + out + " }";
 }
 
-std::string rule_text(const model::rule& rule, model::direction way) {
+bool matches_addresses(const model::rule& rule) {
+  return rule.peers != 0 || !rule.addresses.empty() || rule.named_ports != 0;
+}
+
+/// Returns nothing if the rule has only addresses of the other family.
+std::optional<std::string> rule_text(const model::rule& rule, model::direction way, ip_family family) {
+  auto addresses = rule.addresses;
+  std::erase_if(addresses, [family](const auto& each) { return each.first.family() != family; });
+  if (addresses.empty() && !rule.addresses.empty()) return std::nullopt;
   std::string out;
-  std::string_view peer = way == model::inbound ? "saddr" : "daddr";
-  if (rule.peers != 0) out += fmt::format("ip {} @s{} ", peer, rule.peers);
-  if (!rule.addresses.empty()) out += fmt::format("ip {} {} ", peer, ranges_text(rule.addresses, true));
+  const std::string_view ip = keyword_of(family), peer = way == model::inbound ? "saddr" : "daddr";
+  if (rule.peers != 0) out += fmt::format("{} {} @{} ", ip, peer, set_name(rule.peers, family));
+  if (!addresses.empty()) out += fmt::format("{} {} {} ", ip, peer, ranges_text(addresses));
   if (rule.transport) {
     auto name = protocol_names[static_cast<std::size_t>(*rule.transport)];
-    out += rule.named_ports != 0 ? fmt::format("ip daddr . {} dport @s{} ", name, rule.named_ports)
-                                 : fmt::format("{} dport {} ", name, ranges_text(rule.ports, false));
+    out += rule.named_ports != 0 ? fmt::format("{} daddr . {} dport @{} ", ip, name, set_name(rule.named_ports, family))
+                                 : fmt::format("{} dport {} ", name, ranges_text(rule.ports));
   }
   return out + "accept";
 }
@@ -57,8 +78,11 @@ private:
     say("add rule", fmt::format("{} {}", chain, rule));
     ++rules;
   }
-  void write_pod(model::direction way, model::ipv4 pod, const std::vector<model::chain_id>& chains);
+  void write_pod(model::direction way, const ip_address& pod, const std::vector<model::chain_id>& chains);
   void close_unknown(model::direction way);
+  void allow_dns(std::string_view chain, bool to_node);
+  void write_chain(const std::string& name, const model::chain& chain);
+  [[nodiscard]] bool has(ip_family family) const { return std::ranges::count(config_.families, family) > 0; }
 
   const table_config& config_;
   std::string table_;
@@ -68,43 +92,60 @@ private:
 void script::make_table() {
   text += no_table(config_.instance);
   say("add table", "");
-  for (auto way : direction_names) {
-    say("add map", fmt::format("{} {{ type ipv4_addr : verdict; }}", way));
-    say("add chain", fmt::format("unknown_{}", way));
+  for (auto way : model::directions) {
+    for (const auto family : config_.families)
+      say("add map", fmt::format("{} {{ type {} : verdict; }}", pod_map(way, family), address_type_of(family)));
+    say("add chain", fmt::format("unknown_{}", direction_names[way]));
   }
   // A chain for each end: that the sender may send does not spare a packet the receiver's policies.
   struct base_chain {
-    std::string_view name, hook, way, address;
+    std::string_view name, hook;
+    model::direction way;
     int priority;
   };
-  for (auto [name, hook, way, address, priority] : {base_chain{"from_pods", "forward", "egress", "saddr", -2},
-                                                    base_chain{"to_pods", "forward", "ingress", "daddr", -1},
-                                                    base_chain{"to_node", "input", "egress", "saddr", -2}}) {
+  for (auto [name, hook, way, priority] :
+       {base_chain{"from_pods", "forward", model::outbound, -2}, base_chain{"to_pods", "forward", model::inbound, -1},
+        base_chain{"to_node", "input", model::outbound, -2}}) {
     say("add chain", fmt::format("{} {{ type filter hook {} priority {}; }}", name, hook, priority));
     add_rule(name, "ct state established,related accept");
-    if (hook == "input") {
-      add_rule(name, "iifname \"lo\" accept");
-      // The Service proxy has already translated port 53 to the port of the node's DNS server.
-      for (auto transport : {"tcp", "udp"})
-        add_rule(name,
-                 fmt::format("ip daddr {0} meta l4proto {1} ct original ip daddr {0} ct original proto-dst 53 accept",
-                             config_.dns_address, transport));
-    }
-    // The built-in DNS servers of other processes and hosts have node addresses, which no selector can match.
-    if (way == "egress" && !config_.cluster_cidr.empty())
-      for (auto transport : {"tcp", "udp"})
-        add_rule(name,
-                 fmt::format("ip daddr != {} meta l4proto {} ct original ip daddr {} ct original proto-dst 53 accept",
-                             config_.cluster_cidr, transport, config_.dns_address));
-    add_rule(name, fmt::format("ip {} vmap @{}", address, way));
-    add_rule(name, fmt::format("jump unknown_{}", way));
+    if (hook == "input") add_rule(name, "iifname \"lo\" accept");
+    // Unlike ARP, neighbor discovery passes these hooks.
+    if (has(ip_family::ipv6)) add_rule(name, "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept");
+    if (way == model::outbound) allow_dns(name, hook == "input");
+    for (const auto family : config_.families)
+      add_rule(name, fmt::format("{} {} vmap @{}", keyword_of(family), way == model::inbound ? "daddr" : "saddr",
+                                 pod_map(way, family)));
+    add_rule(name, fmt::format("jump unknown_{}", direction_names[way]));
   }
 }
 
-void script::write_pod(model::direction way, model::ipv4 pod, const std::vector<model::chain_id>& chains) {
+/// The Service proxy has already translated the destination of a query.
+void script::allow_dns(std::string_view chain, bool to_node) {
+  const auto family = text::family_of(config_.dns_address);
+  const auto allow = [&](const std::string& destination) {
+    for (const auto* transport : {"tcp", "udp"})
+      add_rule(chain,
+               fmt::format("{0} daddr {1} meta l4proto {2} ct original {0} daddr {3} ct original proto-dst 53 accept",
+                           keyword_of(family), destination, transport, config_.dns_address));
+  };
+  if (to_node) allow(config_.dns_address);
+  // The built-in DNS servers of other processes and hosts have node addresses, which no selector can match.
+  if (!config_.cluster_cidr.empty()) allow("!= " + item_for(family, config_.cluster_cidr));
+}
+
+void script::write_chain(const std::string& name, const model::chain& chain) {
+  for (auto& rule : chain.rules)
+    for (const auto family : config_.families) {
+      if (const auto line = rule_text(rule, chain.way, family)) add_rule(name, *line);
+      if (!matches_addresses(rule)) break;
+    }
+}
+
+void script::write_pod(model::direction way, const ip_address& pod, const std::vector<model::chain_id>& chains) {
   auto name = pod_chain(way, pod);
   // A pod may reach itself through a service.
-  if (!chains.empty()) add_rule(name, fmt::format("ip saddr {0} ip daddr {0} accept", to_text(pod)));
+  if (!chains.empty())
+    add_rule(name, fmt::format("{0} saddr {1} {0} daddr {1} accept", keyword_of(pod.family()), to_text(pod)));
   for (auto id : chains)
     add_rule(name, fmt::format("jump p{}", id));
   add_rule(name, chains.empty() ? "accept" : "drop");
@@ -115,34 +156,35 @@ void script::close_unknown(model::direction way) {
   auto name = fmt::format("unknown_{}", direction_names[way]);
   say("flush chain", name);
   if (!after_.closed[way]) return;
-  if (!config_.pod_cidr.empty())
-    add_rule(name, fmt::format("ip {} {} drop", way == model::inbound ? "daddr" : "saddr", config_.pod_cidr));
+  for (const auto family : policies::services::families_in(config_.pod_cidr))
+    add_rule(name, fmt::format("{} {} {} drop", keyword_of(family), way == model::inbound ? "daddr" : "saddr",
+                               item_for(family, config_.pod_cidr)));
   add_rule(name, fmt::format("{} \"{}\" drop", way == model::inbound ? "oifname" : "iifname", config_.bridge));
 }
 
 void script::add_new() {
   for (auto& [id, kind] : after_.sets)
-    if (!before_.sets.contains(id))
-      say("add set",
-          fmt::format("s{} {{ type ipv4_addr{}; }}", id, kind == model::set_kind::addresses ? "" : " . inet_service"));
+    for (const auto family : config_.families)
+      if (!before_.sets.contains(id))
+        say("add set", fmt::format("{} {{ type {}{}; }}", set_name(id, family), address_type_of(family),
+                                   kind == model::set_kind::addresses ? "" : " . inet_service"));
   for (auto& [id, chain] : after_.chains) {
     auto old = before_.chains.find(id);
     if (old != before_.chains.end() && old->second == chain) continue;
     auto name = fmt::format("p{}", id);
     say(old == before_.chains.end() ? "add chain" : "flush chain", name);
-    for (auto& rule : chain.rules)
-      add_rule(name, rule_text(rule, chain.way));
+    write_chain(name, chain);
   }
   for (auto way : model::directions) {
     for (auto& [pod, chains] : after_.pods) {
       auto old = before_.pods.find(pod);
       bool fresh = old == before_.pods.end();
-      if (!fresh && old->second[way] == chains[way]) continue;
+      if (!has(pod.family()) || (!fresh && old->second[way] == chains[way])) continue;
       say(fresh ? "add chain" : "flush chain", pod_chain(way, pod));
       write_pod(way, pod, chains[way]);
       if (fresh)
         say("add element",
-            fmt::format("{} {{ {} : goto {} }}", direction_names[way], to_text(pod), pod_chain(way, pod)));
+            fmt::format("{} {{ {} : goto {} }}", pod_map(way, pod.family()), to_text(pod), pod_chain(way, pod)));
     }
     if (before_.closed[way] != after_.closed[way]) close_unknown(way);
   }
@@ -154,25 +196,28 @@ void script::remove_old() {
     say("delete chain", name);
   };
   for (auto& [pod, chains] : before_.pods) {
-    if (after_.pods.contains(pod)) continue;
+    if (after_.pods.contains(pod) || !has(pod.family())) continue;
     for (auto way : model::directions) {
-      say("delete element", fmt::format("{} {{ {} }}", direction_names[way], to_text(pod)));
+      say("delete element", fmt::format("{} {{ {} }}", pod_map(way, pod.family()), to_text(pod)));
       remove_chain(pod_chain(way, pod));
     }
   }
   for (auto& [id, chain] : before_.chains)
     if (!after_.chains.contains(id)) remove_chain(fmt::format("p{}", id));
   for (auto& [id, kind] : before_.sets)
-    if (!after_.sets.contains(id)) say("delete set", fmt::format("s{}", id));
+    for (const auto family : config_.families)
+      if (!after_.sets.contains(id)) say("delete set", set_name(id, family));
 }
 
 void script::elements(std::string_view verb, const std::map<model::set_id, std::vector<model::element>>& all) {
-  for (auto& [id, members] : all) {
-    std::string list;
-    for (auto& [address, port] : members)
-      list += (list.empty() ? "" : ", ") + to_text(address) + (port == 0 ? "" : " . " + std::to_string(port));
-    say(verb, fmt::format("s{} {{ {} }}", id, list));
-  }
+  for (auto& [id, members] : all)
+    for (const auto family : config_.families) {
+      std::string list;
+      for (auto& [address, port] : members)
+        if (address.family() == family)
+          list += (list.empty() ? "" : ", ") + to_text(address) + (port == 0 ? "" : " . " + std::to_string(port));
+      if (!list.empty()) say(verb, fmt::format("{} {{ {} }}", set_name(id, family), list));
+    }
 }
 
 } // namespace

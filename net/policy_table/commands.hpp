@@ -16,9 +16,10 @@ namespace troupe::net::policy_table {
 struct table_config {
   std::string instance;
   std::string bridge;         ///< of the node's pods
-  std::string pod_cidr;       ///< of the node's pods; empty if unknown
+  std::string pod_cidr;       ///< The dual-stack list for the node's pods; empty if unknown
   std::string dns_address;    ///< the node answers there, to every pod
   std::string cluster_cidr{}; ///< DNS servers in pods are subject to policies; empty: only the node's own is exempt
+  std::vector<text::ip_family> families{text::ip_family::ipv4}; ///< Each has its own sets, maps and rules.
 };
 
 [[nodiscard]] std::string table_name(std::string_view instance);

@@ -3,6 +3,7 @@
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/cloud_controller/instance.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
@@ -43,6 +44,7 @@ std::optional<json::object> balancer_node(corev1::node node) {
                    {"address", internal_address(node)},
                    {"kubeletPort", node.status().daemon_endpoints().kubelet_endpoint().port()},
                    {"ready", api::is_node_ready(node)}};
+  if (const auto second = services::secondary_address(node); !second.empty()) out["secondaryAddress"] = second;
   if (node.labels().contains("troupe.dev/hollow")) out["hollow"] = true;
   if (not_serving == services::no_gateways) out["noGateways"] = true;
   if (auto ports = services::ingress_ports_of(node); !ports.empty()) {

@@ -14,7 +14,7 @@ std::optional<json::object> route_of(corev1::node node) {
 
 std::vector<route_step> plan_routes(const api::object_table& nodes, const json::array& listed,
                                     std::string_view cluster_cidr) {
-  const auto cluster = services::parse_span(cluster_cidr);
+  const auto cluster = services::parse_span(services::primary_item(cluster_cidr));
   auto is_of_pods = [&](std::string_view destination) {
     auto span = services::parse_span(destination);
     return cluster && span && cluster->contains(span->first) && cluster->contains(span->last);

@@ -91,7 +91,7 @@ tl::expected<provider_url, std::string> parse_provider_url(std::string_view text
     if (error != std::errc{} || end != digits.data() + digits.size() || out.port == 0)
       return wrong("must have a port from 1 to 65535");
   }
-  if (!out.tls && out.host != "localhost" && services::parse_ipv4(out.host).value_or(0) >> 24 != 127)
+  if (!out.tls && out.host != "localhost" && !services::parse_address(out.host).value_or(text::ip_address()).loopback())
     return wrong("is not on this host, so it needs https://");
   return out;
 }

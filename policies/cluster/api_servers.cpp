@@ -1,4 +1,5 @@
 #include "policies/cluster/api_servers.hpp"
+#include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -15,7 +16,7 @@ namespace json = api::json;
 std::map<std::uint16_t, std::set<std::string>> by_port(const std::vector<api_server>& servers) {
   std::map<std::uint16_t, std::set<std::string>> out;
   for (auto& s : servers)
-    if (!s.address.starts_with("127.")) out[s.port].insert(s.address);
+    if (!s.address.starts_with("127.") && s.address != "::1") out[s.port].insert(s.address);
   return out;
 }
 
@@ -57,7 +58,7 @@ std::vector<json::object> api_endpoint_slices(std::vector<api_server> servers) {
                     {{"name", name},
                      {"namespace", "default"},
                      {"labels", {{"kubernetes.io/service-name", "kubernetes"}}}}},
-                   {"addressType", "IPv4"},
+                   {"addressType", text::name_of(text::family_of(*at->second.begin()))},
                    {"endpoints", std::move(endpoints)},
                    {"ports", ports_of(at->first)}});
   }

@@ -10,6 +10,8 @@ bool asks(std::uint16_t type, dns_type t) {
   return type == static_cast<std::uint16_t>(t) || type == static_cast<std::uint16_t>(dns_type::any);
 }
 
+dns_type type_of(const ip_address& address) { return address.v6 ? dns_type::aaaa : dns_type::a; }
+
 std::vector<std::string> labels_of(std::string_view name) {
   std::vector<std::string> out;
   while (!name.empty()) {
@@ -25,19 +27,21 @@ struct asking {
   std::string name; ///< as it was asked
   std::uint16_t type;
   dns_answer out{dns_outcome::no_name, {}, {}, {}};
-  std::set<std::pair<std::string, ipv4>> targets{}; ///< those in `out.additionals`
+  std::set<std::pair<std::string, ip_address>> targets{}; ///< those in `out.additionals`
+  std::set<std::pair<std::string, std::uint16_t>> servers{};
 
   /// A message of 64 KiB holds fewer SRV records than this, so the response is truncated anyway.
   [[nodiscard]] bool takes_servers() const { return asks(type, dns_type::srv) && out.answers.size() < 4096; }
-  void address(ipv4 a) {
+  void address(const ip_address& a) {
     out.outcome = dns_outcome::found;
-    if (asks(type, dns_type::a)) out.answers.push_back({name, dns_type::a, a, 0, 0, {}});
+    if (asks(type, type_of(a))) out.answers.push_back({name, type_of(a), a, 0, 0, {}});
   }
-  void server(const std::string& target, ipv4 a, std::uint16_t port, std::uint16_t weight) {
+  void server(const std::string& target, const ip_address& a, std::uint16_t port, std::uint16_t weight) {
     out.outcome = dns_outcome::found;
     if (!takes_servers()) return;
-    out.answers.push_back({name, dns_type::srv, 0, port, weight, target});
-    if (targets.emplace(target, a).second) out.additionals.push_back({target, dns_type::a, a, 0, 0, {}});
+    // A dual-stack target has one SRV record and two addresses.
+    if (servers.emplace(target, port).second) out.answers.push_back({name, dns_type::srv, 0, port, weight, target});
+    if (targets.emplace(target, a).second) out.additionals.push_back({target, type_of(a), a, 0, 0, {}});
   }
 };
 
@@ -49,12 +53,12 @@ void answer_service(asking& q, const dns_service& s, const std::string& full) {
     if (q.type != static_cast<std::uint16_t>(dns_type::cname)) q.out.follow = s.external_name;
     return;
   }
-  if (s.cluster_ip) {
-    q.address(*s.cluster_ip);
+  for (const auto& address : s.cluster_ips) {
+    q.address(address);
     for (auto& p : s.ports)
-      q.server(full, *s.cluster_ip, p.number, 100);
-    return;
+      q.server(full, address, p.number, 100);
   }
+  if (!s.cluster_ips.empty()) return;
   // A headless service without ready endpoints has no name (section 2.4.1).
   if (s.endpoints.empty()) q.out.outcome = dns_outcome::no_name;
   auto weight =
@@ -70,9 +74,9 @@ void answer_service(asking& q, const dns_service& s, const std::string& full) {
 
 /// "_port._proto.svc.ns.svc.<domain>".
 void answer_port(asking& q, const dns_service& s, const std::string& full, const std::string& key) {
-  if (s.cluster_ip)
+  for (const auto& address : s.cluster_ips)
     for (auto& p : s.ports)
-      if (p.key == key) q.server(full, *s.cluster_ip, p.number, 100);
+      if (p.key == key) q.server(full, address, p.number, 100);
   auto weight =
       static_cast<std::uint16_t>(std::max<std::size_t>(1, 100 / std::max<std::size_t>(1, s.endpoints.size())));
   for (auto& e : s.endpoints)
@@ -119,22 +123,30 @@ void answer_below_pod(asking& q, const std::vector<std::string>& labels) {
     return;
   }
   if (labels.size() != 2 || !q.index.namespaces.contains(labels[1])) return;
-  auto text = labels[0];
-  std::replace(text.begin(), text.end(), '-', '.');
-  if (auto a = parse_ipv4(text)) q.address(*a);
+  for (const auto* separator : {".", ":"})
+    if (const auto a = parse_address(text::replace_all(labels[0], "-", separator))) q.address(*a);
 }
 
-constexpr std::string_view reverse = ".in-addr.arpa";
+/// Returns the address that a name below in-addr.arpa or ip6.arpa stands for.
+std::optional<ip_address> reverse_address(std::string_view name) {
+  auto labels = labels_of(name);
+  const bool v6 = name.ends_with(".ip6.arpa");
+  if (!v6 && !name.ends_with(".in-addr.arpa")) return std::nullopt;
+  labels.resize(labels.size() - 2);
+  std::ranges::reverse(labels);
+  if (!v6) return labels.size() == 4 ? parse_address(text::join(labels, ".")) : std::nullopt;
+  text::uint128 number = 0;
+  for (const auto& label : labels) {
+    if (label.size() != 1 || !text::is_hex(label[0])) return std::nullopt;
+    number = number << 4 | static_cast<unsigned>(text::hex_value(label[0]));
+  }
+  return labels.size() == 32 ? std::optional(ip_address::from_number(ip_family::ipv6, number)) : std::nullopt;
+}
 
-dns_answer answer_reverse(const dns_index& index, std::string_view asked, const std::string& name, std::uint16_t type) {
-  auto labels = labels_of(std::string_view(name).substr(0, name.size() - reverse.size()));
-  std::reverse(labels.begin(), labels.end());
-  std::string text;
-  for (auto& l : labels)
-    text += (text.empty() ? "" : ".") + l;
-  auto a = parse_ipv4(text);
-  const auto& names = a && index.names.contains(*a) ? index.names : index.custom.host_names;
-  auto found = a ? names.find(*a) : names.end();
+dns_answer answer_reverse(const dns_index& index, std::string_view asked, const ip_address& address,
+                          std::uint16_t type) {
+  const auto& names = index.names.contains(address) ? index.names : index.custom.host_names;
+  auto found = names.find(address);
   if (found == names.end()) return {};
   dns_answer out{dns_outcome::found, {}, {}, {}};
   if (asks(type, dns_type::ptr)) out.answers.push_back({std::string(asked), dns_type::ptr, 0, 0, 0, found->second});
@@ -146,12 +158,8 @@ dns_answer answer_custom_host(asking& q, const std::string& name) {
   const auto found = q.index.custom.hosts.find(name);
   if (found == q.index.custom.hosts.end()) return {};
   q.out.outcome = dns_outcome::found;
-  for (const auto& address : found->second) {
-    if (const auto v4 = as_ipv4(address))
-      q.address(*v4);
-    else if (asks(q.type, dns_type::aaaa))
-      q.out.answers.push_back({q.name, dns_type::aaaa, 0, 0, 0, {}, address});
-  }
+  for (const auto& address : found->second)
+    q.address(narrowed(address));
   return q.out;
 }
 
@@ -159,7 +167,8 @@ dns_answer answer_custom_host(asking& q, const std::string& name) {
 
 dns_answer answer_dns(const dns_index& index, std::string_view asked, std::uint16_t type) {
   auto name = text::lower(asked);
-  if (name.ends_with(reverse)) return answer_reverse(index, asked, name, type);
+  if (const auto address = name.ends_with(".arpa") ? reverse_address(name) : std::nullopt)
+    return answer_reverse(index, asked, *address, type);
   asking q{index, std::string(asked), type};
   if (name == index.domain) {
     q.out.outcome = dns_outcome::found;

@@ -10,10 +10,9 @@ enum class dns_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, txt =
 struct dns_record {
   std::string name;
   dns_type type = dns_type::a;
-  ipv4 address = 0;
+  ip_address address; ///< Of an A or AAAA record
   std::uint16_t port = 0, weight = 0;
   std::string target;
-  any_ip ipv6{}; ///< of an AAAA record
 };
 
 enum class dns_outcome {

@@ -10,18 +10,19 @@ namespace troupe::policies::services {
 /// The source addresses from which a host accepts DNS queries on its node address. Without this check, the server would
 /// be an open resolver for the LAN.
 struct dns_clients {
-  std::vector<std::pair<ipv4, ipv4>> ranges; ///< First and last addresses
-  std::set<ipv4> hosts;
+  std::vector<std::pair<ip_address, ip_address>> ranges; ///< First and last addresses
+  std::set<ip_address> hosts;
 
-  [[nodiscard]] bool admits(ipv4 address) const;
+  [[nodiscard]] bool admits(const ip_address& address) const;
 };
 
-/// Admits the CIDRs, the members of the cluster, and the Nodes, which include those with another kubelet.
+/// Admits the dual-stack lists of CIDRs, the members of the cluster, and the Nodes, which include those with another
+/// kubelet.
 [[nodiscard]] dns_clients dns_clients_of(const std::vector<std::string>& cidrs,
                                          const std::vector<cluster::node_record>& members,
                                          const api::object_table& nodes);
 
-/// Returns the IPv4 addresses in a Node's status. `node` may be null.
-[[nodiscard]] std::set<ipv4> node_addresses(const api::object* node);
+/// Returns the IP addresses in a Node's status. `node` may be null.
+[[nodiscard]] std::set<ip_address> node_addresses(const api::object* node);
 
 } // namespace troupe::policies::services

@@ -1,5 +1,6 @@
 #include "policies/dns/dns_index.hpp"
 #include "policies/api/services/backends.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/services/port_protocol.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/discovery_v1.hpp"
@@ -24,20 +25,22 @@ std::vector<dns_port> ports_of(auto ports) {
   return out;
 }
 
-std::string dashed(ipv4 address) {
+std::string dashed(const ip_address& address) {
   auto out = to_text(address);
-  std::replace(out.begin(), out.end(), '.', '-');
+  std::ranges::replace(out, address.v6 ? ':' : '.', '-');
+  // As in CoreDNS, a label must not end with a dash.
+  if (out.ends_with('-')) out += '0';
   return out;
 }
 
 void add_endpoints(std::vector<dns_endpoint>& out, discoveryv1::endpoint_slice slice) {
-  if (slice.address_type() != "IPv4") return;
+  if (slice.address_type() == "FQDN") return;
   auto ports = std::make_shared<std::vector<dns_port>>(ports_of(slice.ports()));
   std::ranges::stable_sort(*ports, {}, &dns_port::key);
   for (const auto e : slice.endpoints()) {
     if (!e.conditions().ready().value_or(true)) continue;
     for (const auto text : e.addresses()) {
-      const auto address = parse_ipv4(text);
+      const auto address = parse_address(text);
       if (!address) continue;
       auto host = text::lower(e.hostname().value_or(""));
       out.push_back({host.empty() ? dashed(*address) : host, *address, ports});
@@ -68,8 +71,8 @@ std::shared_ptr<const dns_service> dns_service_of(const api::object& service,
     return out;
   }
   out->ports = ports_of(spec.ports());
-  out->cluster_ip = parse_ipv4(spec.cluster_ip());
-  if (out->cluster_ip) return out;
+  out->cluster_ips = cluster_ips_of(service);
+  if (!out->cluster_ips.empty()) return out;
   for (auto& s : slices)
     add_endpoints(out->endpoints, *s);
   std::stable_sort(out->endpoints.begin(), out->endpoints.end(), [](auto& a, auto& b) { return a.host < b.host; });
@@ -89,7 +92,8 @@ std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const a
     auto found = by_service.find(key);
     auto made = dns_service_of(*service, found == by_service.end() ? none : found->second);
     auto name = text::lower(key.name) + "." + text::lower(key.ns) + ".svc." + out->domain;
-    if (made->cluster_ip) out->names.emplace(*made->cluster_ip, name);
+    for (const auto& address : made->cluster_ips)
+      out->names.emplace(address, name);
     for (auto& e : made->endpoints)
       out->names.emplace(e.address, e.host + "." + name);
     out->services[text::lower(key.ns)].emplace(text::lower(key.name), std::move(made));

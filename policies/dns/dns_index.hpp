@@ -20,14 +20,14 @@ struct dns_port {
 
 struct dns_endpoint {
   std::string host; ///< its hostname, or its address with dashes
-  ipv4 address = 0;
+  ip_address address;
   std::shared_ptr<const std::vector<dns_port>> ports; ///< sorted by key; shared by the endpoints of one slice
 };
 
 /// What the DNS knows of one service.
 struct dns_service {
-  std::optional<ipv4> cluster_ip; ///< none: headless
-  std::string external_name;      ///< of type ExternalName, without a last dot
+  std::vector<ip_address> cluster_ips; ///< none: headless
+  std::string external_name;           ///< of type ExternalName, without a last dot
   std::vector<dns_port> ports;
   std::vector<dns_endpoint> endpoints; ///< of headless services, sorted by host
 };
@@ -39,7 +39,7 @@ struct dns_index {
   std::map<std::string, std::map<std::string, std::shared_ptr<const dns_service>>, std::less<>>
       services;                                  ///< namespace, name
   std::set<std::string, std::less<>> namespaces; ///< those that exist
-  std::map<ipv4, std::string> names;             ///< of addresses of services and headless endpoints
+  std::map<ip_address, std::string> names;       ///< of addresses of services and headless endpoints
   custom_dns custom;
 };
 

@@ -10,14 +10,7 @@ namespace {
 constexpr std::size_t mapped_at = 12;
 constexpr any_ip mapped_prefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
-any_ip widened(const text::ip_address& address) {
-  if (address.v6) return address.bytes;
-  auto out = mapped_prefix;
-  std::copy_n(address.bytes.begin(), 4, out.begin() + mapped_at);
-  return out;
-}
-
-bool same_family(const any_ip& a, const any_ip& b) { return as_ipv4(a).has_value() == as_ipv4(b).has_value(); }
+bool same_family(const any_ip& a, const any_ip& b) { return is_ipv4(a) == is_ipv4(b); }
 
 std::string_view without_blanks(std::string_view input) { return text::trim(input, " "); }
 
@@ -28,15 +21,20 @@ std::optional<any_ip> parse_any_ip(std::string_view text) {
   return address ? std::optional(widened(*address)) : std::nullopt;
 }
 
-std::optional<ipv4> as_ipv4(const any_ip& a) noexcept {
-  if (!std::equal(a.begin(), a.begin() + mapped_at, mapped_prefix.begin())) return std::nullopt;
-  return ipv4{a[12]} << 24 | ipv4{a[13]} << 16 | ipv4{a[14]} << 8 | a[15];
+bool is_ipv4(const any_ip& a) noexcept { return std::equal(a.begin(), a.begin() + mapped_at, mapped_prefix.begin()); }
+
+any_ip widened(const ip_address& address) noexcept {
+  if (address.v6) return address.bytes;
+  auto out = mapped_prefix;
+  std::copy_n(address.bytes.begin(), 4, out.begin() + mapped_at);
+  return out;
 }
 
-std::string to_text(const any_ip& address) {
-  if (auto narrow = as_ipv4(address)) return to_text(*narrow);
-  return text::ip_address{address, true}.to_string();
+ip_address narrowed(const any_ip& a) noexcept {
+  return is_ipv4(a) ? ip_address::from_bytes(&a[mapped_at], 4) : ip_address::from_bytes(a.data(), a.size());
 }
+
+std::string to_text(const any_ip& address) { return narrowed(address).to_string(); }
 
 any_ip next_address(any_ip address) noexcept {
   for (auto byte = address.rbegin(); byte != address.rend(); ++byte)
@@ -47,12 +45,7 @@ any_ip next_address(any_ip address) noexcept {
 std::optional<address_span> parse_span(std::string_view text) {
   address_span out;
   if (auto range = text::parse_cidr(text)) {
-    out.first = out.last = widened(range->base);
-    for (auto bit = static_cast<std::size_t>(range->prefix) + (range->base.v6 ? 0 : mapped_at * 8); bit < 128; ++bit) {
-      const auto mask = static_cast<std::uint8_t>(0x80 >> bit % 8);
-      out.first[bit / 8] &= static_cast<std::uint8_t>(~mask);
-      out.last[bit / 8] |= mask;
-    }
+    out = {widened(range->network()), widened(range->last())};
   } else {
     auto dash = text.find('-');
     auto first = parse_any_ip(without_blanks(text.substr(0, dash)));
@@ -65,7 +58,7 @@ std::optional<address_span> parse_span(std::string_view text) {
 
 std::vector<address_span> merged(std::vector<address_span> spans) {
   // IPv4 first: a span of IPv6 may lie around all mapped addresses.
-  std::ranges::sort(spans, {}, [](auto& span) { return std::pair(!as_ipv4(span.first), span.first); });
+  std::ranges::sort(spans, {}, [](auto& span) { return std::pair(!is_ipv4(span.first), span.first); });
   std::vector<address_span> out;
   for (auto& span : spans) {
     if (!out.empty() && out.back().contains(span.first))

@@ -10,15 +10,16 @@ using any_ip = std::array<std::uint8_t, 16>;
 
 [[nodiscard]] std::optional<any_ip> parse_any_ip(std::string_view text);
 [[nodiscard]] std::string to_text(const any_ip& address);
-/// Nothing for an IPv6 address.
-[[nodiscard]] std::optional<ipv4> as_ipv4(const any_ip& address) noexcept;
+[[nodiscard]] bool is_ipv4(const any_ip& address) noexcept;
+[[nodiscard]] any_ip widened(const ip_address& address) noexcept;
+[[nodiscard]] ip_address narrowed(const any_ip& address) noexcept;
 [[nodiscard]] any_ip next_address(any_ip address) noexcept;
 
 /// The addresses of one family from `first` to `last`, both included.
 struct address_span {
   any_ip first{}, last{};
   [[nodiscard]] bool contains(const any_ip& address) const noexcept {
-    return first <= address && address <= last && as_ipv4(address).has_value() == as_ipv4(first).has_value();
+    return first <= address && address <= last && is_ipv4(address) == is_ipv4(first);
   }
   auto operator<=>(const address_span&) const = default;
 };

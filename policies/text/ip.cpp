@@ -1,9 +1,32 @@
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <arpa/inet.h>
+#include <cstring>
 #include <fmt/format.h>
 
 namespace troupe::text {
+
+ip_address ip_address::from_bytes(const void* data, std::size_t size) noexcept {
+  ip_address out;
+  out.v6 = size == 16;
+  std::memcpy(out.bytes.data(), data, std::min(size, out.size()));
+  return out;
+}
+
+ip_address ip_address::from_number(ip_family family, uint128 number) noexcept {
+  ip_address out;
+  out.v6 = family == ip_family::ipv6;
+  for (auto i = out.size(); i-- > 0; number >>= 8)
+    out.bytes[i] = static_cast<std::uint8_t>(number);
+  return out;
+}
+
+uint128 ip_address::number() const noexcept {
+  uint128 out = 0;
+  for (std::size_t i = 0; i < size(); ++i)
+    out = out << 8 | bytes[i];
+  return out;
+}
 
 std::uint32_t ip_address::v4() const noexcept {
   return std::uint32_t{bytes[0]} << 24 | std::uint32_t{bytes[1]} << 16 | std::uint32_t{bytes[2]} << 8 | bytes[3];
@@ -36,8 +59,9 @@ std::string ip_address::to_string() const {
   const auto group = [this](std::size_t i) { return bytes[2 * i] << 8 | bytes[2 * i + 1]; };
   if (v6 && group(6) != 0 && std::all_of(bytes.begin(), bytes.begin() + 12, [](auto b) { return b == 0; }))
     return fmt::format("::{:x}:{:x}", group(6), group(7));
+  if (!v6) return fmt::format("{}.{}.{}.{}", bytes[0], bytes[1], bytes[2], bytes[3]);
   std::array<char, INET6_ADDRSTRLEN> buffer{};
-  return inet_ntop(v6 ? AF_INET6 : AF_INET, bytes.data(), buffer.data(), buffer.size());
+  return inet_ntop(AF_INET6, bytes.data(), buffer.data(), buffer.size());
 }
 
 ip_address ip_range::network() const noexcept {
@@ -50,6 +74,11 @@ ip_address ip_range::network() const noexcept {
   return out;
 }
 
+ip_address ip_range::last() const noexcept {
+  const int host_bits = base.bits() - prefix;
+  return network().plus(host_bits <= 0 ? 0 : ~uint128{0} >> (128 - host_bits));
+}
+
 bool ip_range::contains(const ip_address& address) const noexcept {
   return ip_range{address, prefix}.network() == network();
 }
@@ -58,7 +87,7 @@ std::optional<ip_address> parse_strict_ip(std::string_view input) noexcept {
   std::array<char, INET6_ADDRSTRLEN> terminated{};
   if (input.size() >= terminated.size() || input.find('\0') != input.npos) return std::nullopt;
   std::ranges::copy(input, terminated.begin());
-  ip_address out{.v6 = input.find(':') != input.npos};
+  auto out = ip_address::any(family_of(input));
   if (inet_pton(out.v6 ? AF_INET6 : AF_INET, terminated.data(), out.bytes.data()) != 1) return std::nullopt;
   return out;
 }

@@ -7,6 +7,7 @@ import types
 
 from api_client import Api
 from harness import Failure, Kubectl, expect, wait_for
+from hosts.network import host_port
 
 API_PORT = 6443
 
@@ -24,7 +25,7 @@ class HostKubectl(Kubectl):
 
     def command(self, *args):
         binary, *rest = super().command(*args)
-        return self.fleet.hosts.outside.beside(binary, f"--server=https://{self.server.address}:{API_PORT}", *rest)
+        return self.fleet.hosts.outside.beside(binary, f"--server=https://{host_port(self.server.address, API_PORT)}", *rest)
 
 
 class Fleet:

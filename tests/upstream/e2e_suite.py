@@ -7,6 +7,7 @@ import tempfile
 from collections.abc import Iterator
 
 from fleet import API_PORT, Fleet
+from hosts.network import host_port
 from real_images import run
 
 from . import images
@@ -34,6 +35,7 @@ SETS = {
     "standard": "other specs that are not Slow, Serial, Disruptive, Flaky, Alpha or tied to a Feature",
     "slow": "the Slow and Serial specs of apps, node, scheduling and api-machinery",
     "features": "the specs of supported features",
+    "dual-stack": "the specs that need --ip-families IPv4,IPv6",
 }
 KUBELET_ROOT = "/run/kubelet"  # Each host has its own /run.
 SLOW_TIMEOUT_FACTOR = 3
@@ -62,6 +64,8 @@ def sets_of(name: str) -> set[str]:
     if "FeatureGate:ClusterTrustBundle" in tags and "FeatureGate:PodCertificateRequest" not in tags:
         return {"features"}
     if features := {tag.removeprefix("Feature:") for tag in tags if tag.startswith("Feature:")}:
+        if "IPv6DualStack" in features:
+            return {"dual-stack"} if features <= FEATURES | {"IPv6DualStack"} else set()
         return {"features"} if features <= FEATURES else set()
     if tags & {"Slow", "Serial"}:
         return {"slow"} if tags & SLOW_SIGS else set()
@@ -87,6 +91,8 @@ def label_zones(fleet: Fleet) -> None:
 
 def add_external_client_address(fleet: Fleet) -> None:
     """Makes the specs reach load balancers from outside the nodes' /16, because they take such a source for a node's."""
+    if "IPv4" not in fleet.hosts.families:
+        return
     address = "10.78.0.250"
     fleet.hosts.outside.run("ip", "address", "add", address, "dev", "eth0")
     fleet.hosts.outside.run("ip", "route", "add", LOAD_BALANCER_POOL, "dev", "eth0", "src", address)
@@ -146,6 +152,7 @@ class E2eSuite(Suite):
             "e2e.test": digest(self.options.e2e_test),
             "set of images": " ".join(map(digest, files)),
             "placement": self.options.placement,
+            "IP families": self.options.ip_families,
         }
 
     def in_set(self, key: str, name: str) -> bool:
@@ -161,6 +168,7 @@ class E2eSuite(Suite):
     def start(self) -> Iterator[RunTest]:
         sources = images.sources_in(self.options.images)
         cluster = self.spread_hosts if self.options.placement == "spread" else self.three_hosts
+        self.families = tuple(self.options.ip_families.split(","))
         with cluster("embedded") as fleet:
             move_to_kubelet_root(fleet)
             label_zones(fleet)
@@ -179,7 +187,7 @@ class E2eSuite(Suite):
         command = fleet.hosts.outside.beside(
             self.options.e2e_test,
             f"--kubeconfig={fleet.kubeconfig}",
-            f"--host=https://{fleet.hosts[0].address}:{API_PORT}",
+            f"--host=https://{host_port(fleet.hosts[0].address, API_PORT)}",
             f"--kubectl-path={self.options.kubectl}",
             f"--kubelet-root-dir={KUBELET_ROOT}",
             "--provider=skeleton",

@@ -10,6 +10,7 @@ import tempfile
 
 from fleet import Fleet
 from harness import Failure, wait_for
+from hosts.network import host_port
 from real_images import LIBRARY, run
 
 from .suite import progress
@@ -36,7 +37,7 @@ FILES = {
     "etc/group": "root:x:0:\nnogroup:x:65534:\n",
     "etc/nsswitch.conf": "hosts: files dns\n",
     "etc/nginx/nginx.conf": "daemon off;\npid /tmp/nginx.pid;\nerror_log stderr;\nevents {}\n"
-    "http { access_log off; server { listen 80; root /usr/share/nginx/html; } }\n",
+    "http { access_log off; server { listen 80; listen [::]:80; root /usr/share/nginx/html; } }\n",
     "usr/share/nginx/html/index.html": "<h1>Welcome to nginx!</h1>\n",
 }
 AGNHOST_FILES = {
@@ -249,15 +250,16 @@ def load(fleet: Fleet, sources: list[pathlib.Path]) -> list[str]:
 def serve_mirror(fleet: Fleet, sources: list[pathlib.Path], loaded: list[str]) -> None:
     """Serves the images that specs always pull from a registry on the test network."""
     outside = fleet.hosts.outside
-    address, home = f"{outside.address}:{MIRROR_PORT}", pathlib.Path(outside.folder)
-    config = {"version": "0.1", "storage": {"filesystem": {"rootdirectory": str(home / "registry")}}, "http": {"addr": address}}
+    address, home = host_port(outside.address, MIRROR_PORT), pathlib.Path(outside.folder)
+    storage = {"filesystem": {"rootdirectory": str(home / "registry")}}
+    config = {"version": "0.1", "storage": storage, "http": {"addr": f":{MIRROR_PORT}"}}
     write_files(home, {"registry.json": json.dumps(config)})
     outside.start("docker-registry", "serve", home / "registry.json")
-    wait_for("the start of the registry", lambda: outside.call("curl", "-sf", "--noproxy", "*", address).returncode == 0)
+    wait_for("the start of the registry", lambda: outside.call("curl", "-sfg", "--noproxy", "*", address).returncode == 0)
     for host in fleet.hosts:
         write_files(pathlib.Path(host.data), {"certs.d/_default/hosts.toml": f'[host."http://{address}"]\n'})
     for image in (name for name in loaded if short_name(name) in ("agnhost", "kitten")):
-        target = f"docker://{address}/{image.partition('/')[2]}"
+        target = f"docker://127.0.0.1:{MIRROR_PORT}/{image.partition('/')[2]}"
         origins = (
             f"{transport}:{source}:{image}"
             for source in sources

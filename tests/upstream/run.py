@@ -165,6 +165,13 @@ def parse_arguments() -> argparse.Namespace:
         default="roles",
         help="Cluster to test: two control-plane nodes and a worker, or one process for each component (default: %(default)s)",
     )
+    sub.add_argument(
+        "--ip-families",
+        choices=("IPv4", "IPv6", "IPv4,IPv6", "IPv6,IPv4"),
+        default="IPv4",
+        metavar="LIST",
+        help="IP families of the hosts and the cluster, the primary one first: IPv4, IPv6 or both (default: %(default)s)",
+    )
     add_run_flags(sub, "e2e", jobs=8, timeout=900, sets=e2e_suite.SETS)
     sub.set_defaults(suite=e2e_suite.E2eSuite)
 

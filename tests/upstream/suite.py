@@ -28,12 +28,15 @@ from .results import PASSED, Journal, Result
 RunTest = Callable[[str], Result]
 CLEANUP_SECONDS = 60
 LOAD_BALANCER_POOL = "10.77.0.128/26"  # Unused addresses on the hosts' network.
+IPV6_LOAD_BALANCER_POOL = "fd77:1::1:0/120"
+POD_CIDRS = {"IPv4": "10.244.0.0/16", "IPv6": "fd00:10:244::/56"}
 SETS = {"default": "used without this flag"}
 cancelled = threading.Event()
 
 
 class Suite(abc.ABC):
     list_passes = True  # Whether the committed list also has rows for tests that pass.
+    families: tuple[str, ...] = ("IPv4",)  # Of the hosts and the cluster, the primary one first.
 
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
@@ -69,7 +72,10 @@ class Suite(abc.ABC):
 
     def fleet(self, hosts: Hosts, runtime: str) -> Fleet:
         bench = types.SimpleNamespace(troupe=str(self.options.troupe), kubectl=str(self.options.kubectl), minor=0)
-        flags = ["--eviction-hard", "none", "--load-balancer-pool", LOAD_BALANCER_POOL]
+        pools = (IPV6_LOAD_BALANCER_POOL if family == "IPv6" else LOAD_BALANCER_POOL for family in self.families)
+        flags = ["--eviction-hard", "none", "--load-balancer-pool", ",".join(pools)]
+        if "IPv6" in self.families:
+            flags += ["--cluster-cidr", ",".join(POD_CIDRS[family] for family in self.families)]
         # The RuntimeClass specs expect this handler.
         return Fleet(bench, hosts, runtime, [*flags, "--runtime-handlers", f"test-handler={shutil.which('runc')}"])
 
@@ -78,7 +84,7 @@ class Suite(abc.ABC):
         """Two control-plane nodes and a worker, so that tests cover both roles."""
         os.environ["TROUPE_KEEP_LOGS"] = str(self.options.results / "hosts")
         progress("Starting three hosts")
-        with Hosts(3) as hosts:
+        with Hosts(3, families=self.families) as hosts:
             fleet = self.fleet(hosts, runtime)
             fleet.up(hosts[0], *up_flags)
             fleet.join(hosts[1])
@@ -90,7 +96,7 @@ class Suite(abc.ABC):
         """Every component alone in its own process."""
         os.environ["TROUPE_KEEP_LOGS"] = str(self.options.results / "hosts")
         progress(f"Starting {len(spread.LAYOUT)} processes on {spread.HOSTS} hosts")
-        with Hosts(spread.HOSTS) as hosts:
+        with Hosts(spread.HOSTS, families=self.families) as hosts:
             fleet = self.fleet(hosts, runtime)
             spread.start(fleet)
             yield fleet

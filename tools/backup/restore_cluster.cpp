@@ -13,6 +13,7 @@
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/key_files.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/node_network.hpp"
 #include "tools/troupe/store_directories.hpp"
 #include <charconv>
 #include <filesystem>
@@ -63,6 +64,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   node.domain = c.settings.domain;
   node.network = c.settings.network;
   node.pod_cidr = {};
+  unwrap(choose_node_addresses(node, {}));
   if (!port_is_free(node.link_address, node.link_port)) node.link_port = 0;
   return node;
 }

@@ -12,7 +12,7 @@ namespace troupe::tools::chaos {
 
 namespace {
 
-bool leads_to(const net::nftables::balance& rule, const std::set<std::uint32_t>& pods) {
+bool leads_to(const net::nftables::balance& rule, const std::set<text::ip_address>& pods) {
   return std::all_of(rule.endpoints.begin(), rule.endpoints.end(), [&](auto& e) { return pods.contains(e.address); });
 }
 
@@ -126,11 +126,11 @@ void simulated_run::members_waiting(std::vector<std::string>& out) const {
   }
 }
 
-std::set<std::uint32_t> simulated_run::addresses_of(std::uint32_t deployment) const {
-  std::set<std::uint32_t> out;
+std::set<text::ip_address> simulated_run::addresses_of(std::uint32_t deployment) const {
+  std::set<text::ip_address> out;
   for (const corev1::pod pod : objects("pods"))
     if (pod.labels()["app"] == fmt::format("web-{}", deployment))
-      if (auto ip = policies::services::parse_ipv4(pod.status().pod_ip())) out.insert(*ip);
+      if (auto ip = policies::services::parse_address(pod.status().pod_ip())) out.insert(*ip);
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "policies/diagnostics/chaos/history.hpp"
 #include "policies/diagnostics/chaos/objects.hpp"
+#include "policies/text/ip.hpp"
 #include "tools/chaos/scenario_run.hpp"
 
 namespace troupe::tools::chaos {
@@ -127,7 +128,7 @@ private:
   void volumes_waiting(std::vector<std::string>& out) const;
   void guards_waiting(std::vector<std::string>& out) const;
   void members_waiting(std::vector<std::string>& out) const;
-  [[nodiscard]] std::set<std::uint32_t> addresses_of(std::uint32_t deployment) const;
+  [[nodiscard]] std::set<text::ip_address> addresses_of(std::uint32_t deployment) const;
   void networks_waiting(std::vector<std::string>& out) const;
 
   policies::chaos::store_history history_;

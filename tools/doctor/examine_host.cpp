@@ -99,9 +99,9 @@ std::vector<rules::port_facts> read_ports(const cluster_config& node, bool is_me
 }
 
 rules::network_facts read_network(const cluster_config& node, bool is_member) {
-  const auto address = host_address();
-  return {address == no_address ? "" : address, actors::network::pod_mtu(node.instance, address), cidr_overlaps(node),
-          is_member};
+  const auto address = host_address(text::family_of(node.pod_cidr));
+  return {address == no_address || address == "::1" ? "" : address, actors::network::pod_mtu(node.instance, address),
+          cidr_overlaps(node), is_member};
 }
 
 /// Measures in the nearest directory that exists. The test file has no name, so it cannot be left behind.

@@ -23,29 +23,59 @@ __asm__(".text\n.globl _start\n_start: mov x0, sp; bl run\n"
   system_call(SYS_##name, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
 #define CALL(...) CALL_PADDED(__VA_ARGS__, 0, 0, 0, 0, 0, 0)
 
-enum { port = 7007, header_bytes = 28, attempts = 50, interval_ns = 100 * 1000 * 1000 };
-static char packet[65535 - header_bytes];
+enum { port = 7007, attempts = 50, interval_ns = 100 * 1000 * 1000 };
+static char packet[65535];
 
 struct peer {
   long socket;
-  int returned, mtu;
+  int is_ipv6, returned, mtu;
 };
 
-static struct sockaddr_in socket_address(const char* text) {
-  struct sockaddr_in out = {.sin_family = AF_INET, .sin_port = htons(port)};
-  unsigned char* bytes = (unsigned char*)&out.sin_addr;
+union address {
+  struct sockaddr_in v4;
+  struct sockaddr_in6 v6;
+};
+
+static void parse_ipv4(const char* text, unsigned char* bytes) {
   for (int i = 0; *text && i < 4; ++text)
     if (*text == '.')
       ++i;
     else
       bytes[i] = bytes[i] * 10 + (*text - '0');
-  return out;
 }
 
+static int colons_in(const char* text) {
+  int count = 0;
+  for (; *text; ++text) count += *text == ':';
+  return count;
+}
+
+/* Expects the canonical form. After "::", the remaining colons determine the group. */
+static void parse_ipv6(const char* text, unsigned short* groups) {
+  for (int i = 0; *text && i >= 0 && i < 8; ++text)
+    if (*text != ':')
+      groups[i] = htons(ntohs(groups[i]) * 16 + (*text <= '9' ? *text - '0' : *text - 'a' + 10));
+    else if (text[1] == ':')
+      i = 7 - colons_in(++text + 1);
+    else
+      ++i;
+}
+
+static void parse_address(const char* text, union address* out) {
+  *out = (union address){.v6 = {.sin6_family = colons_in(text) > 0 ? AF_INET6 : AF_INET, .sin6_port = htons(port)}};
+  if (out->v6.sin6_family == AF_INET6)
+    parse_ipv6(text, (unsigned short*)&out->v6.sin6_addr);
+  else
+    parse_ipv4(text, (unsigned char*)&out->v4.sin_addr);
+}
+
+/* An IPv6 socket also receives IPv4 packets, but the kernel may lack IPv6. */
 static int echo(void) {
-  struct sockaddr_in address = socket_address("0.0.0.0");
+  union address address;
   socklen_t size = sizeof address;
-  const long socket = CALL(socket, AF_INET, SOCK_DGRAM);
+  long socket = CALL(socket, AF_INET6, SOCK_DGRAM);
+  parse_address(socket >= 0 ? "::" : "0.0.0.0", &address);
+  if (socket < 0) socket = CALL(socket, AF_INET, SOCK_DGRAM);
   if (CALL(bind, socket, &address, size) != 0) return 1;
   for (;;) {
     const long received = CALL(recvfrom, socket, packet, sizeof packet, 0, &address, &size);
@@ -56,7 +86,8 @@ static int echo(void) {
 /* Returns 1 when a full-size packet has returned. The MTU is read each time, because path MTU discovery can lower it. */
 static int exchange(struct peer* peer) {
   socklen_t size = sizeof peer->mtu;
-  if (CALL(getsockopt, peer->socket, IPPROTO_IP, IP_MTU, &peer->mtu, &size) != 0) return 0;
+  const int header_bytes = peer->is_ipv6 ? 48 : 28, level = peer->is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP;
+  if (CALL(getsockopt, peer->socket, level, peer->is_ipv6 ? IPV6_MTU : IP_MTU, &peer->mtu, &size) != 0) return 0;
   /* Other errors stem from ICMP messages, and each is reported once. */
   for (long received; (received = CALL(read, peer->socket, packet, sizeof packet)) != -EAGAIN;)
     if (received > 0 && received + header_bytes > peer->returned) peer->returned = received + header_bytes;
@@ -78,10 +109,13 @@ static void print(int number, char separator) {
 static int send_to_all(long count, char** addresses) {
   struct peer peers[count];
   for (long i = 0; i < count; ++i) {
-    const struct sockaddr_in address = socket_address(addresses[i]);
-    const int never_fragment = IP_PMTUDISC_DO;
-    peers[i] = (struct peer){CALL(socket, AF_INET, SOCK_DGRAM | SOCK_NONBLOCK), 0, 0};
-    if (CALL(setsockopt, peers[i].socket, IPPROTO_IP, IP_MTU_DISCOVER, &never_fragment, sizeof(int)) != 0) return 1;
+    union address address;
+    parse_address(addresses[i], &address);
+    const int is_ipv6 = address.v6.sin6_family == AF_INET6, never_fragment = IP_PMTUDISC_DO;
+    peers[i] = (struct peer){CALL(socket, address.v6.sin6_family, SOCK_DGRAM | SOCK_NONBLOCK), is_ipv6, 0, 0};
+    if (CALL(setsockopt, peers[i].socket, is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
+             is_ipv6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &never_fragment, sizeof(int)) != 0)
+      return 1;
     CALL(connect, peers[i].socket, &address, sizeof address);
   }
   for (long attempt = 0, done = 0; attempt < attempts && done < count; ++attempt) {

@@ -22,37 +22,37 @@ bool announces_vip(const actors::cluster::cluster_config& c) {
 
 /// Releasing an address that the host got elsewhere would harm the host. The lease of a process that has just crashed
 /// looks like a single address from DHCP, but it ends within seconds.
-bool is_host_address(services::ipv4 vip) {
+bool is_host_address(const text::ip_address& vip) {
   constexpr int polls_max = 25;
   for (int poll = 0;; ++poll) {
     const auto assigned = net::netlink::addresses().value_or(std::vector<net::netlink::address>{});
     const auto found = std::ranges::find(assigned, vip, &net::netlink::address::ip);
     if (found == assigned.end()) return false;
-    if (found->permanent || found->bits != 32 || poll == polls_max) return true;
+    if (found->permanent || found->bits != vip.bits() || poll == polls_max) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
 }
 
 /// Returns the special role that the address has in the host's networks, or an empty string.
-std::string reserved_role(services::ipv4 vip) {
+std::string reserved_role(const text::ip_address& vip) {
   for (const auto& route : net::netlink::routes().value_or(std::vector<net::netlink::route>{}))
     if (route.via == vip) return "is a gateway of this host";
   for (const auto& own : net::netlink::addresses().value_or(std::vector<net::netlink::address>{})) {
-    if (own.bits > 30) continue;
-    const auto base = policies::network::subnet_of(own.ip, own.bits).base;
-    if (vip == base || vip == (base | (0xffffffffU >> own.bits))) return "is a network or broadcast address";
+    if (own.bits > own.ip.bits() - 2) continue;
+    const auto cidr = policies::network::subnet_of(own.ip, own.bits);
+    if (vip == cidr.base || (!vip.v6 && vip == cidr.last())) return "is a network or broadcast address";
   }
   return {};
 }
 
 std::string vip_conflict(const actors::cluster::cluster_config& c) {
-  const auto vip = services::parse_ipv4(c.api_vip).value_or(0);
+  const auto vip = services::parse_address(c.api_vip).value_or(text::ip_address());
   const auto mapped = services::parse_any_ip(c.api_vip).value_or(services::any_ip{});
   if (c.api_vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
   if (auto role = reserved_role(vip); !role.empty()) return role;
-  for (const auto& cidr : {c.cluster_cidr, c.service_cidr})
-    if (const auto subnet = policies::network::parse_subnet(cidr); subnet && subnet->contains(vip))
-      return "is in the cluster's network " + cidr;
+  if (vip.v6 && !c.uses_ipv6()) return "is an IPv6 address, but the cluster uses only IPv4";
+  for (const auto& cidr : policies::network::parse_subnets(c.cluster_cidr + "," + c.service_cidr))
+    if (cidr.contains(vip)) return "is in the cluster's network " + to_text(cidr);
   for (const auto& span :
        policies::load_balancer::parse_pool(c.cloud.pool).value_or(std::vector<services::address_span>{}))
     if (span.contains(mapped)) return "is in --load-balancer-pool";

@@ -112,11 +112,13 @@ actors::supervisor::child_spec beacon_of(const cluster_config& config, const act
   c.node_id = config.node_id;
   c.token_id = keys.token_id;
   c.token_secret = keys.token_secret;
+  const auto where = policies::services::has_ipv6(config.node_ip) ? discovery::ipv6_group() : discovery::group{};
   actors::join::beacon_starter start =
-    [keys, authority_pem, name = config.cluster_id]() -> tl::expected<actors::join::address_publisher, std::string> {
+    [keys, authority_pem, where, name = config.cluster_id]()
+        -> tl::expected<actors::join::address_publisher, std::string> {
     auto ca = net::certificates::public_key_hash(authority_pem);
     if (!ca) return tl::make_unexpected("the cluster's CA: " + ca.error().message);
-    auto made = actors::join::answering::start(keys, *ca, name);
+    auto made = actors::join::answering::start(keys, *ca, name, where);
     if (!made) return tl::make_unexpected(made.error());
     return [s = std::shared_ptr<actors::join::answering>(std::move(*made))](std::vector<std::string> addresses) {
       s->publish(std::move(addresses));

@@ -8,6 +8,7 @@
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/node_network.hpp"
 #include "tools/troupe/pki.hpp"
 #include <cstring>
 #include <fcntl.h>
@@ -34,11 +35,12 @@ using actors::cluster::runtime_scheme;
 /// Where the instances of this machine leave word of the ranges that they use.
 const fs::path registry = "/run/troupe";
 /// Version 3 is written only for a placement that older releases would mistake for roles. Version 4 is written
-/// only for WireGuard, because older releases would send the pod traffic unencrypted.
-constexpr int roles_version = 2, placement_version = 3, newest_version = 4;
+/// only for WireGuard, because older releases would send the pod traffic unencrypted. Version 5 is for IPv6.
+constexpr int roles_version = 2, placement_version = 3, wireguard_version = 4, newest_version = 5;
 
 int format_version_of(const cluster_config& c) {
-  if (c.uses_wireguard()) return newest_version;
+  if (c.uses_ipv6()) return newest_version;
+  if (c.uses_wireguard()) return wireguard_version;
   return policies::joining::is_role_placement(c.components()) ? roles_version : placement_version;
 }
 
@@ -95,17 +97,20 @@ std::vector<network::used_network> cidrs_of_other_clusters(const std::string& ow
     const std::string data_dir(api::string_at(*document, {"dataDir"}));
     if (!fs::exists(data_dir, error)) continue; // The entry is stale.
     for (const char* key : {"clusterCIDR", "serviceCIDR"})
-      if (auto cidr = network::parse_subnet(api::string_at(*document, {key})))
-        out.push_back({*cidr, fmt::format("{}, which the cluster in {} uses", network::to_text(*cidr), data_dir)});
+      for (const auto& cidr : network::parse_subnets(api::string_at(*document, {key})))
+        out.push_back({cidr, fmt::format("{}, which the cluster in {} uses", network::to_text(cidr), data_dir)});
   }
   return out;
 }
 
-void apply_cidrs(cluster_config& c, const network::cluster_cidrs& cidrs) {
-  c.cluster_cidr = network::to_text(cidrs.pods);
-  c.pod_cidr = network::to_text(cidrs.first_node());
-  c.service_cidr = network::to_text(cidrs.services);
-  c.dns_address = policies::services::to_text(cidrs.dns_address());
+void apply_cidrs(cluster_config& c, const std::vector<network::cluster_cidrs>& families) {
+  c.cluster_cidr = c.service_cidr = "";
+  for (const auto& cidrs : families) {
+    c.cluster_cidr += (c.cluster_cidr.empty() ? "" : ",") + network::to_text(cidrs.pods);
+    c.service_cidr += (c.service_cidr.empty() ? "" : ",") + network::to_text(cidrs.services);
+  }
+  c.pod_cidr = network::to_text(network::node_cidr(families.front().pods, 0));
+  c.dns_address = families.front().dns_address().to_string();
 }
 
 /// Which default CIDRs the cluster has; -1 if they are custom. Older releases read this number to avoid them.
@@ -118,8 +123,8 @@ int number_of(const cluster_config& c) {
 tl::expected<void, std::string> choose_cluster_network(cluster_config& c) {
   auto used = host_networks();
   for (auto& other : cidrs_of_other_clusters(c.instance)) used.push_back(std::move(other));
-  const auto cidrs = network::choose_cidrs(network::parse_subnet(c.requested.cluster_cidr),
-                                           network::parse_subnet(c.requested.service_cidr), used);
+  const auto cidrs =
+      network::choose_cidrs(c.requested.cluster_cidr, c.requested.service_cidr, used, c.node_ips());
   if (!cidrs) return tl::make_unexpected(cidrs.error());
   apply_cidrs(c, *cidrs);
   if (!c.requested.domain.empty()) c.domain = c.requested.domain;
@@ -202,7 +207,6 @@ void read_ranges(const json::object& document, cluster_config& c) {
 
 /// What is said at each start, and not kept.
 void take_wishes(cluster_config& c, const cluster_config& wanted) {
-  c.node_ip = wanted.node_ip.empty() ? host_address() : wanted.node_ip;
   c.api_address = wanted.api_address;
   // A port that was chosen once is taken again while it is free: others know it.
   if (wanted.api_port != 0 || !port_is_free(c.api_address, c.api_port)) c.api_port = wanted.api_port;
@@ -248,7 +252,7 @@ tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const clu
   if (!wanted.node_name.empty() && wanted.node_name != c.node_name)
     fmt::print(stderr, "troupe: warning: --node-name is ignored, because this node is already named {}\n", c.node_name);
   take_wishes(c, wanted);
-  return {};
+  return choose_node_addresses(c, wanted);
 }
 
 tl::expected<void, std::string> make_data_dir(cluster_config& c) {
@@ -280,7 +284,7 @@ tl::expected<cluster_config, std::string> load_instance(const std::string& data_
   c.run_dir = "/run/troupe-" + c.instance;
   set_runtime(c, api::string_at(*document, {"runtime"}));
   if (version == 1) { // A cluster of one node, from before there were others.
-    apply_cidrs(c, network::default_cidrs(static_cast<int>(api::int_at(*document, {"number"}))));
+    apply_cidrs(c, {network::default_cidrs(static_cast<int>(api::int_at(*document, {"number"})))});
     c.api_port = c.link_port = 0;
   } else {
     read_ranges(*document, c);
@@ -310,10 +314,11 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, std::option
     if (auto applied = apply_restart_flags(*there, c); !applied) return tl::make_unexpected(applied.error());
     c = std::move(*there);
   } else {
-    auto prepared = prepare_node(std::move(c));
+    auto prepared = prepare_node(c);
     if (!prepared) return prepared;
-    c = std::move(*prepared);
-    if (auto chosen = choose_cluster_network(c); !chosen) return tl::make_unexpected(chosen.error());
+    const auto flags = std::exchange(c, std::move(*prepared));
+    const auto chosen = choose_cluster_network(c).and_then([&] { return choose_node_addresses(c, flags); });
+    if (!chosen) return tl::make_unexpected(chosen.error());
     // A second cluster on this machine finds the usual port taken.
     if (!link_port && !port_is_free(c.link_address, c.link_port)) c.link_port = 0;
     c.link_port_may_differ = !link_port;
@@ -334,7 +339,6 @@ tl::expected<cluster_config, std::string> prepare_node(cluster_config c) {
   if (fs::exists(fs::path(c.data_dir) / "cluster.json")) return c; // The node already has its name.
   if (auto error = policies::joining::node_name_error(c.node_name); !error.empty())
     return tl::make_unexpected(std::move(error));
-  if (c.node_ip.empty()) c.node_ip = host_address();
   return c;
 }
 

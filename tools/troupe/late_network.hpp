@@ -3,8 +3,9 @@
 
 namespace troupe::tools {
 
-/// For a host that has no address yet when the node starts. Certificates, endpoints and routes have the node's address,
-/// so that the program starts anew in the same process once there is one; containers run on.
+/// For a host that lacks an address of one of the cluster's families when the node starts. Certificates, endpoints and
+/// routes have the node's address, so that the program starts anew in the same process once there is one; containers
+/// run on.
 class late_network {
 public:
   late_network(const start_settings& settings, const actors::cluster::cluster_config& config);
@@ -12,7 +13,7 @@ public:
   [[nodiscard]] bool came() const;
 
 private:
-  bool awaited_;
+  std::vector<text::ip_family> awaited_;
 };
 
 } // namespace troupe::tools

@@ -2,15 +2,14 @@
 #include "net/netlink/address.hpp"
 #include "net/netlink/link.hpp"
 #include "net/netlink/route.hpp"
+#include "net/netlink/socket_address.hpp"
 #include "policies/proxy/interface/overlay.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <ifaddrs.h>
 #include <map>
-#include <net/if.h>
 #include <netinet/in.h>
+#include <set>
 #include <string_view>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -25,26 +24,25 @@ std::string host_name() {
   return out.empty() ? "node" : out;
 }
 
-std::string host_address() {
-  ifaddrs* all = nullptr;
-  if (getifaddrs(&all) != 0) return no_address;
-  std::string out = no_address;
-  for (auto* i = all; i; i = i->ifa_next) {
-    if (!i->ifa_addr || i->ifa_addr->sa_family != AF_INET || (i->ifa_flags & IFF_LOOPBACK) || !(i->ifa_flags & IFF_UP))
-      continue;
-    std::string_view name = i->ifa_name;
-    // Networks inside this machine have their addresses before the way out has one.
-    constexpr std::string_view inner[] = {"cni",   "tr-",    "docker", "veth",  "br-",
-                                          "virbr", "podman", "lxcbr",  "lxdbr", "flannel"};
-    auto begins = [&](std::string_view start) { return name.starts_with(start); };
-    if (std::any_of(std::begin(inner), std::end(inner), begins)) continue;
-    char text[INET_ADDRSTRLEN];
-    inet_ntop(AF_INET, &reinterpret_cast<sockaddr_in*>(i->ifa_addr)->sin_addr, text, sizeof text);
-    out = text;
-    break;
-  }
-  freeifaddrs(all);
-  return out;
+std::string host_address(text::ip_family family, const std::string& beside) {
+  namespace netlink = net::netlink;
+  // Networks inside this machine have their addresses before the way out has one.
+  constexpr std::string_view inner[] = {"cni",   "tr-",    "docker", "veth",  "br-",
+                                        "virbr", "podman", "lxcbr",  "lxdbr", "flannel"};
+  std::set<std::uint32_t> outer;
+  for (const auto& link : netlink::links().value_or(std::vector<netlink::link>{}))
+    if (link.up && !link.loopback &&
+        std::ranges::none_of(inner, [&](auto start) { return link.name.starts_with(start); }))
+      outer.insert(link.index);
+  auto all = netlink::addresses().value_or(std::vector<netlink::address>{});
+  const auto known = std::ranges::find_if(all, [&](const auto& each) { return each.ip.to_string() == beside; });
+  const auto preferred = known == all.end() ? 0 : known->index;
+  std::erase_if(all, [&](const netlink::address& each) {
+    return each.ip.family() != family || !outer.contains(each.index) || !each.stable ||
+           (each.ip.v6 && each.ip.link_local());
+  });
+  std::ranges::stable_partition(all, [&](const auto& each) { return each.index == preferred; });
+  return !all.empty() ? all.front().ip.to_string() : family == text::ip_family::ipv6 ? "::1" : no_address;
 }
 
 std::string local_address(const std::string& listen_address) {
@@ -52,15 +50,12 @@ std::string local_address(const std::string& listen_address) {
 }
 
 bool port_is_free(const std::string& address, std::uint16_t port) {
-  int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const net::netlink::socket_address at(text::parse_strict_ip(address).value_or(text::ip_address()), port);
+  int fd = socket(at.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return true; // Whoever listens says what is wrong.
   int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  at.sin_port = htons(port);
-  if (inet_pton(AF_INET, address.c_str(), &at.sin_addr) != 1) at.sin_addr.s_addr = INADDR_ANY;
-  bool free = bind(fd, reinterpret_cast<sockaddr*>(&at), sizeof at) == 0;
+  bool free = bind(fd, at.get(), at.size()) == 0;
   close(fd);
   return free;
 }
@@ -93,7 +88,7 @@ std::vector<policies::network::used_network> host_networks() {
   }
   for (const auto& address : netlink::addresses().value_or(std::vector<netlink::address>{}))
     if (!is_troupes(address.index))
-      out.push_back({network::subnet_of(address.ip, 32),
+      out.push_back({network::single_address(address.ip),
                      fmt::format("this host's address {} on {}", policies::services::to_text(address.ip),
                                  devices[address.index])});
   return out;
@@ -103,11 +98,10 @@ std::vector<std::string> cidr_overlaps(const actors::cluster::cluster_config& co
   std::vector<std::string> out;
   auto used = host_networks();
   // The node itself adds the cluster DNS address to the loopback interface, where it stays during a restart.
-  std::erase_if(used, [&](auto& each) { return policies::network::to_text(each.cidr) == config.dns_address + "/32"; });
-  for (const auto& text : {config.cluster_cidr, config.service_cidr}) {
-    const auto cidr = policies::network::parse_subnet(text);
-    const auto other = std::ranges::find_if(used, [&](auto& each) { return cidr && cidr->overlaps(each.cidr); });
-    if (other != used.end()) out.push_back(fmt::format("{} overlaps {}", text, other->description));
+  std::erase_if(used, [&](auto& each) { return each.cidr.base.to_string() == config.dns_address; });
+  for (const auto& cidr : policies::network::parse_subnets(config.cluster_cidr + "," + config.service_cidr)) {
+    const auto other = std::ranges::find_if(used, [&](auto& each) { return cidr.overlaps(each.cidr); });
+    if (other != used.end()) out.push_back(fmt::format("{} overlaps {}", to_text(cidr), other->description));
   }
   return out;
 }

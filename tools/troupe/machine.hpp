@@ -12,8 +12,10 @@ namespace troupe::tools {
 [[nodiscard]] std::string host_name();
 /// What a host without a network has.
 inline constexpr const char* no_address = "127.0.0.1";
-/// The IPv4 address of the first interface that is up and leads somewhere; `no_address` if there is none.
-[[nodiscard]] std::string host_address();
+/// Returns the address of the first interface that is up and leads somewhere. Without one, it returns the loopback
+/// address. An address on the same interface as `beside` takes precedence.
+[[nodiscard]] std::string host_address(text::ip_family family = text::ip_family::ipv4, const std::string& beside = {});
+
 /// The address at which this host reaches its own server that listens on `listen_address`.
 [[nodiscard]] std::string local_address(const std::string& listen_address);
 /// Whether a program could listen on this TCP port now.

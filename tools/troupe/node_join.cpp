@@ -8,6 +8,7 @@
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/node_network.hpp"
 #include "tools/troupe/pki.hpp"
 #include "tools/troupe/version.hpp"
 #include <cstring>
@@ -191,15 +192,20 @@ tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const j
   r.program = program_version();
   r.name = c.node_name;
   r.placed = policies::cluster::placement{o.components, c.disabled, 0};
-  r.address = c.node_ip;
+  // The token has addresses of the primary family, unless they are host names.
+  const auto family = text::family_of(token.addresses.empty() ? "" : token.addresses.front().host);
+  r.address = policies::services::item_for(family, c.node_ips());
+  if (r.address.empty()) r.address = c.node_ip.empty() ? host_address(family) : c.node_ip;
   r.link_port = c.link_port;
   r.api_port = serves_api ? c.api_port : std::uint16_t{0};
   r.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
   r.expected = requested_settings(c);
   const auto reply = find_and_join(token, r, o.limit);
   save_credentials(c.data_dir, reply, key);
+  const auto flags = c;
   apply(c, reply);
   unwrap(save_instance(c));
+  unwrap(choose_node_addresses(c, flags));
   // A control-plane node of an older release ignores the expected settings.
   if (auto conflict = joining::network_conflict(r.expected, reply.settings); !conflict.empty())
     return tl::make_unexpected(conflict);

@@ -2,6 +2,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/join/renewal.hpp"
 #include "actors/cluster/join/standing.hpp"
+#include "policies/cluster/join/messages.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "tools/troupe/pki.hpp"
 #include <chrono>
@@ -30,8 +31,11 @@ join_cluster(actors::cluster::cluster_config wanted, const join_options& options
 /// To be called when a node starts again, before it does anything else: tells the other API server hosts where it is
 /// now and learns where they are (`roster.json`). The error says that this node must not run: it was taken out, its
 /// certificate has ended, or its program does not fit. Nobody there to ask is no error. Takes at most `limit`.
-[[nodiscard]] tl::expected<void, std::string> check_in(const actors::cluster::cluster_config& config,
-                                                       std::chrono::milliseconds limit = std::chrono::seconds(3));
+/// Returns the settings of the host that responded, which are empty if none did. With `seeks_dual_stack`, it asks
+/// until a host has both IP families.
+[[nodiscard]] tl::expected<policies::joining::cluster_settings, std::string>
+check_in(const actors::cluster::cluster_config& config, std::chrono::milliseconds limit = std::chrono::seconds(3),
+         bool seeks_dual_stack = false);
 
 /// Whether the node's certificate and keys are those that its components need.
 [[nodiscard]] bool has_credentials_for(const actors::cluster::cluster_config& config);

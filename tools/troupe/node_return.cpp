@@ -3,6 +3,7 @@
 #include "policies/api/time.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/framework/identity.hpp"
+#include "policies/text/address.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/machine.hpp"
@@ -112,12 +113,13 @@ bool must_join_again(const cluster_config& c) {
   return facts && facts->not_after < std::chrono::system_clock::now();
 }
 
-tl::expected<void, std::string> check_in(const cluster_config& c, std::chrono::milliseconds limit) {
+tl::expected<joining::cluster_settings, std::string> check_in(const cluster_config& c,
+                                                              std::chrono::milliseconds limit, bool seeks_dual_stack) {
   auto others = servers(c, false);
   auto how = trust_of(c);
   // The first node makes its own, and a control-plane node a new one for the time to come.
   if (!how)
-    return c.founder ? tl::expected<void, std::string>() : tl::make_unexpected(how.error());
+    return c.founder ? tl::expected<joining::cluster_settings, std::string>() : tl::make_unexpected(how.error());
   auto facts = certificates::inspect(how->own->certificate_pem);
   if (!facts) return tl::make_unexpected("the node's certificate: " + facts.error().message);
   if (must_join_again(c))
@@ -125,6 +127,7 @@ tl::expected<void, std::string> check_in(const cluster_config& c, std::chrono::m
         fmt::format("the node's certificate expired at {}; {}",
                     api::format_time(std::chrono::time_point_cast<api::duration>(facts->not_after)), join_again));
   auto end = clock::now() + limit;
+  joining::cluster_settings settings;
   for (auto& at : others) {
     auto left = std::chrono::duration_cast<std::chrono::milliseconds>(end - clock::now());
     if (left <= std::chrono::milliseconds(0)) break;
@@ -140,11 +143,12 @@ tl::expected<void, std::string> check_in(const cluster_config& c, std::chrono::m
     // Where the others are now; a node that was away for long knows only where they were.
     (void)save_roster(c, reply->nodes);
     forget_removal(c.data_dir);
-    return {};
+    settings = reply->settings;
+    if (!seeks_dual_stack || policies::services::families_in(settings.cluster_cidr).size() > 1) break;
   }
   // What the cluster has said once holds until it says otherwise.
   if (noted_removal(c.data_dir)) return tl::make_unexpected(removed_text(c.data_dir));
-  return {};
+  return settings;
 }
 
 bool has_credentials_for(const cluster_config& c) {

@@ -42,8 +42,10 @@ std::vector<std::string> server_names(const cluster_config& c) {
 
 std::vector<std::string> server_addresses(const cluster_config& c) {
   std::vector<std::string> out{"127.0.0.1", c.node_ip};
-  if (auto services = policies::network::parse_subnet(c.service_cidr))
-    out.push_back(policies::services::to_text(services->first_host()));
+  if (c.uses_ipv6()) out.emplace_back("::1");
+  if (!c.secondary_node_ip.empty()) out.push_back(c.secondary_node_ip);
+  for (const auto& cidr : policies::network::parse_subnets(c.service_cidr))
+    out.push_back(cidr.first_host().to_string());
   if (!c.api_vip.empty()) out.push_back(c.api_vip);
   if (c.api_address != "0.0.0.0" && c.api_address != "::") out.push_back(c.api_address);
   for (auto& name : policies::node::list_items(c.options.tls_sans.value_or("")))

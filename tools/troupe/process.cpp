@@ -154,7 +154,7 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
   return std::make_shared<const apiserver::server_context>(apiserver::server_context{
     .env = env,
     .description = std::make_shared<policies::schema::description>(
-      fmt::format("{}:{}", config.api_vip.empty() ? config.node_ip : config.api_vip, config.api_port)),
+      text::join_host_port(config.api_vip.empty() ? config.node_ip : config.api_vip, config.api_port)),
     .services = network ? *network : policies::strategy::service_network{},
     .tokens = std::move(tokens),
     .version_document = version_document(),

@@ -2,6 +2,7 @@
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "net/process/process.hpp"
+#include "policies/cluster/join/dual_stack.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
@@ -16,6 +17,7 @@
 #include "tools/troupe/late_network.hpp"
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_join.hpp"
+#include "tools/troupe/node_network.hpp"
 #include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/process.hpp"
 #include "tools/troupe/removal.hpp"
@@ -46,8 +48,7 @@ bool host_is_stopping() {
 }
 
 std::string local_api_url(const cluster_config& c) {
-  const auto host = local_address(c.api_address);
-  return fmt::format("https://{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", c.api_port);
+  return "https://" + text::join_host_port(local_address(c.api_address), c.api_port);
 }
 
 /// Catches shell syntax that would otherwise create a directory with an odd name. Existing paths are always accepted.
@@ -83,7 +84,7 @@ tl::expected<merged_context, std::string> publish_admin_access(const cluster_con
   return write_kubeconfigs(c.data_dir, s.kubeconfig,
                            {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem,
                             keys.admin.key.private_pem(),
-                            c.api_vip.empty() ? "" : fmt::format("https://{}:{}", c.api_vip, c.api_port)});
+                            c.api_vip.empty() ? "" : "https://" + text::join_host_port(c.api_vip, c.api_port)});
 }
 
 /// Call this after the first kubeconfigs are written, so that they cannot overwrite renewed ones.
@@ -145,7 +146,7 @@ struct restart_triggers {
   std::optional<int> restart_if_due(cluster_process& cluster, bool serving, int ready_fd) {
     if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
     else if (keys.restart_due(serving)) spdlog::info("troupe: restarting why=\"the cluster's keys changed\"");
-    else if (serving && network.came()) spdlog::info("troupe: network_came address={}", host_address());
+    else if (serving && network.came()) spdlog::info("troupe: network_came");
     else if (upgrade::restart_requested()) spdlog::info("troupe: restarting why=\"troupe upgrade\"");
     else return std::nullopt;
     cluster.stop();
@@ -258,12 +259,17 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
 /// Returns the configuration with the placement that the cluster has assigned, or else the exit status.
 tl::expected<cluster_config, int> check_in_and_adopt(const start_settings& s, cluster_config saved) {
   saved.disabled = s.disabled.value_or(saved.disabled);
-  const auto checked = check_in(saved);
+  if (const auto chosen = choose_node_addresses(saved, s.cluster); !chosen)
+    return tl::make_unexpected(fail(s, chosen.error()));
+  // During the change to dual-stack, only some API servers know the CIDRs that the flags must match.
+  const bool converts = policies::joining::adds_family(settings_of(saved), requested_settings(s.cluster));
+  const auto checked = converts ? check_in(saved, std::chrono::seconds(10), true) : check_in(saved);
   if (!checked && noted_removal(saved.data_dir)) {
     starter(s.ready_fd).failed(checked.error());
     return tl::make_unexpected(leave_cluster(saved));
   }
-  auto config = checked.and_then([&] { return adopt_placement(saved); });
+  auto config = checked.and_then([&](const auto& cluster) { return adopt_network(saved, cluster, s.cluster); })
+                    .and_then([&] { return adopt_placement(saved); });
   if (!config) return tl::make_unexpected(fail(s, config.error()));
   // The flag was valid before a component moved away, and must not keep the others from starting.
   const bool can_serve_etcd = config->components().has_all(policies::cluster::trusted_components);

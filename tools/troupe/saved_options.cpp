@@ -1,4 +1,5 @@
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/dual_stack.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/pki.hpp"
@@ -41,8 +42,13 @@ node_options decode_options(const api::json::object& document) {
 tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
                                                const actors::cluster::cluster_config& given) {
   using policies::node::parse_node_taints;
-  if (auto conflict = policies::joining::network_conflict(requested_settings(given), settings_of(saved));
-      !conflict.empty())
+  const auto requested = requested_settings(given);
+  tl::expected<policies::joining::cluster_settings, std::string> expected = settings_of(saved);
+  // The change itself waits until the node has contacted the cluster.
+  if (policies::joining::adds_family(*expected, requested))
+    expected = policies::joining::with_second_family(*expected, requested);
+  if (!expected) return tl::make_unexpected(expected.error());
+  if (auto conflict = policies::joining::network_conflict(requested, *expected); !conflict.empty())
     return tl::make_unexpected(std::move(conflict));
   const auto registered = saved.options.taints.value_or("");
   if (given.options.taints && parse_node_taints(*given.options.taints) != parse_node_taints(registered))

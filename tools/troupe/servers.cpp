@@ -4,6 +4,7 @@
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
+#include "policies/text/ip.hpp"
 #include "tools/dashboard/site.hpp"
 #include "tools/store/etcd_process.hpp"
 #include "tools/store/etcd_service.hpp"
@@ -52,9 +53,7 @@ std::uint64_t cluster_number(const std::string& uuid) {
 
 std::string url_of(const cluster_config& c, const std::string& host, std::uint16_t port) {
   auto any = host == "0.0.0.0" || host == "::";
-  auto name = any ? c.node_ip : host;
-  if (name.find(':') != std::string::npos) name = "[" + name + "]";
-  return fmt::format("https://{}:{}", name, port);
+  return "https://" + text::join_host_port(any ? c.node_ip : host, port);
 }
 
 } // namespace

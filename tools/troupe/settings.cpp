@@ -6,12 +6,12 @@
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"
-#include "policies/proxy/network/cluster_cidrs.hpp"
 #include "policies/runtime/interface/handler.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/troupe/flag_group.hpp"
+#include "tools/troupe/network_flags.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -59,19 +59,6 @@ std::string normalize_runtime(std::string& text) {
   return {};
 }
 
-std::string normalize_domain(std::string& text) {
-  text = CLI::detail::to_lower(text);
-  if (text.ends_with('.')) text.pop_back();
-  if (policies::validation::is_dns_subdomain(text).empty()) return {};
-  return fmt::format("\"{}\" is not a DNS name such as cluster.local", text);
-}
-
-std::string unicast_address_error(const std::string& text) {
-  const auto first_byte = policies::services::parse_ipv4(text).value_or(0) >> 24;
-  const bool is_unicast = first_byte != 0 && first_byte != 127 && first_byte < 224;
-  return is_unicast || text.empty() ? "" : text + " is not an IPv4 address such as 192.168.1.10";
-}
-
 std::string tls_sans_error(const std::string& list) {
   namespace validation = policies::validation;
   for (const auto& name : policies::node::list_items(CLI::detail::to_lower(list)))
@@ -102,8 +89,7 @@ void declare_common_flags(CLI::App& app, start_settings& s) {
       .add("--node-name", "NAME", s.cluster.node_name,
            "Name of the node, fixed at the first start (default: the hostname)")
       ->transform([](const std::string& name) { return CLI::detail::to_lower(name); });
-  group.add("--node-ip", "IP", s.cluster.node_ip,
-            "IPv4 address of the node (default: the address of the first interface)");
+  declare_node_ip(group, s.cluster);
   group
       .add("--runtime", "RUNTIME", s.runtime,
            "Container runtime: embedded, unix://SOCKET for containerd or CRI-O, or hollow to simulate pods")
@@ -147,31 +133,13 @@ void declare_component_flags(CLI::App& app, start_settings& s) {
       "local-storage. On a control-plane node it applies to the cluster. Saved for later starts; \"\" clears it");
 }
 
-void declare_network_flags(CLI::App& app, actors::cluster::requested_network& c) {
-  const flag_group group(app, "Cluster network (fixed when the cluster is created)");
-  group
-      .add("--cluster-cidr", "CIDR", c.cluster_cidr,
-           "IPv4 CIDR for pods; each node gets a /24 (default: 10.244.0.0/16, or another if the host uses it)")
-      ->check(accepted_by(policies::network::parse_cluster_cidr));
-  group
-      .add("--service-cidr", "CIDR", c.service_cidr,
-           "IPv4 CIDR for Services (default: 10.96.0.0/16, or another if the host uses it)")
-      ->check(accepted_by(policies::network::parse_service_cidr));
-  group.add("--cluster-domain", "DOMAIN", c.domain, "DNS domain of the cluster (default: cluster.local)")
-      ->transform(CLI::Validator(normalize_domain, ""));
-  group
-      .add("--network", "MODE", c.network,
-           "Transport for pod traffic between nodes: auto for direct routes or VXLAN, or wireguard (default: auto)")
-      ->transform(CLI::IsMember({"auto", "wireguard"}, CLI::ignore_case));
-}
-
 void declare_saved_flags(CLI::App& app, actors::cluster::node_options& c) {
   constexpr int pod_addresses = 253; // A node's /24 without the network, gateway and broadcast addresses.
   const flag_group group(app, "Node (saved for later starts; pass \"\" to clear a list)");
   add_list(group, "--tls-san", "NAME", c.tls_sans, tls_sans_error,
            "Additional DNS name or IP address for this node's API server certificate");
   add_list(group, "--node-external-ip", "IP", c.external_ip, unicast_address_error,
-           "Public IPv4 address of the node, which the Node reports as ExternalIP and WireGuard peers connect to");
+           "Public IP address of the node, which the Node reports as ExternalIP and WireGuard peers connect to");
   add_list(group, "--node-label", "KEY=VALUE", c.labels, node_labels_error, "Label to add to the node");
   add_list(group, "--node-taint", "TAINT", c.taints, accepted_by(policies::node::parse_node_taints),
            "Taint to register the node with, as KEY=VALUE:EFFECT; use 'kubectl taint' for later changes");
@@ -191,8 +159,8 @@ void declare_listener_flags(CLI::App& app, start_settings& s) {
       ->each([&s](const std::string&) { s.api_port_given = true; })
       ->capture_default_str();
   group.add("--api-address", "IP", c.api_address, "Address that the Kubernetes API listens on")->capture_default_str();
-  group.add("--api-vip", "IP", c.api_vip, "Unused IPv4 address on the LAN that one healthy API server announces")
-      ->check(unicast_address_error);
+  group.add("--api-vip", "IP", c.api_vip, "Unused IP address on the LAN that one healthy API server announces")
+      ->transform(CLI::Validator(normalize_unicast_address, ""));
   group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
   group.add_with_default("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
                          "Timeout for a connection to an unresponsive node; increase it on lossy networks",
@@ -349,6 +317,8 @@ Examples:
   troupe up --detach --kubeconfig ~/.kube/config
   # Choose the networks, and reach the API through a DNS name
   troupe up --cluster-cidr 10.42.0.0/16 --service-cidr 10.43.0.0/16 --tls-san k8s.example.com
+  # Give pods and Services both IPv4 and IPv6 addresses
+  troupe up --cluster-cidr 10.42.0.0/16,fd00:42::/56 --service-cidr 10.43.0.0/16,fd00:43::/112
   # Start a second cluster on the same machine
   troupe up --detach --data-dir /var/lib/troupe-test --api-port 0
   # Leave Services and DNS to kube-proxy and CoreDNS

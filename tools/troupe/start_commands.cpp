@@ -17,6 +17,7 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <sstream>
+#include <thread>
 #include <unistd.h>
 
 namespace troupe::tools {
@@ -87,6 +88,7 @@ std::string join_string_of(const start_settings& s) {
                         "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
   fmt::print(stderr, "troupe: searching the LAN for the cluster for up to {} s\n", s.discover_s);
   net::discovery::search_config search;
+  search.also = net::discovery::ipv6_group();
   search.limit = std::chrono::seconds(s.discover_s);
   const auto found = unwrap(discover(*keys, search));
   fmt::print(stderr, "troupe: {}\n", found.where);
@@ -191,8 +193,20 @@ int run_up(start_settings s, const std::vector<std::string>& arguments) {
 }
 
 bool stop_process(pid_t pid, const std::string& data_dir) {
-  const auto node = net::owned::process::verified(pid, [&] { return running_in(data_dir) == pid; });
-  if (!node) return !running_in(data_dir);
+  // A node in another PID namespace records a number that means another process here.
+  const auto has_lock_open = [&] {
+    std::error_code error;
+    for (const auto& descriptor : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", pid), error))
+      if (std::filesystem::equivalent(descriptor.path(), data_dir + "/lock", error)) return true;
+    return false;
+  };
+  const auto node = net::owned::process::verified(pid, [&] { return running_in(data_dir) == pid && has_lock_open(); });
+  if (!node) {
+    // A process that is exiting has no descriptors any more, but may still hold the lock.
+    for (int attempt = 0; attempt < 100 && running_in(data_dir); ++attempt)
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    return !running_in(data_dir);
+  }
   for (int number : {SIGTERM, SIGKILL}) {
     node->signal(number);
     if (node->wait(std::chrono::milliseconds(process_limit_ms))) return true;

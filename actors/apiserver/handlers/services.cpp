@@ -74,19 +74,18 @@ void address_allocator::allocate(const write_ptr& x, const callback& then) {
   // An old table may still hold a Service that another server has deleted.
   load(x, [=, this](address_table table) {
     table_ = std::move(table);
-    const auto ok = allocate_from_table(x);
-    ok ? then() : allocate_from_service_cidrs(x, ok.error(), then);
+    allocate_from_table(x) ? then() : allocate_from_service_cidrs(x, then);
   });
 }
 
-void address_allocator::allocate_from_service_cidrs(const write_ptr& x, const api::status& first_error,
-                                                    const callback& then) {
+void address_allocator::allocate_from_service_cidrs(const write_ptr& x, const callback& then) {
   caches_.try_list(policies::strategy::ranges_type, {}, [=, this](const watch_cache::list_result* all) {
     if (!all) return x->op->fail(addresses_unread());
     const std::vector<api::object_ptr> ranges(all->items.begin(), all->items.end());
-    const auto ok = policies::strategy::allocate_in_ranges(*x->body, x->old_body(), table_.held, env_.config().services,
-                                                           ranges, env_.random(), address_rules_of(x));
-    if (!ok || !*ok) return x->op->fail(ok ? ok->error() : first_error);
+    const auto network = policies::strategy::with_ranges(env_.config().services, ranges);
+    const auto ok = policies::strategy::allocate_service(*x->body, x->old_body(), table_.held, network, env_.random(),
+                                                         address_rules_of(x));
+    if (!ok) return x->op->fail(ok.error());
     write_shared_key(*x, table_.revision);
     then();
   });

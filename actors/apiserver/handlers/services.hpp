@@ -41,7 +41,7 @@ private:
 
   void load(const write_ptr& x, const std::function<void(address_table)>& then);
   api::result<void> allocate_from_table(const write_ptr& x);
-  void allocate_from_service_cidrs(const write_ptr& x, const api::status& first_error, const callback& then);
+  void allocate_from_service_cidrs(const write_ptr& x, const callback& then);
 
   worker_env& env_;
   const store_client& stores_;

@@ -4,6 +4,7 @@
 #include "actors/apiserver/sessions/proxy_fields.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "net/http/h1_encode.hpp"
+#include "policies/text/ip.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
@@ -13,7 +14,7 @@ namespace {
 namespace http = net::http;
 
 /// More bytes than these waiting for the client hold the server behind the proxy back.
-constexpr std::size_t unread_high = 256 * 1024;
+constexpr std::size_t unread_high = std::size_t{256} * 1024;
 /// Larger pages go as they are.
 constexpr std::size_t page_max = 8 << 20;
 
@@ -37,7 +38,7 @@ void proxy_session_state::reach(const policies::routing::proxy_address& to, bool
     x.responder.respond(301, std::move(fields), std::string{});
     return self->quit();
   }
-  links.emplace(prefix, fmt::format("{}:{}", to.ip, to.port), std::string(x.request.fields.find("host")));
+  links.emplace(prefix, text::join_host_port(to.ip, to.port), std::string(x.request.fields.find("host")));
   x.responder.on_close(ending_of(caf::actor_cast<caf::actor_addr>(self)));
   streams::request wanted;
   wanted.what = streams::kind::port_forward;
@@ -139,12 +140,14 @@ void proxy_session_state::read_head(std::string_view& plain) {
 }
 
 void proxy_session_state::begin_answer() {
+  if (!head || !links) return self->quit();
   auto& x = *config.session.exchange;
   stream = x.responder.stream(head->status, answer_fields_before(head->fields, *links, false));
   auto me = caf::actor_cast<caf::actor_addr>(self);
   stream.on_close(ending_of(me));
   stream.on_drained([me] { tell(me, tick_atom::value); });
-  if (page) stream.write(*std::exchange(page, std::nullopt));
+  if (page) stream.write(std::move(*page));
+  page.reset();
 }
 
 void proxy_session_state::read_body(std::string_view& plain) {
@@ -165,6 +168,7 @@ void proxy_session_state::read_body(std::string_view& plain) {
 }
 
 void proxy_session_state::join_client(std::string_view early) {
+  if (!head || !links) return self->quit();
   auto me = caf::actor_cast<caf::actor_addr>(self);
   client = config.session.exchange->responder.upgrade(answer_fields_before(head->fields, *links, true));
   if (!client) return self->quit();
@@ -180,7 +184,7 @@ void proxy_session_state::drained() {
 
 void proxy_session_state::finish() {
   over = true;
-  if (page)
+  if (page && head && links)
     config.session.exchange->responder.respond(head->status, answer_fields_before(head->fields, *links, false),
                                                links->page(*page));
   else if (client)

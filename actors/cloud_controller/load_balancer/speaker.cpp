@@ -127,7 +127,7 @@ void speaker_state::carry_out(const policy::election_step& step, bool rules_chan
         if (!port.sources) continue;
         rule.sources.emplace();
         for (auto& span : *port.sources)
-          if (!policies::services::as_ipv4(span.first)) rule.sources->emplace_back(span.first, span.last);
+          if (!policies::services::is_ipv4(span.first)) rule.sources->emplace_back(span.first, span.last);
       }
     }
     network->hold(std::move(held), std::move(rules));
@@ -162,8 +162,8 @@ caf::behavior speaker(speaker_state::self_pointer self, directory::directory_act
   auto& s = self->state;
   s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
   s.config = std::move(config);
-  s.directory = directory;
-  const dependencies needs(self, directory);
+  s.directory = std::move(directory);
+  const dependencies needs(self, s.directory);
   needs.follow("services");
   needs.bind("events", s.recorder);
   tell_state(self, [self] { return describe(self->state); });

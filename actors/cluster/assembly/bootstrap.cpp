@@ -12,6 +12,7 @@
 #include "policies/proxy/hosts/dns_service.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/proxy/interface/subnet.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -37,7 +38,7 @@ json::object namespace_named(std::string_view name) {
 
 std::string first_address(std::string_view cidr) {
   // The first address of the range belongs to the `kubernetes` service: "10.96.0.0/16" gives 10.96.0.1.
-  return policies::services::to_text(policies::network::parse_subnet(cidr).value().first_host());
+  return policies::network::parse_subnets(cidr).at(0).first_host().to_string();
 }
 
 json::object priority_class(std::string_view name, std::int64_t value, std::string_view description) {
@@ -55,8 +56,10 @@ json::object local_class() {
 }
 
 json::object service_range(const cluster_config& c) {
+  json::array cidrs;
+  for (const auto cidr : text::split(c.service_cidr, ',')) cidrs.emplace_back(cidr);
   return {{"apiVersion", "networking.k8s.io/v1"}, {"kind", "ServiceCIDR"}, {"metadata", meta("kubernetes")},
-          {"spec", {{"cidrs", json::array{c.service_cidr}}}}};
+          {"spec", {{"cidrs", std::move(cidrs)}}}};
 }
 
 /// From which the servers of API services learn whom to believe.
@@ -75,6 +78,15 @@ json::object extension_authentication(const trusted_authorities& trusted) {
 bool has_other_authorities(const api::object& stored, const api::object& wanted) {
   const auto clients_of = [](const api::object& o) { return api::string_at(o.body(), {"data", "client-ca-file"}); };
   return clients_of(stored) != clients_of(wanted);
+}
+
+/// Returns the ServiceCIDR of `service_range` with its new second CIDR, if the cluster has become dual-stack.
+std::optional<json::object> with_second_cidr(const api::object& stored, const api::object& wanted) {
+  const auto *present = api::array_at(stored.spec(), {"cidrs"}), *cidrs = api::array_at(wanted.spec(), {"cidrs"});
+  if (!present || !cidrs || present->size() >= cidrs->size()) return std::nullopt;
+  auto body = stored.body();
+  api::set_at(body, {"spec", "cidrs"}, *cidrs);
+  return body;
 }
 
 /// The CA of the API servers' serving certificates. As in Kubernetes, the name ends with a hash of the content.
@@ -142,6 +154,12 @@ task<bool> bootstrap_state::ensure_first() {
     const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
     if (!updated->ok()) spdlog::error("bootstrap: authorities_not_published message=\"{}\"", updated->message());
     co_return updated->code < 500;
+  }
+  if (const auto grown = existing->ok() ? with_second_cidr(*existing->object, *calls.front()->object) : std::nullopt) {
+    const auto update = apiserver::update(apiserver::admin(), service_ranges, *grown);
+    const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
+    if (!updated->ok()) spdlog::error("bootstrap: service_cidr_not_updated message=\"{}\"", updated->message());
+    co_return updated->code < 500 && updated->code != 409;
   }
   if (existing->code != 404) co_return existing->ok();
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/framework/components.hpp"
+#include "policies/proxy/interface/node_cidrs.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -88,7 +89,8 @@ struct cluster_config {
   std::string run_dir;                       ///< state that a reboot may take
   std::string instance;                      ///< at most 9 of [a-z0-9-]: part of names in the kernel
   std::string node_name;
-  std::string node_ip;                       ///< IPv4 address by which others reach this node
+  std::string node_ip;                       ///< By which others reach this node, in the primary family
+  std::string secondary_node_ip{};           ///< In the other family of a dual-stack cluster; may be empty
   std::string api_address = "0.0.0.0";
   std::uint16_t api_port = 6443;             ///< 0: any free port
   std::string version;                       ///< of the program
@@ -105,8 +107,8 @@ struct cluster_config {
   std::int64_t audit_log_maxsize = 100;      ///< megabytes after which a new file begins; 0: never
   std::int64_t audit_log_maxage = 0;         ///< days that old files are kept; 0: for ever
   std::int64_t audit_log_maxbackup = 0;      ///< how many old files are kept; 0: all
-  std::string pod_cidr = "10.244.0.0/24";    ///< of this node
-  std::string cluster_cidr = "10.244.0.0/16";
+  std::string pod_cidr = "10.244.0.0/24";    ///< Of this node, in the primary family
+  std::string cluster_cidr = "10.244.0.0/16"; ///< This and `service_cidr` are dual-stack lists.
   std::string service_cidr = "10.96.0.0/16";
   std::string dns_address = "10.96.0.10";
   std::string domain = "cluster.local";
@@ -134,7 +136,7 @@ struct cluster_config {
   cloud_config cloud{};
   access_config access{};
   backup_options backups{};
-  std::string api_vip{};                     ///< The IPv4 address that one API server host announces; may be empty
+  std::string api_vip{};                     ///< The address that one API server host announces; may be empty
   std::uint32_t workers = 2;                 ///< API server workers
   bool sync = true;                          ///< false: the store stays in memory, for tests
 
@@ -146,6 +148,12 @@ struct cluster_config {
   [[nodiscard]] component_set running() const { return components() - disabled - disabled_in_cluster; }
   [[nodiscard]] bool runs(component c) const { return running().has(c); }
   [[nodiscard]] bool uses_wireguard() const { return network == "wireguard"; }
+  [[nodiscard]] bool uses_ipv6() const { return policies::services::has_ipv6(cluster_cidr); }
+  /// These two return dual-stack lists.
+  [[nodiscard]] std::string pod_cidrs() const { return policies::network::node_cidrs(cluster_cidr, pod_cidr); }
+  [[nodiscard]] std::string node_ips() const {
+    return secondary_node_ip.empty() ? node_ip : node_ip + "," + secondary_node_ip;
+  }
   /// Assigns the components and updates the roles.
   void place(component_set components) {
     assigned = components;

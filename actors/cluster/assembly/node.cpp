@@ -23,6 +23,7 @@
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"
+#include "policies/text/strings.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <cstdlib>
@@ -83,10 +84,15 @@ void apply_node_options(policies::node::node_facts& facts, const node_options& o
   facts.reserved_storage_bytes = reserved.storage_bytes;
 }
 
+std::vector<std::string> node_addresses(const cluster_config& c) {
+  if (c.secondary_node_ip.empty()) return {c.node_ip};
+  return {c.node_ip, c.secondary_node_ip};
+}
+
 kubelet::kubelet_config hollow_config(const cluster_config& c, const std::string& name, const std::string& pod_cidr) {
   kubelet::kubelet_config k;
   k.facts.name = name;
-  k.facts.addresses = {c.node_ip};
+  k.facts.addresses = node_addresses(c);
   k.facts.milli_cpu = 32'000;
   k.facts.memory_bytes = std::int64_t(256) << 30;
   k.facts.storage_bytes = std::int64_t(1) << 40;
@@ -106,6 +112,16 @@ kubelet::kubelet_config hollow_config(const cluster_config& c, const std::string
   k.status_interval = seconds(60);
   k.settle = seconds(5);
   return k;
+}
+
+/// Simulated pods use the shared range of RFC 6598 and the benchmarking range of RFC 5180, which no real node uses.
+std::string simulated_pod_cidrs(const cluster_config& c, std::uint32_t node) {
+  std::vector<std::string> out;
+  for (const auto family : policies::services::families_in(c.cluster_cidr))
+    out.push_back(to_text(policies::network::node_cidr(
+        policies::network::parse_subnets(family == text::ip_family::ipv6 ? "2001:2::/48" : "100.64.0.0/10").at(0),
+        node)));
+  return text::join(out, ",");
 }
 
 child_spec hollow_node(const cluster_config& c, const node_parts& p, const std::string& name,
@@ -137,7 +153,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   kubelet::kubelet_config k;
   k.facts = kubelet::machine_facts(c.data_dir);
   k.facts.name = c.node_name;
-  k.facts.addresses = {c.node_ip};
+  k.facts.addresses = node_addresses(c);
   auto runtime = name_of_runtime(c);
   k.facts.runtime = runtime.full;
   k.runtime_name = runtime.name;
@@ -145,7 +161,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.facts.groups_policy = runtime.groups_policy;
   if (c.kubelet_port != 0) k.facts.port = c.kubelet_port;
   k.facts.version = kubelet_version(c);
-  k.facts.pod_cidr = c.pod_cidr;
+  k.facts.pod_cidr = c.pod_cidrs();
   k.facts.taints = cloud_taints(c);
   k.facts.limited_swap = c.limited_swap;
   k.offline_autonomy = c.offline_autonomy;
@@ -254,8 +270,8 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
   r.instance = c.instance;
   r.cluster_id = c.cluster_id;
   r.node_name = c.node_name;
-  r.node_ip = c.node_ip;
-  r.pod_cidr = c.pod_cidr;
+  r.node_ip = c.node_ips();
+  r.pod_cidr = c.pod_cidrs();
   r.cluster_cidr = c.cluster_cidr;
   r.service_cidr = c.service_cidr;
   r.external_network = c.disables(component::network);
@@ -268,17 +284,18 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
 
 child_spec wireguard_of(const cluster_config& c, const node_parts& p) {
   const wireguard::device_config device{c.instance, c.node_ip, c.data_dir + "/pki/wireguard.key",
-                                        policies::network::parse_subnet(c.pod_cidr).value(),
-                                        policies::network::parse_subnet(c.cluster_cidr).value()};
+                                        policies::network::parse_subnets(c.pod_cidrs()),
+                                        policies::network::parse_subnets(c.cluster_cidr)};
   return {.name = "wireguard", .make = [c, p, device](caf::event_based_actor* parent) {
             return wireguard::spawn_mesh(*parent, p.directory, c.node_id, c.node_name,
-                                         wireguard::spawn_device(*parent, *p.env, device));
+                                         wireguard::spawn_device(*parent, *p.env, device), c.cluster_cidr);
           }};
 }
 
 child_spec network_policies_of(const cluster_config& c, const node_parts& p) {
-  net::policy_table::table_config table{c.instance, net::cni::bridge_name(c.instance), c.pod_cidr, c.dns_address};
+  net::policy_table::table_config table{c.instance, net::cni::bridge_name(c.instance), c.pod_cidrs(), c.dns_address};
   table.cluster_cidr = c.cluster_cidr;
+  table.families = policies::services::families_in(c.cluster_cidr);
   if (c.disables(component::network)) {
     table.bridge = "cni0";  // The default of Flannel and of the bridge plugin
     table.pod_cidr.clear(); // A plugin with its own IPAM may use these addresses on other nodes.
@@ -340,11 +357,9 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
     out.push_back(real_node(c, p));
     out.push_back(node_conditions_of(c, p));
   }
-  if (c.worker && c.runtime == runtime_kind::hollow) out.push_back(hollow_node(c, p, c.node_name, c.pod_cidr));
-  // Simulated pods have addresses of the shared range of RFC 6598, which no real node of a cluster uses.
+  if (c.worker && c.runtime == runtime_kind::hollow) out.push_back(hollow_node(c, p, c.node_name, c.pod_cidrs()));
   for (std::uint32_t i = 0; i < c.hollow_nodes; ++i)
-    out.push_back(hollow_node(c, p, fmt::format("hollow-{:04}", i),
-                              fmt::format("100.{}.{}.0/24", 64 + i / 256, i % 256)));
+    out.push_back(hollow_node(c, p, fmt::format("hollow-{:04}", i), simulated_pod_cidrs(c, i)));
   return out;
 }
 

@@ -46,8 +46,8 @@ caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, const cluste
   const network::routes_config routes{.instance = c.instance,
                                       .cluster_id = c.cluster_id,
                                       .node_name = c.node_name,
-                                      .node_ip = c.node_ip,
-                                      .pod_cidr = c.pod_cidr,
+                                      .node_ip = c.node_ips(),
+                                      .pod_cidr = c.pod_cidrs(),
                                       .cluster_cidr = c.cluster_cidr,
                                       .service_cidr = c.service_cidr,
                                       .wireguard = c.uses_wireguard()};

@@ -21,7 +21,7 @@ runtime::embedded_config embedded_of(const cluster_config& c) {
   r.data_dir = c.data_dir;
   r.run_dir = c.run_dir;
   r.instance = c.instance;
-  r.pod_cidr = c.pod_cidr;
+  r.pod_cidr = c.pod_cidrs();
   r.image_pulls = c.image_pulls_max;
   r.cluster_cidrs = {c.cluster_cidr, c.service_cidr};
   r.external_network = c.disables(component::network);

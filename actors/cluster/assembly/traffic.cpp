@@ -20,12 +20,12 @@ using supervisor::child_spec;
 
 child_spec ingress_of(const cluster_config& c, const environment_ptr& env,
                       const directory::directory_actor& directory) {
-  return {.name = "ingress", .make = [=](caf::event_based_actor* parent) {
-            auto driver = ingress::haproxy_driver(env, c.run_dir, c.ingress_http_port, c.ingress_https_port);
-            return ingress::spawn_router(
-                *parent, directory,
-                {c.node_name, c.ingress_http_port, c.ingress_https_port, driver, c.worker, c.node_ip});
-          }};
+  return {
+      .name = "ingress", .make = [=](caf::event_based_actor* parent) {
+        auto driver = ingress::haproxy_driver(env, c.run_dir, c.ingress_http_port, c.ingress_https_port, c.uses_ipv6());
+        return ingress::spawn_router(
+            *parent, directory, {c.node_name, c.ingress_http_port, c.ingress_https_port, driver, c.worker, c.node_ip});
+      }};
 }
 
 /// Removes the Node's report that it serves Ingresses. Controllers delete the Lease of a host without a Node.
@@ -43,9 +43,9 @@ proxy::proxy_config proxy_config_of(const cluster_config& c) {
           .node_name = c.node_name,
           .service_cidr = c.service_cidr,
           .cluster_cidr = c.cluster_cidr,
-          .pod_cidr = c.worker && !c.disables(component::network) ? c.pod_cidr : std::string(),
+          .pod_cidr = c.worker && !c.disables(component::network) ? c.pod_cidrs() : std::string(),
           .dns_address = c.dns_address,
-          .node_ip = c.node_ip,
+          .node_ip = c.node_ips(),
           .own_ports = own_tcp_ports(c),
           .answers_health_checks = true,
           .has_node = c.worker,

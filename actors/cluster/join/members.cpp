@@ -165,6 +165,7 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
     return j->done(refusal(api::service_unavailable("this API server does not have the new keys yet")));
   joining::renew_reply reply{node, {}, config.trusted_authorities, all.records()};
   reply.key_version = config.key_version;
+  reply.settings = config.settings;
   if (r.wants_keys && node.has(joining::component::apiserver)) {
     reply.authority_key = config.authority_key_pem;
     reply.service_account_key = config.service_account_key_pem;

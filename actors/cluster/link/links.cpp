@@ -4,6 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/io/basp_broker.hpp>
@@ -240,7 +241,7 @@ std::vector<link_view> links_state::views() const {
   if (!nodes) return out;
   for (auto& r : *nodes) {
     if (r.id == config.self.id || r.removed) continue;
-    link_view v{r.id, r.name, r.address + ":" + std::to_string(r.link_port), false, {}};
+    link_view v{r.id, r.name, text::join_host_port(r.address, r.link_port), false, {}};
     for (auto& [number, l] : links) v.up = v.up || (l.peer.id == r.id && l.other);
     if (auto d = dials.find(r.id); d != dials.end()) v.error = d->second.error;
     out.push_back(std::move(v));

@@ -105,7 +105,7 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
       [=](caf::event_based_actor* parent) { return ingress::spawn_router(*parent, directory, r); });
   add(c.worker && c.uses_wireguard(), "wireguard", [=](caf::event_based_actor* parent) {
     const auto device = parent->spawn(wireguard_device, view, c.node_id);
-    return wireguard::spawn_mesh(*parent, directory, c.node_id, c.node_name, device);
+    return wireguard::spawn_mesh(*parent, directory, c.node_id, c.node_name, device, c.cluster_cidr);
   });
   add(c.worker, events::node_conditions_role, [=, name = c.node_name](caf::event_based_actor* parent) {
     return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });

@@ -1,6 +1,7 @@
 #include "actors/kubelet/pod/pod_sandbox.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "policies/api/views/node_v1.hpp"
+#include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/sandbox_config.hpp"
 #include <fmt/format.h>
 
@@ -28,7 +29,7 @@ bool pod_sandbox::adopt(const std::vector<runtime::sandbox_status>& sandboxes) {
   context_.record.sandbox_attempts = newest->config.attempt + 1;
   context_.record.sandbox_ready = newest->ready;
   if (newest->config.limits.cpu_shares > 0) context_.record.limits = newest->config.limits;
-  context_.record.ips = newest->config.host_network ? context_.record.host_ips : newest->ips;
+  context_.record.ips = policies::node::pod_ips(newest->config.host_network, newest->ips, context_.record.host_ips);
   return true;
 }
 
@@ -64,7 +65,7 @@ task<> pod_sandbox::run(std::string handler) {
   const auto sandbox = co_await context_.cri().run_sandbox(std::move(config));
   context_.record.sandbox_id = sandbox->id;
   context_.record.sandbox_ready = sandbox->ready;
-  context_.record.ips = host_network ? context_.record.host_ips : sandbox->ips;
+  context_.record.ips = policies::node::pod_ips(host_network, sandbox->ips, context_.record.host_ips);
 }
 
 task<> pod_sandbox::remove_broken() {

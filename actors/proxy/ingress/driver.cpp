@@ -18,7 +18,7 @@ driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* s
                                    net::haproxy::settings how) {
   self->state.proxy.emplace(how);
   tell_state(self, [how] { return api::json::object{{"directory", how.directory}}; });
-  return {[self, env, how](write_atom, const proxy_job& job) -> proxy_report {
+  return {[self, env = std::move(env), how](write_atom, const proxy_job& job) -> proxy_report {
             if (job.table) return {self->state.proxy->serve(*job.table, env->now())};
             auto stopped = net::haproxy::stop(how.directory);
             return stopped ? proxy_report{} : proxy_report{{.reason = "ProxyFailed", .error = stopped.error()}};
@@ -29,8 +29,9 @@ driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* s
 } // namespace
 
 driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, std::uint16_t http_port,
-                            std::uint16_t https_port) {
+                            std::uint16_t https_port, bool ipv6) {
   net::haproxy::settings how{.directory = directory_in(run_dir), .http_port = http_port, .https_port = https_port};
+  how.ipv6 = ipv6;
   return [env = std::move(env), how](caf::local_actor& parent) -> driver_actor {
     return spawn_blocking(parent, *env, driver, env, how);
   };

@@ -19,7 +19,7 @@ void add_keys(const api::group_resource& type, const informer::change& c, const 
               const controller::enqueue& add) {
   if (type == ingresses_type) return add((c.after ? c.after : c.before)->key());
   auto entry = [](const object_handle& node) {
-    return node ? policies::ingress::status_entry(*node) : api::json::value();
+    return node ? policies::ingress::status_entries(*node) : api::json::array();
   };
   if (type == nodes_type && entry(c.before) == entry(c.after)) return;
   if (type == leases_type && !traffic::changes_report(c, policies::ingress::ports_annotation)) return;

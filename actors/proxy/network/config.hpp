@@ -10,7 +10,8 @@ struct routes_config {
   std::string instance;     ///< part of the tunnel's name
   std::string cluster_id;   ///< the same on all nodes of a cluster
   std::string node_name;
-  std::string node_ip;      ///< IPv4 address by which other nodes reach this one
+  // The next four are dual-stack lists.
+  std::string node_ip;      ///< by which other nodes reach this one
   std::string pod_cidr;     ///< of this node's pods
   std::string cluster_cidr; ///< of all pods
   std::string service_cidr;

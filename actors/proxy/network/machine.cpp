@@ -1,5 +1,6 @@
 #include "actors/proxy/network/machine.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/forwarding.hpp"
 #include "net/netlink/neighbour.hpp"
 #include "net/netlink/route.hpp"
 #include "net/nftables/bridge_filter.hpp"
@@ -7,7 +8,6 @@
 #include <cerrno>
 #include <cstring>
 #include <fmt/format.h>
-#include <fstream>
 #include <map>
 #include <net/if.h>
 
@@ -20,15 +20,6 @@ namespace {
 
 using outcome = tl::expected<void, std::string>;
 
-outcome set(const std::string& path, const char* value) {
-  std::ofstream file(path);
-  if (file << value << std::flush) return {};
-  // Where /proc is read-only it may be right already.
-  std::string present;
-  if (std::ifstream(path) >> present && present == value) return {};
-  return tl::unexpected(fmt::format("cannot set {} to {}", path, value));
-}
-
 bool is_ours(const netlink::route& r, const std::string& instance) {
   return r.protocol == policy::route_protocol && r.metric == policy::route_metric(instance);
 }
@@ -39,14 +30,15 @@ outcome read_peers(const std::string& device, std::set<policy::peer>& out) {
   if (!neighbours) return tl::unexpected(neighbours.error());
   auto forwardings = netlink::forwardings(device);
   if (!forwardings) return tl::unexpected(forwardings.error());
-  std::multimap<policy::hardware_address, std::uint32_t> nodes;
+  std::multimap<policy::hardware_address, text::ip_address> nodes;
   for (auto& f : *forwardings) nodes.emplace(f.hardware, f.ip);
+  auto unused = nodes;
   for (auto& n : *neighbours) {
-    auto found = nodes.find(n.hardware);
-    out.insert({n.ip, n.hardware, found == nodes.end() ? 0 : found->second});
-    if (found != nodes.end()) nodes.erase(found);
+    const auto found = nodes.find(n.hardware);
+    out.insert({n.ip, n.hardware, found == nodes.end() ? text::ip_address() : found->second});
+    if (const auto at = unused.find(n.hardware); at != unused.end() && at->second == found->second) unused.erase(at);
   }
-  for (auto& [hardware, node] : nodes) out.insert({0, hardware, node});
+  for (auto& [hardware, node] : unused) out.insert({{}, hardware, node});
   return {};
 }
 
@@ -55,7 +47,7 @@ outcome read_device(const netlink::link& l, const std::vector<netlink::address>&
   // A device that is down, or of another kind, equals no wanted one.
   if (l.tunnel && l.up) found.number = l.tunnel->number, found.port = l.tunnel->port, found.local = l.tunnel->local;
   for (auto& a : addresses)
-    if (a.index == l.index && a.bits == 32) found.address = a.ip;
+    if (a.index == l.index && a.bits == a.ip.bits()) found.addresses.insert(a.ip);
   out.device = found;
   return read_peers(l.name, out.peers);
 }
@@ -63,9 +55,13 @@ outcome read_device(const netlink::link& l, const std::vector<netlink::address>&
 outcome make(const policy::tunnel& t) {
   auto done = netlink::make_vxlan(t.name, {t.number, t.port, t.local}, t.hardware, t.mtu);
   if (!done) return done;
-  done = netlink::add_address(t.name, t.address, 32);
-  // A node with several addresses may get packets on another way than it sends them.
-  if (done) done = set("/proc/sys/net/ipv4/conf/" + t.name + "/rp_filter", "2");
+  for (const auto& address : t.addresses) {
+    // A node with several addresses may get packets on another way than it sends them.
+    if (done)
+      done = address.v6 ? netlink::prepare_ipv6_device(t.name)
+                        : netlink::set_sysctl("ipv4/conf/" + t.name + "/rp_filter", "2");
+    if (done) done = netlink::add_address(t.name, address, address.bits());
+  }
   if (!done) (void)netlink::remove_link(t.name);
   return done;
 }
@@ -77,8 +73,8 @@ outcome add(const std::string& device, const policy::peer& p) {
 
 outcome remove(const std::string& device, const policy::peer& p) {
   outcome done;
-  if (p.address != 0) done = netlink::remove_neighbour(device, p.address);
-  if (done && p.node != 0) done = netlink::remove_forwarding(device, {p.hardware, p.node});
+  if (!p.address.unspecified()) done = netlink::remove_neighbour(device, p.address);
+  if (done && !p.node.unspecified()) done = netlink::remove_forwarding(device, {p.hardware, p.node});
   return done;
 }
 
@@ -151,10 +147,15 @@ tl::expected<kernel_report, std::string> reconcile(const policy::cluster_view& c
   auto note = [&](const outcome& done) {
     if (!done) out.errors.push_back(done.error());
   };
-  note(set("/proc/sys/net/ipv4/ip_forward", "1"));
+  net::nftables::passage passage{to_text(cluster.cluster), to_text(cluster.services), cluster.api_port};
+  if (cluster.secondary) {
+    passage.pods += "," + to_text(cluster.secondary->pods);
+    passage.services += "," + to_text(cluster.secondary->services);
+  }
+  for (const auto family : policies::services::families_in(passage.pods))
+    note(netlink::enable_forwarding(family));
   if (auto why = net::nftables::filter_bridges(); !why.empty()) out.host.push_back({"NoBridgeFilter", std::move(why)});
-  auto opened = net::nftables::open_firewall(
-    cluster.instance, {to_text(cluster.cluster), to_text(cluster.services), cluster.api_port}, filters);
+  auto opened = net::nftables::open_firewall(cluster.instance, passage, filters);
   if (!opened) {
     out.errors.push_back("accept pod traffic in the firewall: " + opened.error());
   } else {
@@ -172,7 +173,7 @@ std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip) {
   std::uint32_t mtu = 1500;
   auto state = read_machine(instance);
   if (!state) return mtu;
-  auto self = policies::services::parse_ipv4(node_ip);
+  auto self = policies::services::parse_address(node_ip);
   for (auto& i : state->machine.interfaces)
     for (auto& a : i.addresses)
       if (self && a.address == *self) mtu = i.mtu;

@@ -18,16 +18,23 @@ namespace {
 
 /// What of the configuration the plans need; an error names what is wrong.
 tl::expected<policy::cluster_view, std::string> view_of(const routes_config& c) {
-  auto pods = policy::parse_subnet(c.pod_cidr), cluster = policy::parse_subnet(c.cluster_cidr),
-       services = policy::parse_subnet(c.service_cidr);
-  if (!pods) return tl::unexpected("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");
-  if (!cluster) return tl::unexpected("invalid cluster CIDR: \"" + c.cluster_cidr + "\"");
-  if (!services) return tl::unexpected("invalid Service CIDR: \"" + c.service_cidr + "\"");
-  auto address = policies::services::parse_ipv4(c.node_ip);
-  if (!address) return tl::unexpected("not an IPv4 address of this node: \"" + c.node_ip + "\"");
-  return policy::cluster_view{
-      c.instance, c.cluster_id, {c.node_name, *address, *pods}, *cluster, *services, c.vxlan_port, c.direct, {},
+  const auto pods = policy::parse_subnets(c.pod_cidr), cluster = policy::parse_subnets(c.cluster_cidr),
+             services = policy::parse_subnets(c.service_cidr);
+  if (pods.empty()) return tl::unexpected("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");
+  if (cluster.empty()) return tl::unexpected("invalid cluster CIDR: \"" + c.cluster_cidr + "\"");
+  if (services.empty()) return tl::unexpected("invalid Service CIDR: \"" + c.service_cidr + "\"");
+  const auto own_address = [&](const policy::subnet& cidr) {
+    return policies::services::parse_address(policies::services::item_for(cidr.family(), c.node_ip));
+  };
+  const auto address = own_address(cluster[0]);
+  if (!address) return tl::unexpected("invalid address of this node: \"" + c.node_ip + "\"");
+  policy::cluster_view out{
+      c.instance, c.cluster_id, {c.node_name, *address, pods[0]}, cluster[0], services[0], c.vxlan_port, c.direct, {},
       c.api_port, {}, c.wireguard};
+  if (pods.size() < 2 || cluster.size() < 2 || services.size() < 2) return out;
+  out.secondary = {cluster[1], services[1]};
+  out.self.secondary = {own_address(cluster[1]).value_or(text::ip_address()), pods[1]};
+  return out;
 }
 
 std::shared_ptr<void> watch_machine(std::function<void()> changed) {
@@ -55,7 +62,7 @@ void routes_state::changed(const informer::update& u) {
 
 void routes_state::look() {
   armed = false;
-  auto found = policy::nodes_of(objects, cluster.self, cluster.cluster);
+  auto found = policy::nodes_of(objects, cluster.self, cluster.cluster, cluster.secondary);
   node_problems = std::move(found.problems);
   // Most changes of nodes are reports of their health.
   auto addresses = outlying.all();

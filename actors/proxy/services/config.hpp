@@ -9,7 +9,7 @@ namespace troupe::actors::proxy {
 struct proxy_config {
   std::string instance;     ///< part of the table's name
   std::string node_name;    ///< endpoints of this node serve policies Local
-  std::string service_cidr;
+  std::string service_cidr; ///< The CIDRs and `node_ip` are dual-stack lists.
   std::string cluster_cidr;
   std::string pod_cidr;     ///< of this node's pods, whose masquerading is kept; empty: nobody's is
   std::string dns_address;  ///< goes to this process's DNS server, if it has one and no other server replaces it

@@ -11,9 +11,9 @@ struct health_ports::listener {
   std::atomic<std::shared_ptr<const health_check>> answer;
   std::unique_ptr<net::http::server> server; ///< null while the port is somebody else's; ends before `answer`
 
-  tl::expected<void, std::string> open() {
+  tl::expected<void, std::string> open(const std::string& address) {
     net::http::server_config config;
-    config.address = "0.0.0.0";
+    config.address = address;
     config.port = answer.load()->port;
     config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
     config.limits.connections_max = 256;
@@ -40,13 +40,13 @@ void health_ports::set(const api::object_key& service, std::optional<health_chec
   if (fresh) at->second = std::make_shared<listener>();
   at->second->answer = std::make_shared<const health_check>(std::move(*check));
   if (!fresh) return;
-  if (auto opened = at->second->open(); !opened)
+  if (auto opened = at->second->open(address_); !opened)
     spdlog::warn("proxy: health_port_closed service={} error=\"{}\"", service.text(), opened.error());
 }
 
 void health_ports::open_missing() {
   for (auto& [service, port] : ports_)
-    if (!port->server && port->open()) spdlog::info("proxy: health_port_opened service={}", service.text());
+    if (!port->server && port->open(address_)) spdlog::info("proxy: health_port_opened service={}", service.text());
 }
 
 } // namespace troupe::actors::proxy

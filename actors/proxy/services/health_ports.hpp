@@ -7,6 +7,7 @@ namespace troupe::actors::proxy {
 /// The `healthCheckNodePort`s of a node, at which load balancers ask whether it has endpoints of a Service.
 class health_ports {
 public:
+  explicit health_ports(std::string address = "0.0.0.0") : address_(std::move(address)) {}
   /// Opens the port of the Service, changes its answer, or with nothing closes it.
   void set(const api::object_key& service, std::optional<policies::services::health_check> check);
   /// Tries again those that somebody else had.
@@ -15,6 +16,7 @@ public:
 
 private:
   struct listener;
+  std::string address_;
   std::map<api::object_key, std::shared_ptr<listener>> ports_;
 };
 

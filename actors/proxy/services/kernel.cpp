@@ -3,7 +3,9 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/proxy/services/masquerade.hpp"
 #include "net/dns/loopback_address.hpp"
+#include "net/netlink/forwarding.hpp"
 #include "net/nftables/affinity.hpp"
+#include "net/nftables/client_maps.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/nftables/purge.hpp"
@@ -18,16 +20,14 @@ namespace troupe::actors::proxy {
 
 namespace {
 
-constexpr const char* route_localnet = "/proc/sys/net/ipv4/conf/all/route_localnet";
+constexpr std::string_view route_localnet = "ipv4/conf/all/route_localnet";
 
-/// Settings that a node which forwards service traffic needs. Where /proc is read-only they may be right already.
-void prepare_machine() {
-  for (auto* path : {"/proc/sys/net/ipv4/ip_forward",
-                     // Node ports on 127.0.0.1; the table refuses loopback destinations from outside.
-                     route_localnet}) {
-    std::ofstream file(path);
-    if (!(file << "1" << std::flush)) spdlog::warn("proxy: setting_failed path={}", path);
-  }
+/// Settings that a node which forwards service traffic needs.
+void prepare_machine(text::ip_family family) {
+  auto done = net::netlink::enable_forwarding(family);
+  // Node ports on 127.0.0.1; the table refuses loopback destinations from outside.
+  if (done && family == text::ip_family::ipv4) done = net::netlink::set_sysctl(route_localnet, "1");
+  if (!done) spdlog::warn("proxy: setting_failed error=\"{}\"", done.error());
 }
 
 /// Raises two conntrack settings to kube-proxy's defaults, and leaves higher values alone. Without its entry, a
@@ -52,20 +52,25 @@ constexpr int fade_seconds = 4;
 
 /// A client whose endpoint is gone gets another one with its next connection.
 void kernel_state::forget_clients(const net::nftables::change& c) {
-  auto lost = net::nftables::lost_endpoints(c);
-  for (bool udp : {false, true}) {
-    if (std::none_of(lost.begin(), lost.end(), [udp](auto& l) { return l.udp == udp; })) continue;
-    auto done = client->run(net::nftables::list_affinity(table, udp)).and_then([&](const std::string& listing) {
-      auto commands = net::nftables::forget_affinity(table, udp, listing, lost);
+  const auto forget = [this](const std::string& list, const auto& commands_for) {
+    const auto done = client->run(list).and_then([&](const std::string& listing) {
+      const auto commands = commands_for(listing);
       return commands.empty() ? tl::expected<std::string, std::string>() : client->run(commands);
     });
     if (!done) spdlog::warn("proxy: clients_not_forgotten error=\"{}\"", done.error());
-  }
+  };
+  const auto lost = net::nftables::lost_endpoints(c);
+  for (const bool udp : {false, true})
+    if (std::ranges::any_of(lost, [udp](auto& l) { return l.udp == udp; }))
+      forget(net::nftables::list_affinity(table, udp),
+             [&](auto& listing) { return net::nftables::forget_affinity(table, udp, listing, lost); });
+  for (const auto& each : net::nftables::lost_addresses(c))
+    forget(each.first.list(table), [&](auto& listing) { return each.first.forget(table, listing, each.second); });
 }
 
 /// Deleting the conntrack entry of a query would lose its response. Returns the other flows.
 std::set<net::nftables::udp_flow> kernel_state::postpone_dns_flows(std::set<net::nftables::udp_flow> flows) {
-  const auto dns_address = policies::services::parse_ipv4(config.dns_address);
+  const auto dns_address = policies::services::parse_address(config.dns_address);
   const bool was_fading = !fading.empty();
   std::erase_if(flows, [&](const auto& flow) {
     if (flow.address == dns_address) fading[flow] = fade_seconds;
@@ -90,16 +95,14 @@ void kernel_state::fade() {
 caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
   if (!client) {
     client = std::make_unique<net::nftables::client>();
-    prepare_machine();
+    for (const auto& each : writers) prepare_machine(each.first);
   }
-  std::vector<std::string> scripts;
-  if (job.replace)
-    scripts = writer->replace(*job.what);
-  else
-    scripts.push_back(writer->apply(*job.what));
-  for (auto& script : scripts) {
-    if (script.empty()) continue;
-    if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error());
+  for (auto& [family, writer] : writers) {
+    const auto part = net::nftables::part_of(*job.what, family);
+    for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
+      if (script.empty()) continue;
+      if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error());
+    }
   }
   if (job.replace) raise_conntrack_limits();
   forget_clients(*job.what);
@@ -120,7 +123,8 @@ bool kernel_state::check() {
   auto listing = client->list_rules();
   if (!listing) return true; // Writing says what is wrong.
   const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*client, *listing, config);
-  bool there = nft::has_rule(*listing, table, "jump services");
+  const bool there = std::ranges::all_of(
+      writers, [&](auto& each) { return nft::has_rule(*listing, table, "jump services", each.first); });
   generation = masquerades && there ? now : 0;
   return there;
 }
@@ -128,8 +132,11 @@ bool kernel_state::check() {
 real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config) {
   self->state.config = config;
   self->state.table = net::nftables::table_name(config.instance);
-  self->state.writer = std::make_unique<net::nftables::script_writer>(net::nftables::table_config{
-    self->state.table, config.service_cidr, config.cluster_cidr, config.own_ports});
+  using policies::services::item_for;
+  for (const auto family : policies::services::families_in(config.service_cidr))
+    self->state.writers.emplace(family,
+                                net::nftables::table_config{self->state.table, item_for(family, config.service_cidr),
+                                                            item_for(family, config.cluster_cidr), config.own_ports});
   tell_state(self, [self] {
     return api::json::object{{"table", self->state.table}, {"used", bool(self->state.client)}};
   });
@@ -154,21 +161,26 @@ std::vector<std::string> remove_rules(const std::string& instance) {
   const auto table = nft::table_name(instance);
   nft::client client;
   auto listing = client.list_rules();
-  if (listing && !nft::has_rule(*listing, table, "chain")) return {};
-  if (listing) listing = client.run(nft::no_table(table));
+  std::string commands;
+  for (const auto family : {text::ip_family::ipv4, text::ip_family::ipv6})
+    if (listing && nft::has_rule(*listing, table, "chain", family)) commands += nft::no_table(table, family);
+  if (listing && commands.empty()) return {};
+  const bool had_ipv4 = listing && nft::has_rule(*listing, table, "chain");
+  if (listing) listing = client.run(commands);
   if (listing) listing = client.list_rules();
   if (!listing) return {"nftables table: " + listing.error()};
   spdlog::info("proxy: table_removed table={}", table);
   // The setting is unsafe without the rule that guards it. Other instances and kube-proxy have their own such rule.
-  if (listing->find("chain rej_in") == std::string::npos && listing->find("KUBE-FIREWALL") == std::string::npos)
-    std::ofstream(route_localnet) << "0";
+  if (had_ipv4 && listing->find("ip saddr != 127.0.0.0/8") == std::string::npos &&
+      listing->find("KUBE-FIREWALL") == std::string::npos)
+    (void)net::netlink::set_sysctl(route_localnet, "0");
   return {};
 }
 
 std::vector<std::string> purge(const std::string& instance, const std::string& dns_address) {
   std::vector<std::string> left;
   if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error());
-  if (auto address = policies::services::parse_ipv4(dns_address))
+  if (auto address = policies::services::parse_address(dns_address))
     if (auto done = net::dns::release_loopback_address(*address, 0); !done)
       left.push_back("loopback address: " + done.error());
   return left;

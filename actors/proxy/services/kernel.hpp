@@ -30,7 +30,7 @@ struct kernel_state {
   std::string table;
   std::uint32_t generation = 0; ///< of the packet filter when both tables were seen; 0: never
   std::unique_ptr<net::nftables::client> client; ///< made on the actor's thread, at its first job
-  std::unique_ptr<net::nftables::script_writer> writer;
+  std::map<text::ip_family, net::nftables::script_writer> writers;
   std::map<net::nftables::udp_flow, int> fading; ///< Flows to former DNS endpoints, and their remaining seconds
 };
 

@@ -5,6 +5,8 @@
 #include "net/nftables/generation.hpp"
 #include "net/nftables/masquerade.hpp"
 #include "net/nftables/ruleset.hpp"
+#include "policies/text/address.hpp"
+#include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::proxy {
@@ -36,7 +38,10 @@ caf::behavior masquerade(stateful<masquerade_state>* self, const proxy_config& c
 } // namespace
 
 bool keep_masquerade(nft::client& client, std::string_view listing, const proxy_config& config) {
-  if (nft::has_rule(listing, nft::masquerade_table(config.instance), "masquerade")) return true;
+  const auto has_table = [&](text::ip_family family) {
+    return nft::has_rule(listing, nft::masquerade_table(config.instance), "masquerade", family);
+  };
+  if (std::ranges::all_of(policies::services::families_in(config.pod_cidr), has_table)) return true;
   const auto done =
       client.run(nft::masquerade(config.instance, config.pod_cidr, {config.cluster_cidr, config.service_cidr}));
   if (done)

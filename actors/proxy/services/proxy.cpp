@@ -28,7 +28,9 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
-  s.status = std::make_unique<proxy_status>(s.env, s.config.health_address);
+  s.status = std::make_unique<proxy_status>(s.env, s.config.health_address,
+                                            policies::services::families_in(s.config.service_cidr));
+  if (policies::services::has_ipv6(s.config.service_cidr)) s.health = health_ports("::");
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
   if (s.config.has_node) s.local_node = s.config.node_name;
   s.kernel = std::move(kernel);

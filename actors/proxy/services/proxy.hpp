@@ -52,7 +52,7 @@ struct proxy_state {
   std::set<api::object_key> dirty; ///< services whose rules may have changed
   policies::services::route_table routes;
   policies::services::outlying_addresses outlying;
-  std::set<policies::services::ipv4> outlying_taken; ///< what the kernel was told of them
+  std::set<policies::services::ip_address> outlying_taken; ///< what the kernel was told of them
   health_ports health;
   std::unique_ptr<proxy_status> status;
   bool known = false;   ///< the kernel holds what `routes` says was taken

@@ -13,9 +13,10 @@ namespace {
 
 constexpr std::uint16_t proxy_health_port = 10256, proxy_metrics_port = 10249;
 
-std::shared_ptr<metrics::histogram> proxy_histogram(std::string_view name, std::string_view help) {
+std::shared_ptr<metrics::histogram> proxy_histogram(text::ip_family primary, std::string_view name,
+                                                    std::string_view help) {
   return metrics::instruments::instance().measure(
-      {name, "histogram", help}, {{"ip_family", "IPv4"}},
+      {name, "histogram", help}, {{"ip_family", std::string(text::name_of(primary))}},
       {0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1, 2, 4, 8, 16, 30, 60, 120, 300});
 }
 
@@ -68,17 +69,23 @@ struct proxy_status::impl {
   policies::services::proxy_health health;
   api::time_point sync_start;
   std::optional<api::time_point> endpoints_queued, endpoints_syncing;
-  std::shared_ptr<metrics::histogram> sync_duration =
-      proxy_histogram("kubeproxy_sync_proxy_rules_duration_seconds",
-                      "[ALPHA] Time to compute and write a change of the Service rules, in seconds.");
-  std::shared_ptr<metrics::histogram> programming_duration =
-      proxy_histogram("kubeproxy_network_programming_duration_seconds",
-                      "[ALPHA] Time from receiving an EndpointSlice change until its rules are written, in seconds.");
+  std::shared_ptr<metrics::histogram> sync_duration, programming_duration;
   // The servers are last, so that their threads stop before the other members are destroyed.
   status_port health_port, metrics_port;
 };
 
-proxy_status::proxy_status(environment_ptr env, std::string health_address) : impl_(std::make_unique<impl>()) {
+proxy_status::proxy_status(environment_ptr env, std::string health_address,
+                           const std::vector<text::ip_family>& families)
+    : impl_(std::make_unique<impl>()) {
+  if (!families.empty()) impl_->health.families = families;
+  // One sync writes the tables of both families.
+  const auto primary = impl_->health.families.front();
+  impl_->sync_duration =
+      proxy_histogram(primary, "kubeproxy_sync_proxy_rules_duration_seconds",
+                      "[ALPHA] Time to compute and write a change of the Service rules, in seconds.");
+  impl_->programming_duration =
+      proxy_histogram(primary, "kubeproxy_network_programming_duration_seconds",
+                      "[ALPHA] Time from receiving an EndpointSlice change until its rules are written, in seconds.");
   impl_->env = std::move(env);
   impl_->health_address = std::move(health_address);
   change_queued();

@@ -1,7 +1,9 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
+#include "policies/text/ip.hpp"
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace troupe::actors::proxy {
 
@@ -9,7 +11,7 @@ namespace troupe::actors::proxy {
 class proxy_status {
 public:
   /// `health_address` is where the health port listens. If it is empty, neither port is opened.
-  proxy_status(environment_ptr env, std::string health_address);
+  proxy_status(environment_ptr env, std::string health_address, const std::vector<text::ip_family>& families);
   ~proxy_status();
 
   /// Tries to open the ports that are not open yet. Another process may be using them.

@@ -24,6 +24,12 @@ std::uint16_t port_in_url(std::string_view url) {
   return port;
 }
 
+/// Returns the unspecified address if the list has no such item.
+text::ip_address address_at(std::string_view list, std::size_t index) {
+  const auto items = services_policy::comma_separated(list);
+  return services_policy::parse_address(index < items.size() ? items[index] : "").value_or(text::ip_address());
+}
+
 std::map<nft::frontend, nft::balance>
 to_kernel(const std::map<services_policy::frontend, services_policy::route_ptr>& routes) {
   std::map<nft::frontend, nft::balance> out;
@@ -81,8 +87,9 @@ void proxy_state::nodes_changed(const informer::update& u) {
 }
 
 void proxy_state::update_local_node() {
-  const auto node =
-      config.has_node ? nodes.find({"", config.node_name}) : services_policy::node_on_machine(nodes, config.node_ip);
+  const auto node = config.has_node
+                        ? nodes.find({"", config.node_name})
+                        : services_policy::node_on_machine(nodes, services_policy::primary_item(config.node_ip));
   status->set_node_eligible(node ? services_policy::is_eligible_for_traffic(*node) : !config.has_node);
   const std::string_view found = node ? node->name() : config.has_node ? config.node_name : std::string_view();
   const auto zone = node ? api::string_map(node->labels())["topology.kubernetes.io/zone"] : std::string_view();
@@ -101,7 +108,7 @@ void proxy_state::members_changed(const node_list& now) {
 }
 
 void proxy_state::dns_port_changed(std::uint16_t port) {
-  auto address = services_policy::parse_ipv4(config.dns_address);
+  auto address = services_policy::parse_address(config.dns_address);
   if (!address) return;
   // No Service has an empty namespace.
   local_dns = port != 0;
@@ -141,12 +148,13 @@ void proxy_state::update_reserved() {
   services_policy::reserved_addresses next;
   next.cluster_ips = outlying.all();
   if (!std::exchange(reserved_stale, false) && next.cluster_ips == reserved.cluster_ips) return;
-  for (auto& cidr : {config.service_cidr, config.cluster_cidr})
-    if (auto range = services_policy::parse_span(cidr)) next.ranges.push_back(*range);
-  auto add_address = [&](const std::string& text) {
-    if (auto address = services_policy::parse_ipv4(text)) next.nodes.insert(*address);
+  for (auto& list : {config.service_cidr, config.cluster_cidr})
+    for (const auto cidr : services_policy::comma_separated(list))
+      if (auto range = services_policy::parse_span(cidr)) next.ranges.push_back(*range);
+  auto add_address = [&](std::string_view text) {
+    if (auto address = services_policy::parse_address(text)) next.nodes.insert(*address);
   };
-  add_address(config.node_ip);
+  std::ranges::for_each(services_policy::comma_separated(config.node_ip), add_address);
   next.tcp_ports.insert(config.own_ports.begin(), config.own_ports.end());
   for (auto& member : members) {
     if (member.removed) continue;
@@ -163,9 +171,8 @@ void proxy_state::update_reserved() {
 
 /// Returns the number of kernel entries that the Service needs.
 std::size_t proxy_state::plan_service(const api::object_key& key) {
-  const services_policy::routes_view view{local_node, services_policy::parse_ipv4(config.dns_address).value_or(0),
-                                          services_policy::parse_ipv4(config.node_ip).value_or(0), &reserved,
-                                          local_dns, local_zone};
+  const services_policy::routes_view view{local_node, address_at(config.dns_address, 0), address_at(config.node_ip, 0),
+                                          &reserved, local_dns, local_zone, address_at(config.node_ip, 1)};
   services_policy::service_routes next;
   std::optional<services_policy::health_check> check;
   auto service = services.find(key);

@@ -7,6 +7,7 @@
 #include "net/netlink/address.hpp"
 #include "net/netlink/link.hpp"
 #include "net/netlink/route.hpp"
+#include "net/netlink/socket_address.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
@@ -22,7 +23,7 @@ namespace troupe::actors::wireguard {
 namespace {
 
 namespace netlink = net::netlink;
-using policies::network::ipv4;
+using policies::network::ip_address;
 using policies::services::wireguard_port;
 using policies::wireguard::device_state;
 using outcome = tl::expected<void, std::string>;
@@ -43,24 +44,21 @@ outcome execute(const std::vector<std::string>& argv, std::string_view input = {
   return output_of(argv, input).map([](const std::string&) {});
 }
 
-sockaddr_in socket_address(ipv4 address, std::uint16_t port) {
-  return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(address)}, .sin_zero = {}};
-}
-
-bool bind_socket(const net::process::fd& socket, ipv4 address, std::uint16_t port) {
-  const auto local = socket_address(address, port);
-  return ::bind(socket.number(), reinterpret_cast<const sockaddr*>(&local), sizeof local) == 0;
+bool bind_socket(const net::process::fd& socket, const ip_address& address, std::uint16_t port) {
+  const netlink::socket_address local(address, port);
+  return ::bind(socket.number(), local.get(), local.size()) == 0;
 }
 
 /// Sends ICMP echo requests. The responses only need to reach the device's counters, so nothing reads them.
-void send_probes(ipv4 source, const std::vector<ipv4>& targets) {
-  constexpr std::array<std::uint8_t, 8> echo_request{8, 0, 0xf7, 0xff};
-  const net::process::fd socket(::socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMP));
+void send_probes(const ip_address& source, const std::vector<ip_address>& targets) {
+  using message = std::array<std::uint8_t, 8>;
+  const auto echo_request = source.v6 ? message{128} : message{8, 0, 0xf7, 0xff}; // The kernel adds ICMPv6 checksums.
+  const net::process::fd socket(::socket(source.v6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
+                                         source.v6 ? int{IPPROTO_ICMPV6} : int{IPPROTO_ICMP}));
   if (!bind_socket(socket, source, 0)) return;
-  for (const auto target : targets) {
-    const auto remote = socket_address(target, 0);
-    ::sendto(socket.number(), echo_request.data(), echo_request.size(), 0, reinterpret_cast<const sockaddr*>(&remote),
-             sizeof remote);
+  for (const auto& target : targets) {
+    const netlink::socket_address remote(target, 0);
+    ::sendto(socket.number(), echo_request.data(), echo_request.size(), 0, remote.get(), remote.size());
   }
 }
 
@@ -112,16 +110,23 @@ outcome host_device::prepare_interface() const {
       std::clamp(network::pod_mtu(config.instance, config.node_ip), underlay_mtu_min, underlay_mtu_max);
   auto done = create();
   if (done) done = netlink::set_up(interface, underlay_mtu - policies::network::wireguard_overhead);
-  // Masquerading uses the first address of the device, which must be one that relays forward.
-  if (done) done = netlink::add_address(interface, config.pods.first_host(), 32);
-  if (done) done = netlink::add_address(interface, policies::wireguard::probe_address(config.pods), 32);
+  for (std::size_t i = 0; done && i < config.pods.size(); ++i) {
+    const auto gateway = config.pods[i].first_host();
+    done = netlink::add_address(interface, gateway, gateway.bits());
+    if (done)
+      done = netlink::put_route({.to = config.cluster[i].base,
+                                 .bits = config.cluster[i].bits,
+                                 .index = if_nametoindex(interface.c_str()),
+                                 .source = gateway,
+                                 .metric = device_route_metric,
+                                 .protocol = policies::network::route_protocol});
+  }
   if (!done) return done;
-  return netlink::put_route({.to = config.cluster.base,
-                             .bits = config.cluster.bits,
-                             .index = if_nametoindex(interface.c_str()),
-                             .source = config.pods.first_host(),
-                             .metric = device_route_metric,
-                             .protocol = policies::network::route_protocol});
+  // Masquerading must choose an address that relays forward. For IPv4 that is the first address of the device, and for
+  // IPv6 one that is not deprecated.
+  const auto probe = policies::wireguard::probe_address(config.pods[0]);
+  return probe.v6 ? netlink::lease_address(if_nametoindex(interface.c_str()), probe, std::chrono::hours(24))
+                  : netlink::add_address(interface, probe, probe.bits());
 }
 
 tl::expected<device_state, std::string> host_device::read() {
@@ -161,7 +166,7 @@ device_actor::behavior_type host_device_actor(stateful<host_device, device_actor
             argv.insert(argv.end(), changes.begin(), changes.end());
             const auto done = changes.empty() ? outcome() : execute(argv);
             if (!done) return make_error(errc::unavailable, done.error());
-            send_probes(policies::wireguard::probe_address(s.config.pods), job.probes);
+            send_probes(policies::wireguard::probe_address(s.config.pods[0]), job.probes);
             return true;
           }};
 }

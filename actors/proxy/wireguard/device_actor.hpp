@@ -9,7 +9,7 @@ namespace troupe::actors::wireguard {
 
 struct device_job {
   policies::wireguard::peer_map present, wanted;
-  std::vector<policies::network::ipv4> probes;
+  std::vector<policies::network::ip_address> probes;
 };
 
 using device_actor = caf::typed_actor<
@@ -20,8 +20,8 @@ using device_actor = caf::typed_actor<
 
 struct device_config {
   std::string instance, node_ip;
-  std::string key_file; ///< Created if it is missing
-  policies::network::subnet pods, cluster;
+  std::string key_file;                                 ///< Created if it is missing
+  std::vector<policies::network::subnet> pods, cluster; ///< One for each family, the primary one first
 };
 
 /// The device outlives the actor and the process, so that pods stay reachable. `network::purge` removes it.

@@ -37,6 +37,7 @@ struct mesh_state {
   api::object_table nodes;
   bool nodes_listed = false;
   node_list records;
+  std::string cluster_cidrs;
   rules::mesh mesh{0};
   rules::mesh_plan plan;
   std::string problem;
@@ -52,7 +53,7 @@ void mesh_state::apply(const rules::device_state& present) {
   // The peers of the previous process stay until this one knows the cluster.
   if (!nodes_listed || records.empty()) return self->delayed_send(self, rules::probe_interval, tick_atom::value);
   const auto relays = plan.relays;
-  plan = mesh.plan(rules::members_of(records, nodes), present, self->clock().now().time_since_epoch());
+  plan = mesh.plan(rules::members_of(records, nodes, cluster_cidrs), present, self->clock().now().time_since_epoch());
   if (plan.relays != relays) spdlog::info("wireguard: paths_changed relayed_nodes={}", plan.relays.size());
   self->send(annotator, write_atom::value, rules::encode(plan.announced));
   const device_job job{present.peers, plan.peers, plan.probes};
@@ -75,10 +76,12 @@ void mesh_state::finish_round(const std::string& reason, const std::string& mess
 }
 
 caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directory_actor& directory,
-                         std::uint64_t node_id, const std::string& node_name, const device_actor& device) {
+                         std::uint64_t node_id, const std::string& node_name, const device_actor& device,
+                         const std::string& cluster_cidrs) {
   auto& s = self->state;
   s.mesh = rules::mesh(node_id);
   s.device = device;
+  s.cluster_cidrs = cluster_cidrs;
   s.annotator = events::spawn_annotator(*self, directory, {node_name}, rules::announcement_annotation);
   self->link_to(s.device);
   self->link_to(s.annotator);
@@ -108,8 +111,8 @@ caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directo
 } // namespace
 
 caf::actor spawn_mesh(caf::local_actor& parent, const directory::directory_actor& directory, std::uint64_t node_id,
-                      const std::string& node_name, const device_actor& device) {
-  return parent.spawn(mesh_actor, directory, node_id, node_name, device);
+                      const std::string& node_name, const device_actor& device, const std::string& cluster_cidrs) {
+  return parent.spawn(mesh_actor, directory, node_id, node_name, device, cluster_cidrs);
 }
 
 } // namespace troupe::actors::wireguard

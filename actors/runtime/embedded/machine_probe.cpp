@@ -63,7 +63,7 @@ std::vector<condition> probe_machine(const embedded_config& config) {
   std::vector<condition> out;
   check_rights(out);
   check_programs(config, out);
-  if (auto subnet = net::cni::parse_subnet(config.pod_cidr); !subnet)
+  if (auto subnet = net::cni::parse_pod_cidrs(config.pod_cidr); !subnet)
     out.push_back({"BadSubnet", subnet.error(), true});
   bool v2 = cgroups().version() == policies::oci::cgroup_version::v2;
   if (!v2 && !files::exists("/sys/fs/cgroup/memory"))

@@ -2,8 +2,8 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
-#include <arpa/inet.h>
 #include <csignal>
 #include <map>
 #include <set>
@@ -40,10 +40,7 @@ bool is_helper_of(const std::string& arguments, const layout& where, const std::
   return (built_in || custom) && has(container);
 }
 
-bool is_lease_name(const std::string& name) {
-  in_addr address{};
-  return ::inet_pton(AF_INET, name.c_str(), &address) == 1;
-}
+bool is_lease_name(const std::string& name) { return text::parse_strict_ip(name).has_value(); }
 
 /// Makes the lease files of the host-local IPAM plugin match the sandboxes. A lease without a sandbox would never be
 /// released, and the address of a ready sandbox without a lease would be given to a second pod.
@@ -58,11 +55,12 @@ void reconcile_leases(const std::string& directory, const std::vector<sandbox_re
     for (auto& address : s.status.ips)
       if (is_lease_name(address)) in_use[address] = content;
   }
+  const auto path_of = [&](const std::string& name) { return directory + "/" + name; };
   for (auto& name : files::names(directory))
-    if (is_lease_name(name) && !valid.contains(files::read(directory + "/" + name).value_or("")))
+    if (is_lease_name(name) && !valid.contains(files::read(path_of(name)).value_or("")))
       (void)net::owned::directory(directory).remove(name);
   for (auto& [address, content] : in_use) {
-    const auto path = directory + "/" + address;
+    const auto path = path_of(address);
     if (files::exists(path)) continue;
     auto done = files::make_directories(directory, 0700);
     if (done) done = files::write(path, content);

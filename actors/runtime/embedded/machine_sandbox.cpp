@@ -77,9 +77,14 @@ backend::outcome machine::keep_ports(const sandbox_record& s) {
     ports_seen_[s.status.id] = generation; // A failure is told once for each state of the filter.
   }
   // The plugin writes the sandbox's id into its rules. iptables shows them whichever of its two kinds this host uses.
-  auto rules = net::process::run({.argv = {"iptables", "-w", "5", "-t", "nat", "-S"}});
-  if (!rules.ok()) return tl::unexpected("iptables: " + rules.err);
-  if (rules.out.find(s.status.id) != std::string::npos) return {};
+  bool complete = true;
+  for (const auto family : policies::services::families_in(s.pod_cidr)) {
+    const std::string program = family == text::ip_family::ipv6 ? "ip6tables" : "iptables";
+    const auto rules = net::process::run({.argv = {program, "-w", "5", "-t", "nat", "-S"}});
+    if (!rules.ok()) return tl::unexpected(program + ": " + rules.err);
+    complete = complete && rules.out.find(s.status.id) != std::string::npos;
+  }
+  if (complete) return {};
   spdlog::info("runtime: host_ports_lost sandbox={}", s.status.id);
   return plugins_.map_ports(network_.description(s.pod_cidr), ports_of(s.status.config),
                             {.id = s.status.id, .netns = network_namespace(s.status.id)}, previous_result(s));

@@ -1,5 +1,6 @@
 #include "actors/runtime/embedded/pod_network.hpp"
-#include "actors/runtime/interface/files.hpp"
+#include "net/netlink/address.hpp"
+#include "net/netlink/forwarding.hpp"
 #include "net/netlink/link.hpp"
 #include "net/nftables/masquerade.hpp"
 #include "net/process/process.hpp"
@@ -21,7 +22,7 @@ std::string pod_network::cidr() const {
 }
 
 pod_network::outcome pod_network::set_cidr(const std::string& cidr) {
-  if (auto s = cni::parse_subnet(cidr); !s) return tl::unexpected(s.error());
+  if (auto s = cni::parse_pod_cidrs(cidr); !s) return tl::unexpected(s.error());
   std::lock_guard guard(mutex_);
   if (cidr_ == cidr) return {};
   cidr_ = cidr;
@@ -32,7 +33,7 @@ pod_network::outcome pod_network::set_cidr(const std::string& cidr) {
 /// Pods keep their own address towards the cluster and get the node's towards the world.
 pod_network::outcome pod_network::masquerade(bool on) const {
   auto script =
-      on ? net::nftables::masquerade(instance_, cidr_, cluster_cidrs_) : net::nftables::no_masquerade(instance_);
+      on ? net::nftables::masquerade(instance_, cidr_, cluster_cidrs_) : net::nftables::no_masquerade(instance_, cidr_);
   auto done = net::process::run({.argv = {"nft", "-f", "-"}, .input = script});
   if (!done.ok()) return tl::unexpected("nft: " + done.err);
   return {};
@@ -41,15 +42,23 @@ pod_network::outcome pod_network::masquerade(bool on) const {
 pod_network::outcome pod_network::prepare() {
   std::lock_guard guard(mutex_);
   if (ready_) return {};
-  auto subnet = cni::parse_subnet(cidr_);
-  if (!subnet) return tl::unexpected(subnet.error());
+  const auto cidrs = cni::parse_pod_cidrs(cidr_);
+  if (!cidrs) return tl::unexpected(cidrs.error());
+  const auto bridge = cni::bridge_name(instance_);
   // Made here and not by the plugin: a bridge that it leaves half made stays broken, and a fixed hardware address
   // spares the pods a stale neighbour entry when ports come and go.
-  if (auto made = netlink::make_bridge(cni::bridge_name(instance_), subnet->base + 1, mtu_); !made) return made;
+  if (auto made = netlink::make_bridge(bridge, cidrs->front().first_host(), mtu_); !made) return made;
   if (auto done = masquerade(true); !done) return done;
-  // Else a pod that reaches its neighbour through a service address gets the answer around the address translation.
-  (void)files::put("/proc/sys/net/bridge/bridge-nf-call-iptables", "1");
-  (void)files::put("/proc/sys/net/ipv4/ip_forward", "1");
+  for (const auto& cidr : *cidrs) {
+    // Else a pod that reaches its neighbour through a service address gets the answer around the address translation.
+    (void)netlink::set_sysctl(cidr.base.v6 ? "bridge/bridge-nf-call-ip6tables" : "bridge/bridge-nf-call-iptables", "1");
+    (void)netlink::enable_forwarding(cidr.family());
+    if (!cidr.base.v6) continue;
+    // If the plugin added the gateway, the first pod would have to wait for duplicate address detection.
+    const auto done = netlink::prepare_ipv6_device(bridge).and_then(
+        [&] { return netlink::add_address(bridge, cidr.first_host(), cidr.bits); });
+    if (!done) return done;
+  }
   ready_ = true;
   return {};
 }
@@ -68,8 +77,8 @@ std::vector<std::string> pod_network::remove() {
 }
 
 cni::bridge_network pod_network::description(const std::string& cidr) const {
-  auto tunnel = netlink::find_link(policies::network::overlay_name(instance_));
-  auto mtu = tunnel && *tunnel ? std::min(mtu_, (*tunnel)->mtu) : mtu_;
+  const auto tunnel = netlink::find_link(policies::network::overlay_name(instance_)).value_or(std::nullopt);
+  auto mtu = tunnel ? std::min(mtu_, tunnel->mtu) : mtu_;
   return {"troupe-" + instance_, cni::bridge_name(instance_), cidr, ipam_, mtu};
 }
 

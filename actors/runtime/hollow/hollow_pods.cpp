@@ -6,7 +6,6 @@
 #include "actors/runtime/description.hpp"
 #include "net/cni/config.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/text/address.hpp"
 #include <charconv>
 #include <csignal>
 #include <fmt/format.h>
@@ -95,8 +94,7 @@ caf::result<shared<sandbox_status>> hollow_state::run_sandbox(const shared<sandb
       e.address = next;
       next = next + 2 >= hosts ? 2 : next + 1;
     } while (!taken.insert(e.address).second);
-    auto a = base + e.address;
-    e.status.ips = {policies::services::to_text(a)};
+    for (const auto& cidr : cidrs) e.status.ips.push_back(cidr.base.plus(e.address).to_string());
   }
   auto answer = self->make_promise<shared<sandbox_status>>();
   e.making.push_back(answer);
@@ -290,12 +288,14 @@ hollow_pods_actor::behavior_type hollow_pods(hollow_state::self_pointer self, en
   s.config = std::move(config);
   s.begun_us = s.now_us();
   auto use = [](hollow_state& state, const std::string& cidr) -> caf::result<void> {
-    auto subnet = net::cni::parse_subnet(cidr);
-    if (!subnet) return make_error(errc::invalid_argument, subnet.error());
-    if (!state.taken.empty() && subnet->base != state.base)
+    auto cidrs = net::cni::parse_pod_cidrs(cidr);
+    if (!cidrs) return make_error(errc::invalid_argument, cidrs.error());
+    if (!state.taken.empty() && *cidrs != state.cidrs)
       return make_error(errc::invalid_argument, "existing pods have addresses from a different pod CIDR");
-    state.base = subnet->base;
-    state.hosts = 1u << (32 - subnet->bits);
+    state.cidrs = std::move(*cidrs);
+    int host_bits = 24;
+    for (const auto& each : state.cidrs) host_bits = std::min(host_bits, each.base.bits() - each.bits);
+    state.hosts = 1U << host_bits;
     return caf::unit;
   };
   (void)use(s, s.config.pod_cidr);

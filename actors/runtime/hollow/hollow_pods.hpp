@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/spawn.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
 #include <set>
@@ -57,7 +58,8 @@ struct hollow_state {
   std::map<std::string, sandbox_entry> sandboxes;
   std::map<std::string, container_entry> containers;
   std::vector<caf::actor> subscribers;
-  std::uint32_t base = 0, hosts = 0; ///< of the pod network
+  std::vector<policies::network::subnet> cidrs;
+  std::uint32_t hosts = 0;           ///< How many addresses the smallest of them has
   std::uint32_t next = 2;            ///< host part to try next; those given back last are used last
   std::set<std::uint32_t> taken;
   std::uint64_t ids = 0;

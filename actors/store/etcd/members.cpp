@@ -1,5 +1,6 @@
 #include "actors/store/etcd/members.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -40,7 +41,7 @@ void fill_members(const store::store_status& group, const mvcc::range_response& 
     if (known == nodes.end()) continue;
     auto& node = known->second;
     shown.set_name(node.name);
-    shown.add_peerurls(fmt::format("https://{}:{}", node.address, node.link_port));
+    shown.add_peerurls("https://" + text::join_host_port(node.address, node.link_port));
     if (!node.etcd_url.empty()) shown.add_clienturls(node.etcd_url);
   }
 }

@@ -83,9 +83,7 @@ std::optional<std::string> parse_prefix(std::string_view text, bool lenient) {
 }
 
 text::ip_address address_from(std::string_view bytes) {
-  text::ip_address ip{.v6 = bytes.size() == 16};
-  std::ranges::copy(bytes.substr(0, ip.size()), ip.bytes.begin());
-  return ip;
+  return text::ip_address::from_bytes(bytes.data(), bytes.size());
 }
 
 std::string address_text(std::string_view bytes) { return address_from(bytes).to_string(); }

@@ -11,13 +11,13 @@ api::object_key service_of_slice(const api::object& slice) {
 }
 
 backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::string_view node,
-                             std::optional<std::string_view> zone) {
+                             std::optional<std::string_view> zone, ip_family family) {
   // Each node starts at its own position, which matters only when a lookup is cut short.
   const std::size_t offset = api::fnv1a(node);
   for (std::size_t i = 0; i < slices.size(); ++i) {
     const discoveryv1::endpoint_slice slice = *slices[(offset + i) % slices.size()];
     const auto endpoints = slice.endpoints();
-    if (slice.address_type() != "IPv4" || endpoints.empty()) continue;
+    if (slice.address_type() != text::name_of(family) || endpoints.empty()) continue;
     for (const auto port : slice.ports())
       if (const auto number = port.port().value_or(0); number > 0 && number < 65536)
         ports_[{std::string(port.name().value_or("")), std::string(port_protocol(port))}].emplace(
@@ -26,8 +26,8 @@ backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::st
     for (std::size_t k = 0; k < endpoints.size(); ++k) {
       const auto entry = endpoints[(offset + k) % endpoints.size()];
       // The addresses of one endpoint are interchangeable; consumers use the first.
-      const auto address = parse_ipv4(entry.addresses()[0]);
-      if (!address) continue;
+      const auto address = parse_address(entry.addresses()[0]);
+      if (!address || address->family() != family) continue;
       const auto conditions = entry.conditions();
       const bool ready = conditions.ready().value_or(true);
       const bool ending = conditions.terminating().value_or(false) && conditions.serving().value_or(true);
@@ -49,7 +49,7 @@ backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::st
 backends backend_index::of(std::string_view port_name, std::string_view protocol, std::size_t count_max) const {
   auto numbers = ports_.find({std::string(port_name), std::string(protocol)});
   if (numbers == ports_.end()) return {};
-  auto collect = [&](std::vector<ipv4> slice_addresses::*list) {
+  auto collect = [&](std::vector<ip_address> slice_addresses::*list) {
     std::vector<endpoint> found;
     for (auto [slice, port] : numbers->second)
       for (auto address : slices_[slice].*list) {

@@ -13,7 +13,7 @@ namespace troupe::policies::services {
 
 /// Where traffic of a service port may go.
 struct endpoint {
-  ipv4 address = 0;
+  ip_address address;
   std::uint16_t port = 0;
   auto operator<=>(const endpoint&) const = default;
 };
@@ -29,20 +29,21 @@ inline constexpr std::string_view service_name_label = "kubernetes.io/service-na
 /// Returns the key of the Service that an EndpointSlice belongs to.
 [[nodiscard]] api::object_key service_of_slice(const api::object& slice);
 
-/// The IPv4 endpoints of one Service. The slices are parsed once, so a lookup costs only as much as its result.
+/// The endpoints of one Service in one family. The slices are parsed once, so a lookup costs only as much as its
+/// result.
 class backend_index {
 public:
   /// Topology hints are followed only if `zone` is given. It is empty for a node without a zone.
   backend_index(const std::vector<api::object_ptr>& slices, std::string_view node,
-                std::optional<std::string_view> zone = std::nullopt);
+                std::optional<std::string_view> zone = std::nullopt, ip_family family = ip_family::ipv4);
   /// The endpoints of one Service port, at most `count_max` in each list. Different nodes get different subsets.
   [[nodiscard]] backends of(std::string_view port_name, std::string_view protocol,
                             std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
 
 private:
   struct slice_addresses {
-    std::vector<ipv4> ready, ending, local_ready, local_ending;
-    std::vector<ipv4> for_node, for_zone; ///< The ready endpoints with a hint for this node or its zone.
+    std::vector<ip_address> ready, ending, local_ready, local_ending;
+    std::vector<ip_address> for_node, for_zone; ///< The ready endpoints with a hint for this node or its zone.
     bool all_have_node_hints = true, all_have_zone_hints = true;
   };
   std::vector<slice_addresses> slices_;

@@ -43,14 +43,17 @@ std::vector<api::object_ptr> slices_of(const api::object_table& slices, const ap
 
 std::map<std::string, std::size_t, std::less<>> ready_endpoints_by_node(const std::vector<api::object_ptr>& slices) {
   std::map<std::string, std::size_t, std::less<>> out;
+  std::map<std::pair<std::string_view, std::string_view>, std::size_t> by_family;
   std::set<std::string_view> counted; // An endpoint may be in several slices.
   for (auto& object : slices) {
     const discoveryv1::endpoint_slice slice = *object;
-    if (slice.address_type() != "IPv4") continue;
+    if (slice.address_type() == "FQDN") continue;
     for (const auto entry : slice.endpoints()) {
       const auto node = entry.node_name().value_or(""), address = entry.addresses()[0];
       if (node.empty() || address.empty()) continue;
-      if (entry.conditions().ready().value_or(true) && counted.insert(address).second) ++out[std::string(node)];
+      if (!entry.conditions().ready().value_or(true) || !counted.insert(address).second) continue;
+      auto& most = out[std::string(node)];
+      most = std::max(most, ++by_family[{node, slice.address_type()}]);
     }
   }
   return out;

@@ -22,7 +22,7 @@ inline constexpr std::string_view announced_condition = "troupe.dev/AnnouncedByN
 [[nodiscard]] api::list_view<corev1::load_balancer_ingress> ingress_of(corev1::service service) noexcept;
 
 [[nodiscard]] std::vector<api::object_ptr> slices_of(const api::object_table& slices, const api::object_key& service);
-/// How many ready IPv4 endpoints each node has; nodes without any are left out.
+/// How many ready endpoints each node has in the family with the most. Nodes without any are left out.
 [[nodiscard]] std::map<std::string, std::size_t, std::less<>>
 ready_endpoints_by_node(const std::vector<api::object_ptr>& slices);
 

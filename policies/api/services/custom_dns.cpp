@@ -49,7 +49,7 @@ private:
         const auto name = domain_name(words[i]);
         if (!name) return tl::unexpected(name.error());
         if (auto& known = result.hosts[*name]; std::ranges::count(known, *address) == 0) known.push_back(*address);
-        if (const auto v4 = as_ipv4(*address)) result.host_names.emplace(*v4, *name);
+        result.host_names.emplace(narrowed(*address), *name);
       }
     }
     return {};
@@ -58,7 +58,8 @@ private:
   step add_stub_domains(const api::json::value& domains) {
     if (!domains.is_object()) return tl::unexpected<std::string>("expected a map from domains to lists of servers");
     for (const auto& entry : domains.get_object()) {
-      auto added = domain_name(entry.key()).and_then([&](auto name) { return add_servers(name, entry.value()); });
+      auto added =
+          domain_name(entry.key()).and_then([&](const auto& name) { return add_servers(name, entry.value()); });
       if (!added) return added;
     }
     return {};

@@ -20,7 +20,7 @@ struct name_servers {
 /// Names are in lower case and have no final dot.
 struct custom_dns {
   std::map<std::string, std::vector<any_ip>, std::less<>> hosts;
-  std::map<ipv4, std::string> host_names; ///< The first name of each address
+  std::map<ip_address, std::string> host_names; ///< The first name of each address
   /// By domain. The empty domain has the servers that replace those of the host.
   std::map<std::string, name_servers, std::less<>> forwarded;
 

@@ -29,17 +29,17 @@ void reserved_addresses::add_node(corev1::node node) {
   if (kubelet_port > 0 && kubelet_port < 65536) tcp_ports.insert(static_cast<std::uint16_t>(kubelet_port));
   const auto ports = ingress_ports_of(node);
   for (const auto each : node.status().addresses())
-    if (auto address = parse_ipv4(each.address())) {
+    if (auto address = parse_address(each.address())) {
       nodes.insert(*address);
       if (!ports.empty()) ingress_ports[*address].insert(ports.begin(), ports.end());
     }
 }
 
-std::string_view reserved_addresses::conflict(ipv4 address, bool tcp, std::uint16_t port, bool from_balancer) const {
+std::string_view reserved_addresses::conflict(const ip_address& address, bool tcp, std::uint16_t port,
+                                              bool from_balancer) const {
   if (cluster_ips.contains(address)) return "is the cluster IP of a Service";
   for (auto& range : ranges)
-    if (auto first = as_ipv4(range.first); first && *first <= address && address <= as_ipv4(range.last))
-      return "is in the Service CIDR or the pod CIDR";
+    if (range.contains(widened(address))) return "is in the Service CIDR or the pod CIDR";
   if (!nodes.contains(address)) return {};
   if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
   if (auto found = ingress_ports.find(address);

@@ -25,15 +25,16 @@ inline constexpr std::array<std::uint16_t, 4> cluster_udp_ports{8472, wireguard_
 /// The destinations that the external IPs and load balancer addresses of a Service must not capture.
 struct reserved_addresses {
   std::vector<address_span> ranges;  ///< the Service CIDR and the pod CIDR
-  std::set<ipv4> cluster_ips;        ///< those outside the Service CIDR
-  std::set<ipv4> nodes;              ///< the addresses of all nodes
+  std::set<ip_address> cluster_ips;  ///< those outside the Service CIDR
+  std::set<ip_address> nodes;        ///< the addresses of all nodes
   std::set<std::uint16_t> tcp_ports; ///< the API, link, kubelet and etcd ports of all nodes
-  std::map<ipv4, std::set<std::uint16_t>> ingress_ports;
+  std::map<ip_address, std::set<std::uint16_t>> ingress_ports;
 
   void add_node(corev1::node node);
   /// Why the destination is reserved; empty if it is free. Ingress ports are free for `from_balancer`, because a load
   /// balancer grants them only to a Gateway or before the first Ingress exists.
-  [[nodiscard]] std::string_view conflict(ipv4 address, bool tcp, std::uint16_t port, bool from_balancer) const;
+  [[nodiscard]] std::string_view conflict(const ip_address& address, bool tcp, std::uint16_t port,
+                                          bool from_balancer) const;
   bool operator==(const reserved_addresses&) const = default;
 };
 

@@ -1,4 +1,5 @@
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/text/ip.hpp"
 
 namespace troupe::policies::services {
 
@@ -9,6 +10,16 @@ bool is_builtin_dns_slice(const api::object& slice) {
 std::string_view machine_address(corev1::node node) {
   if (node.labels().contains("troupe.dev/hollow")) return {};
   return node.status().addresses().find_if([](auto entry) { return entry.type() == "InternalIP"; }).address();
+}
+
+std::string_view secondary_address(corev1::node node) {
+  std::optional<text::ip_family> primary;
+  for (const auto entry : node.status().addresses()) {
+    if (entry.type() != "InternalIP") continue;
+    if (!primary) primary = text::family_of(entry.address());
+    if (text::family_of(entry.address()) != primary) return entry.address();
+  }
+  return {};
 }
 
 api::object_ptr node_on_machine(const api::object_table& nodes, std::string_view address) {

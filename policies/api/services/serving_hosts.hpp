@@ -26,6 +26,9 @@ inline constexpr std::string_view machine_ingress_ports_annotation = "troupe.dev
 
 [[nodiscard]] bool is_builtin_dns_slice(const api::object& slice);
 
+/// Returns the Node's first InternalIP of the secondary family, or an empty string.
+[[nodiscard]] std::string_view secondary_address(corev1::node node);
+
 /// Returns the Node's first InternalIP. It is empty for a simulated Node, which shares the address of a real one.
 [[nodiscard]] std::string_view machine_address(corev1::node node);
 /// Returns the Node whose pods run on the machine with this address, or null.

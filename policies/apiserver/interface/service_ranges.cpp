@@ -1,4 +1,5 @@
 #include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/api/view.hpp"
 #include "policies/apiserver/strategy/service_allocator.hpp"
 
 namespace troupe::policies::strategy {
@@ -7,25 +8,21 @@ namespace {
 
 constexpr std::string_view manager_label = "ipaddress.kubernetes.io/managed-by", allocator_name = "ipallocator.k8s.io";
 
-/// Its IPv4 range. One without a condition counts as ready, as the controller may not have seen it yet.
-std::optional<service_network> ready_network(const api::object& range) {
-  auto* cidrs = api::array_at(range.spec(), {"cidrs"});
-  if (range.deleting() || !cidrs) return std::nullopt;
+/// One without a condition counts as ready, as the controller may not have seen it yet.
+bool is_ready_range(const api::object& range) {
   if (auto* conditions = api::array_at(range.status(), {"conditions"}))
     for (auto& each : *conditions)
-      if (api::string_at(each, {"type"}) == "Ready" && api::string_at(each, {"status"}) != "True") return std::nullopt;
-  for (auto& each : *cidrs)
-    if (auto parsed = each.is_string() ? service_network::parse(each.get_string()) : std::nullopt) return parsed;
-  return std::nullopt;
+      if (api::string_at(each, {"type"}) == "Ready" && api::string_at(each, {"status"}) != "True") return false;
+  return !range.deleting();
 }
 
 } // namespace
 
-api::json::object address_object(const api::object& service) {
+api::json::object address_object(const api::object& service, const text::ip_address& address) {
   api::json::object out{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "IPAddress"}};
-  api::ensure_object(out, {"metadata"})["name"] = api::string_at(service.spec(), {"clusterIP"});
+  api::ensure_object(out, {"metadata"})["name"] = address.to_string();
   auto& labels = api::ensure_object(out, {"metadata", "labels"});
-  labels["ipaddress.kubernetes.io/ip-family"] = "IPv4";
+  labels["ipaddress.kubernetes.io/ip-family"] = text::name_of(address.family());
   labels[manager_label] = allocator_name;
   api::ensure_object(out, {"spec"})["parentRef"] =
       api::json::object{{"group", ""}, {"resource", "services"}, {"namespace", service.ns()}, {"name", service.name()}};
@@ -51,33 +48,17 @@ void hold_address(service_allocations& held, const api::object& address) {
 }
 
 bool is_held(const service_allocations& held, std::string_view address) {
-  auto parsed = parse_service_address(address);
+  auto parsed = services::parse_address(address);
   return parsed && held.holds_address(*parsed);
 }
 
-std::optional<api::result<void>> allocate_in_ranges(api::json::object& body, const api::json::object* old,
-                                                    const service_allocations& held, service_network network,
-                                                    const std::vector<api::object_ptr>& ranges,
-                                                    const random_source& random, const address_rules& rules) {
-  std::string wanted(api::string_at(body, {"spec", "clusterIP"}));
-  if (auto* list = api::array_at(body, {"spec", "clusterIPs"}); wanted.empty() && list && !list->empty())
-    if (auto* first = list->front().if_string()) wanted = *first;
-  auto address = parse_service_address(wanted);
-  std::optional<api::result<void>> refusal;
-  for (auto& range : ranges) {
-    auto ready = ready_network(*range);
-    if (!ready || (address && (*address ^ ready->base) >> (32 - ready->prefix) != 0)) continue;
-    network.base = ready->base;
-    network.prefix = ready->prefix;
-    auto tried = body;
-    auto done = allocate_service(tried, old, held, network, random, rules);
-    if (done) {
-      body = std::move(tried);
-      return done;
-    }
-    refusal = std::move(done);
+service_network with_ranges(service_network network, const std::vector<api::object_ptr>& ranges) {
+  for (const auto& range : ranges) {
+    if (!is_ready_range(*range)) continue;
+    for (const auto cidr : api::string_list(range->spec().if_contains("cidrs")))
+      if (const auto parsed = service_network::parse(cidr)) network.additional.push_back(parsed->cidrs.front());
   }
-  return refusal;
+  return network;
 }
 
 } // namespace troupe::policies::strategy

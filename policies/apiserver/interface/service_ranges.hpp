@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/resource.hpp"
+#include "policies/text/ip.hpp"
 #include <optional>
 
 /// ServiceCIDRs and IPAddresses, as the allocator of Service addresses uses them.
@@ -9,11 +10,8 @@ namespace troupe::policies::strategy {
 inline const api::group_resource addresses_type{"networking.k8s.io", "ipaddresses"},
     ranges_type{"networking.k8s.io", "servicecidrs"};
 
-/// IPv4, in host order.
-[[nodiscard]] std::optional<std::uint32_t> parse_service_address(std::string_view text);
-
-/// The IPAddress that stands for the cluster IP of a service.
-[[nodiscard]] api::json::object address_object(const api::object& service);
+/// The IPAddress that stands for a cluster IP of a service.
+[[nodiscard]] api::json::object address_object(const api::object& service, const text::ip_address& address);
 /// Whether an IPAddress is such a one. It only shows what its service holds; any other holds its address itself.
 [[nodiscard]] bool is_of_service(const api::json::object& address);
 [[nodiscard]] api::object_key parent_of(const api::object& address);

@@ -13,9 +13,8 @@ api::status not_allowed() { return api::bad_request("address not allowed"); }
 /// A proxy leads to pods and nodes, not to the loopback, the link or a group of hosts.
 bool is_global_unicast(std::string_view ip) {
   const auto address = text::parse_ip(ip);
-  if (!address || address->v6 || address->loopback() || address->link_local() || address->unspecified()) return false;
-  const bool broadcast = address->v4() == 0xffffffff, multicast = (address->bytes[0] & 0xf0) == 0xe0;
-  return !broadcast && !multicast;
+  if (!address || address->maps_ipv4() || *address == 0xffffffff) return false;
+  return !address->loopback() && !address->link_local() && !address->unspecified() && !address->multicast();
 }
 
 api::result<std::uint16_t> port_of(const proxy_name& asked, std::uint64_t otherwise) {

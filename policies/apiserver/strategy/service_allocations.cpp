@@ -1,8 +1,8 @@
-#include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/apiserver/strategy/service_allocator.hpp"
 #include "policies/text/address.hpp"
 #include "policies/text/strings.hpp"
-#include <fmt/format.h>
+#include <algorithm>
 
 namespace troupe::policies::strategy {
 
@@ -16,26 +16,24 @@ template <class Key> void count_one(std::map<Key, int>& holders, Key key, int by
 
 } // namespace
 
-std::optional<std::uint32_t> parse_service_address(std::string_view text) { return services::parse_ipv4(text); }
-
-std::optional<service_network> service_network::parse(std::string_view cidr) {
-  auto slash = cidr.find('/');
-  if (slash == std::string_view::npos) return {};
-  auto base = parse_service_address(cidr.substr(0, slash));
-  const int prefix = text::parse_integer<int>(cidr.substr(slash + 1)).value_or(0);
-  if (!base || prefix < 8 || prefix > 30) return {};
-  service_network out;
-  out.prefix = prefix;
-  out.base = *base & ~((std::uint32_t{1} << (32 - prefix)) - 1);
+std::optional<service_network> service_network::parse(std::string_view list) {
+  service_network out{.cidrs = {}};
+  for (const auto item : text::split(list, ',')) {
+    const auto cidr = text::parse_cidr(item);
+    if (!cidr || cidr->prefix < (cidr->base.v6 ? 64 : 8) || cidr->prefix > cidr->base.bits() - 2) return std::nullopt;
+    out.cidrs.push_back({cidr->network(), cidr->prefix});
+  }
   return out;
 }
 
-std::string service_network::cidr() const { return fmt::format("{}/{}", services::to_text(base), prefix); }
+bool service_network::has(text::ip_family family) const {
+  return std::ranges::count(cidrs, family, &network::subnet::family) > 0;
+}
 
 void service_allocations::count(const json::object& service, int by) {
   if (api::string_at(service, {"spec", "type"}) == "ExternalName") return;
-  if (auto address = parse_service_address(api::string_at(service, {"spec", "clusterIP"})))
-    count_one(addresses_, *address, by);
+  for (const auto& address : services::cluster_ips_of(corev1::service(service)))
+    count_one(addresses_, address, by);
   std::map<int, int> own;
   if (auto* ports = api::array_at(service, {"spec", "ports"}))
     for (auto& port : *ports)

@@ -1,5 +1,6 @@
 #include "policies/apiserver/strategy/service_allocator.hpp"
 #include "policies/apiserver/defaulting/fill.hpp"
+#include "policies/apiserver/strategy/service_families.hpp"
 #include "policies/text/address.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -54,8 +55,9 @@ public:
     if (old_) keep_held();
     normalize_address();
     if (rules) errors_ = rules(body_);
-    if (errors_.empty()) set_families();
-    if (errors_.empty()) set_address();
+    if (errors_.empty() && !needs_of(body_).external_name)
+      errors_ = set_ip_families(spec_, old_ ? &validation::spec_of(*old_) : nullptr, network_);
+    if (errors_.empty() && needs_of(body_).address) set_addresses();
     if (errors_.empty() && !full_) set_ports();
     if (full_) return api::failure(api::internal_error(*full_));
     if (!errors_.empty())
@@ -73,10 +75,13 @@ private:
     auto before = needs_of(*old_), now = needs_of(body_);
     auto& was = validation::spec_of(*old_);
     auto same_type = api::string_at(was, {"type"}) == api::string_at(spec_, {"type"});
-    if (before.address && now.address && blank("clusterIP")) copy(was, {"clusterIP", "clusterIPs"});
-    if (!before.external_name && !now.external_name)
+    if (!before.external_name && !now.external_name) {
+      if (blank("clusterIP")) copy(was, {"clusterIP"});
+      if (api::string_list(spec_.if_contains("clusterIPs")).empty() && before.address == needs_of(body_).address)
+        copy(was, {"clusterIPs"});
       for (auto name : {"ipFamilies", "ipFamilyPolicy"})
         if (!spec_.contains(name)) copy(was, {name});
+    }
     if (now.external_name && !before.external_name)
       for (auto name : {"clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"})
         drop_if_same(was, name);
@@ -149,62 +154,57 @@ private:
     }
   }
 
-  void set_families() {
-    if (needs_of(body_).external_name) return;
-    auto* selector = api::object_at(spec_, {"selector"});
-    bool headless = api::string_at(spec_, {"clusterIP"}) == "None", selects = selector && !selector->empty();
-    if (blank("ipFamilyPolicy")) spec_["ipFamilyPolicy"] = headless && !selects ? "RequireDualStack" : "SingleStack";
-    auto policy = std::string(api::string_at(spec_, {"ipFamilyPolicy"}));
-    bool free_families = headless && !selects;
-    if (!free_families) {
-      if (policy == "RequireDualStack")
-        fail("spec.ipFamilyPolicy", "\"RequireDualStack\"", "this cluster is not configured for dual-stack services");
-      if (auto* families = api::array_at(spec_, {"ipFamilies"}))
-        for (std::size_t i = 0; i < families->size(); ++i)
-          if (!(*families)[i].is_string() || (*families)[i].get_string() != "IPv4")
-            fail(fmt::format("spec.ipFamilies[{}]", i), json::serialize((*families)[i]),
-                 "not configured on this cluster");
+  /// Gives the Service one address for each of its families.
+  void set_addresses() {
+    const api::string_list families(spec_.if_contains("ipFamilies")), wanted(spec_.if_contains("clusterIPs"));
+    const api::string_list kept(old_ ? api::find(*old_, {"spec", "clusterIPs"}) : nullptr);
+    json::array addresses;
+    for (std::size_t i = 0; i < families.size() && errors_.empty() && !full_; ++i) {
+      const auto family = families[i] == "IPv6" ? text::ip_family::ipv6 : text::ip_family::ipv4;
+      addresses.emplace_back(wanted[i].empty() ? new_address(family) : std::string(wanted[i]));
+      if (!wanted[i].empty() && !kept.contains(wanted[i])) take_address(wanted[i]);
     }
-    auto& families = defaulting::ensure_array(spec_, "ipFamilies");
-    if (families.empty()) {
-      auto address = api::string_at(spec_, {"clusterIP"});
-      families.emplace_back(address.find(':') == std::string_view::npos ? "IPv4" : "IPv6");
-      if (families[0] == json::value("IPv6") && !free_families)
-        fail("spec.clusterIPs[0]", fmt::format("\"{}\"", address), "family not configured on this cluster");
-    }
-    if (free_families && policy != "SingleStack" && families.size() == 1)
-      families.emplace_back(families[0] == json::value("IPv4") ? "IPv6" : "IPv4");
+    if (addresses.empty()) return;
+    spec_["clusterIP"] = addresses.front();
+    spec_["clusterIPs"] = std::move(addresses);
   }
 
-  void set_address() {
-    if (!needs_of(body_).address) return;
-    auto wanted = std::string(api::string_at(spec_, {"clusterIP"}));
-    std::uint32_t first = network_.base + 1, last = network_.base + (std::uint32_t{1} << (32 - network_.prefix)) - 2;
-    if (!wanted.empty()) {
-      if (old_ && wanted == api::string_at(*old_, {"spec", "clusterIP"})) return;
-      const auto parsed = services::parse_ipv4(wanted);
-      if (!parsed) return; // Validation reports the error.
-      const auto address = *parsed;
-      auto shown = fmt::format("[\"{}\"]", wanted);
-      if (address < first || address > last)
-        fail("spec.clusterIPs", shown,
-             fmt::format("failed to allocate IP {0}: the provided IP ({0}) is not in the valid range. The range of "
-                         "valid IPs is {1}",
-                         wanted, network_.cidr()));
-      else if (held_.holds_address(address))
-        fail("spec.clusterIPs", shown,
-             fmt::format("failed to allocate IP {}: provided IP is already allocated", wanted));
-      return;
+  [[nodiscard]] std::vector<network::subnet> cidrs_of(text::ip_family family) const {
+    auto out = network_.cidrs;
+    out.insert(out.end(), network_.additional.begin(), network_.additional.end());
+    std::erase_if(out, [family](const auto& cidr) { return cidr.family() != family; });
+    return out;
+  }
+
+  void take_address(std::string_view wanted) {
+    const auto address = services::parse_address(wanted);
+    if (!address) return; // Validation reports the error.
+    const auto cidrs = cidrs_of(address->family());
+    const auto has_address = [&](const network::subnet& cidr) {
+      return cidr.contains(*address) && *address != cidr.base && (address->v6 || *address != cidr.last());
+    };
+    const auto shown = json::serialize(spec_["clusterIPs"]);
+    if (std::ranges::none_of(cidrs, has_address))
+      fail("spec.clusterIPs", shown,
+           fmt::format("failed to allocate IP {0}: the provided IP ({0}) is not in the valid range. The range of "
+                       "valid IPs is {1}",
+                       wanted, network::to_text(cidrs.empty() ? network_.cidrs.front() : cidrs.front())));
+    else if (held_.holds_address(*address))
+      fail("spec.clusterIPs", shown, fmt::format("failed to allocate IP {}: provided IP is already allocated", wanted));
+  }
+
+  std::string new_address(text::ip_family family) {
+    for (const auto& cidr : cidrs_of(family)) {
+      const auto size = std::int64_t{1} << std::min(cidr.base.bits() - cidr.bits, 62);
+      const auto band = size <= 16 ? 0 : std::clamp<std::int64_t>(size / 16, 16, 256);
+      const auto last = size - (cidr.base.v6 ? 1 : 2); // IPv6 has no broadcast address.
+      const auto at = [&](std::int64_t offset) { return cidr.base.plus(static_cast<std::uint64_t>(offset)); };
+      const auto chosen = pick(1, std::clamp<std::int64_t>(band, 1, last), last, random_,
+                               [&](std::int64_t offset) { return held_.holds_address(at(offset)); });
+      if (chosen) return at(*chosen).to_string();
     }
-    std::int64_t size = std::int64_t{1} << (32 - network_.prefix);
-    std::int64_t band = size <= 16 ? 0 : std::clamp<std::int64_t>(size / 16, 16, 256);
-    auto upper = std::min<std::int64_t>(std::int64_t{network_.base} + band, last);
-    auto chosen = pick(first, std::max<std::int64_t>(first, upper), last, random_,
-                       [&](std::int64_t a) { return held_.holds_address(static_cast<std::uint32_t>(a)); });
-    if (!chosen) return static_cast<void>(full_ = "failed to allocate a serviceIP: range is full");
-    auto text = services::to_text(static_cast<std::uint32_t>(*chosen));
-    spec_["clusterIP"] = text;
-    spec_["clusterIPs"] = json::array{json::value(text)};
+    full_ = "failed to allocate a serviceIP: range is full";
+    return {};
   }
 
   std::set<int> held_before() const {

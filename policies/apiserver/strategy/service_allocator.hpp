@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/status.hpp"
 #include "policies/apiserver/strategy/context.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -12,15 +13,16 @@
 
 namespace troupe::policies::strategy {
 
-/// Addresses and ports that services may get. One IPv4 range: the cluster is single-stack.
+/// Addresses and ports that services may get.
 struct service_network {
-  std::uint32_t base = 0x0A600000; ///< 10.96.0.0 in host order
-  int prefix = 12;                 ///< bits, 8 to 30
+  /// One for each family of the cluster, the primary one first. The default is 10.96.0.0/12.
+  std::vector<network::subnet> cidrs{{0x0A600000, 12}};
+  std::vector<network::subnet> additional{}; ///< Of other ServiceCIDRs
   int node_port_first = 30000;
   int node_port_last = 32767; ///< inclusive
-  /// "10.96.0.0/12"; empty if the text is no IPv4 CIDR or the prefix is out of bounds.
-  [[nodiscard]] static std::optional<service_network> parse(std::string_view cidr);
-  [[nodiscard]] std::string cidr() const;
+  /// Parses a dual-stack list. Prefix lengths are 8 to 30 for IPv4 and 64 to 126 for IPv6.
+  [[nodiscard]] static std::optional<service_network> parse(std::string_view list);
+  [[nodiscard]] bool has(text::ip_family family) const;
 };
 
 /// What existing services hold. State built from services only, so that it can be rebuilt from the store at any time.
@@ -28,14 +30,14 @@ class service_allocations {
 public:
   void add(const api::json::object& service);
   void remove(const api::json::object& service);
-  [[nodiscard]] bool holds_address(std::uint32_t address) const { return addresses_.contains(address); }
+  [[nodiscard]] bool holds_address(const text::ip_address& address) const { return addresses_.contains(address); }
   [[nodiscard]] bool holds_port(int port) const { return ports_.contains(port); }
   [[nodiscard]] std::size_t address_count() const noexcept { return addresses_.size(); }
 
 private:
   void count(const api::json::object& service, int by);
-  std::map<std::uint32_t, int> addresses_; ///< address to number of holders, never 0
-  std::map<int, int> ports_;               ///< node port to number of holders, never 0
+  std::map<text::ip_address, int> addresses_; ///< address to number of holders, never 0
+  std::map<int, int> ports_;                  ///< node port to number of holders, never 0
 };
 
 /// Finds what is wrong with addresses and families that were asked for.
@@ -55,11 +57,7 @@ using address_rules = std::function<api::field_errors(const api::json::object& s
 void hold_address(service_allocations& held, const api::object& address);
 [[nodiscard]] bool is_held(const service_allocations& held, std::string_view address);
 
-/// As `allocate_service`, from the first of these ServiceCIDRs that is ready and has the wanted address or a free one.
-/// Nothing, and `body` as it was, if there is none.
-[[nodiscard]] std::optional<api::result<void>>
-allocate_in_ranges(api::json::object& body, const api::json::object* old, const service_allocations& held,
-                   service_network network, const std::vector<api::object_ptr>& ranges, const random_source& random,
-                   const address_rules& rules = {});
+/// Returns the network with the CIDRs of the ServiceCIDRs that are ready.
+[[nodiscard]] service_network with_ranges(service_network network, const std::vector<api::object_ptr>& ranges);
 
 } // namespace troupe::policies::strategy

@@ -10,7 +10,7 @@ namespace {
 /// Go prints an IPv4-mapped address as IPv4.
 std::string canonical(const text::ip_address& a) {
   if (!a.maps_ipv4()) return a.to_string();
-  return text::ip_address{{a.bytes[12], a.bytes[13], a.bytes[14], a.bytes[15]}}.to_string();
+  return text::ip_address::from_bytes(&a.bytes[12], 4).to_string();
 }
 
 } // namespace

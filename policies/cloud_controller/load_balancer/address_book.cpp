@@ -1,5 +1,6 @@
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/api/services/balanced_service.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/served_ports.hpp"
 #include "policies/proxy/interface/routes.hpp"
@@ -16,8 +17,8 @@ namespace {
 /// Unspecified, loopback, link-local, multicast and reserved addresses.
 bool is_unusable(const services::address_span& span) {
   for (auto* text : {"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3", "::/127", "fe80::/10", "ff00::/8"}) {
-    auto special = *services::parse_span(text);
-    if (special.contains(span.first) || span.contains(special.first)) return true;
+    const auto special = services::parse_span(text);
+    if (special && (special->contains(span.first) || span.contains(special->first))) return true;
   }
   return false;
 }
@@ -35,13 +36,24 @@ bool intersect(const std::set<port>& some, const std::set<port>& others) {
 /// The first address of the pool, in one family, that passes the test.
 template <class Test> std::optional<any_ip> first_of(const address_pool& pool, bool v4, Test passes) {
   for (auto& span : pool) {
-    if (services::as_ipv4(span.first).has_value() != v4) continue;
+    if (services::is_ipv4(span.first) != v4) continue;
     for (auto address = span.first;; address = services::next_address(address)) {
       if (passes(address)) return address;
       if (address == span.last) break;
     }
   }
   return std::nullopt;
+}
+
+bool has_family(corev1::service service, text::ip_family family) {
+  return services::primary_family_of(service) == family || service.spec().ip_families().size() > 1;
+}
+
+/// Returns the node's addresses in the families of the Service.
+std::vector<std::string_view> addresses_for(corev1::service service, const api::json::value& node) {
+  std::vector out{api::string_at(node, {"address"}), api::string_at(node, {"secondaryAddress"})};
+  std::erase_if(out, [&](auto address) { return address.empty() || !has_family(service, text::family_of(address)); });
+  return out;
 }
 
 } // namespace
@@ -58,7 +70,7 @@ tl::expected<address_pool, std::string> parse_pool(std::string_view list) {
     const auto second = services::next_address(span->first);
     if (text.find('/') != text.npos && second < span->last) {
       span->first = second;
-      if (services::as_ipv4(span->last)) --span->last.back();
+      if (services::is_ipv4(span->last)) --span->last.back();
     }
     out.push_back(*span);
   }
@@ -198,13 +210,16 @@ address_book::outcome address_book::from_nodes(corev1::service service, const ap
   for (bool with_endpoints : {true, false}) {
     if (!wanted.addresses.empty()) break;
     for (auto& node : nodes) {
-      auto text = api::string_at(node, {"address"});
-      auto address = services::parse_any_ip(text);
-      if (!address || api::bool_at(node, {"hollow"}) || !api::bool_at(node, {"ready"})) continue;
+      if (api::bool_at(node, {"hollow"}) || !api::bool_at(node, {"ready"})) continue;
       if (api::bool_at(node, {"noGateways"}) && service.labels().contains(services::node_proxy_label)) continue;
-      if ((!asked.empty() && text != asked) || (with_endpoints && api::int_at(node, {"endpoints"}) == 0)) continue;
-      if (wanted.addresses.size() < node_addresses_max && std::ranges::count(wanted.addresses, *address) == 0)
-        wanted.addresses.push_back(*address);
+      const auto own = addresses_for(service, node);
+      if (!asked.empty() && std::ranges::count(own, asked) == 0) continue;
+      if (with_endpoints && api::int_at(node, {"endpoints"}) == 0) continue;
+      for (const auto text : own)
+        if (const auto address = services::parse_any_ip(text); address &&
+                                                               wanted.addresses.size() < node_addresses_max &&
+                                                               std::ranges::count(wanted.addresses, *address) == 0)
+          wanted.addresses.push_back(*address);
     }
   }
   if (wanted.addresses.empty())
@@ -227,7 +242,8 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
   auto wanted = claim_of(service);
   auto of_nodes = member_addresses_;
   for (auto& node : nodes)
-    if (auto address = services::parse_any_ip(api::string_at(node, {"address"}))) of_nodes.insert(*address);
+    for (const auto* key : {"address", "secondaryAddress"})
+      if (auto address = services::parse_any_ip(api::string_at(node, {key}))) of_nodes.insert(*address);
   std::vector<any_ip> preferred;
   if (auto* own = held_by(service.uid())) preferred = own->addresses;
   std::multimap<any_ip, const claim*> users;
@@ -254,10 +270,11 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
     preferred.insert(preferred.begin(), *asked);
   }
   for (bool v4 : {true, false}) {
-    // Connections to IPv6 addresses are relayed, which hides the client.
-    if (!v4 && services::keeps_client_addresses(service)) break;
-    auto kept = std::ranges::find_if(
-        preferred, [&](auto& a) { return services::as_ipv4(a).has_value() == v4 && in_pool(a) && is_free(a); });
+    // An IPv4 Service can also have an IPv6 address. Its connections are relayed, which hides the client.
+    const bool native = has_family(service, v4 ? text::ip_family::ipv4 : text::ip_family::ipv6);
+    if (!native && (v4 || services::keeps_client_addresses(service))) continue;
+    auto kept = std::ranges::find_if(preferred,
+                                     [&](auto& a) { return services::is_ipv4(a) == v4 && in_pool(a) && is_free(a); });
     if (auto address = kept != preferred.end() ? *kept : first_of(pool, v4, is_free))
       wanted.addresses.push_back(*address);
     else if (v4 && first_of(pool, v4, [](auto&) { return true; }))

@@ -1,6 +1,7 @@
 #include "policies/cloud_controller/load_balancer/announcements.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/services/balanced_service.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/services/served_ports.hpp"
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/proxy/interface/routes.hpp"
@@ -23,9 +24,9 @@ template <class Test> void prefer(std::vector<candidate>& all, Test passes) {
 }
 
 void add_relayed(std::vector<relayed_port>& out, corev1::service service, corev1::load_balancer_ingress entry) {
-  auto target = services::parse_ipv4(service.spec().cluster_ip());
+  const auto targets = services::cluster_ips_of(service);
   const auto ports = service.spec().ports();
-  if (!target) return;
+  if (targets.size() != 1 || targets[0].v6) return; // The Service proxy serves an IPv6 Service without a relay.
   const services::served_ports served(entry);
   const auto sources = services::source_ranges(service);
   // The Service proxy does not serve such a Service either, and reports it.
@@ -34,7 +35,7 @@ void add_relayed(std::vector<relayed_port>& out, corev1::service service, corev1
     auto protocol = services::port_protocol(each);
     auto number = each.port();
     if (protocol != "SCTP" && served.contains(protocol, number))
-      out.push_back({protocol == "UDP", static_cast<std::uint16_t>(number), *target, sources});
+      out.push_back({protocol == "UDP", static_cast<std::uint16_t>(number), targets[0].v4(), sources});
   }
 }
 
@@ -50,7 +51,7 @@ std::map<services::any_ip, announcement> announcements_of(const speaker_view& vi
     for (const auto entry : services::ingress_of(*service))
       if (auto address = services::parse_any_ip(entry.ip())) {
         out[*address].services.push_back(service);
-        if (!services::as_ipv4(*address)) add_relayed(out[*address].relayed, *service, entry);
+        if (!services::is_ipv4(*address)) add_relayed(out[*address].relayed, *service, entry);
       }
   if (out.empty()) return out;
   std::vector<candidate> usable;

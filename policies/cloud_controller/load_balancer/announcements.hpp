@@ -4,11 +4,11 @@
 
 namespace troupe::policies::load_balancer {
 
-/// Connections to a port of an IPv6 address, which are passed on to the Service's address in the IPv4 cluster.
+/// Connections to a port of an IPv6 address, which are passed on to the cluster IP of an IPv4 Service.
 struct relayed_port {
   bool udp = false;
   std::uint16_t port = 0;
-  services::ipv4 target = 0;
+  std::uint32_t target = 0;
   std::optional<std::vector<services::address_span>> sources; ///< nothing: all clients
 };
 

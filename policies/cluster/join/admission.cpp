@@ -2,7 +2,7 @@
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/join/placement_change.hpp"
-#include "policies/proxy/interface/subnet.hpp"
+#include "policies/proxy/interface/node_cidrs.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
 #include <charconv>
@@ -18,7 +18,6 @@ using cluster::node_record;
 constexpr std::int64_t skew_max = 240;
 /// "system:node:" and the name must fit into a certificate's common name (RFC 5280, ub-common-name: 64).
 constexpr std::size_t name_max = 52;
-constexpr int pod_range_bits = 24;
 constexpr std::string_view new_token = "create a new one with 'troupe token create' on a control-plane node";
 
 api::failure refused(api::status s) { return api::failure(std::move(s)); }
@@ -107,7 +106,9 @@ std::string network_conflict(const cluster_settings& expected, const cluster_set
                                      std::pair("--service-cidr", &cluster_settings::service_cidr),
                                      std::pair("--cluster-domain", &cluster_settings::domain),
                                      std::pair("--network", &cluster_settings::network)})
-    if (!(expected.*member).empty() && expected.*member != actual.*member)
+    // A flag from before the change to dual-stack names only the primary CIDR.
+    if (!(expected.*member).empty() && expected.*member != actual.*member &&
+        expected.*member != services::primary_item(actual.*member))
       return fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
                          flag, expected.*member, actual.*member);
   return {};
@@ -116,6 +117,11 @@ std::string network_conflict(const cluster_settings& expected, const cluster_set
 std::string join_network_conflict(const join_request& request, const cluster_settings& actual) {
   if (actual.network == "wireguard" && !request.wireguard)
     return "troupe on this host does not support --network wireguard: install the version that the cluster runs";
+  if (services::has_ipv6(actual.cluster_cidr) && !request.ipv6)
+    return "troupe on this host does not support IPv6: install the version that the cluster runs";
+  if (const auto family = text::family_of(request.address); services::item_for(family, actual.cluster_cidr).empty())
+    return fmt::format("the cluster does not use {}, so the node address {} is unusable; set another with --node-ip",
+                       text::name_of(family), request.address);
   return network_conflict(request.expected, actual);
 }
 
@@ -172,16 +178,16 @@ std::uint64_t next_id(const std::vector<node_record>& nodes, std::uint64_t last)
 }
 
 std::optional<std::string> free_pod_range(const std::string& cluster_cidr, const std::vector<node_record>& nodes) {
-  auto whole = network::parse_subnet(cluster_cidr);
-  if (!whole || whole->bits > pod_range_bits) return std::nullopt;
+  auto whole = network::parse_subnet(services::primary_item(cluster_cidr));
+  if (!whole) return std::nullopt;
   std::vector<network::subnet> used;
   for (auto& n : nodes)
     if (auto s = n.removed ? std::nullopt : network::parse_subnet(n.pod_cidr)) used.push_back(*s);
   std::sort(used.begin(), used.end());
-  const auto count = std::uint64_t{1} << (pod_range_bits - whole->bits);
+  const auto count = network::node_capacity(cluster_cidr);
   auto next = used.begin();
-  for (std::uint64_t i = 0; i < count; ++i) {
-    network::subnet candidate{static_cast<network::ipv4>(whole->base + (i << (32 - pod_range_bits))), pod_range_bits};
+  for (std::uint32_t i = 0; i < count; ++i) {
+    const auto candidate = network::node_cidr(*whole, i);
     // Both lists go upwards: what ends before the candidate matters no more.
     while (next != used.end() && next->base < candidate.base && !next->overlaps(candidate))
       ++next;

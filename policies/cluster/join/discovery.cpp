@@ -60,7 +60,7 @@ tl::expected<cluster_sighting, std::string> sightings::result() const {
 
 std::string nobody_answers(const search_report& seen, std::chrono::seconds searched, std::uint16_t port) {
   if (seen.queries == 0)
-    return "no interface of this host is up, has an IPv4 address and supports multicast, which --discover needs; set "
+    return "no interface of this host is up, has an IP address and supports multicast, which --discover needs; set "
            "up the network, or use --join with a join string from 'troupe token create'";
   std::vector<std::string> hints;
   if (seen.forged > 0)
@@ -74,7 +74,8 @@ std::string nobody_answers(const search_report& seen, std::chrono::seconds searc
   auto more = hints.empty() ? std::string() : fmt::format("; {}", fmt::join(hints, "; "));
   return fmt::format("no cluster on this network responded in {} s{}; check that a control-plane node is running on "
                      "the same LAN with the same discovery secret, that firewalls allow UDP port {} in both "
-                     "directions, and that switches forward multicast to 239.255.84.82 (IGMP snooping needs a "
+                     "directions, and that switches forward multicast to 239.255.84.82 or "
+                     "ff02::7472:6f75 (IGMP snooping needs a "
                      "querier); or use --join with a join string from 'troupe token create'",
                      searched.count(), more, port);
 }

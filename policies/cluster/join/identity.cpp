@@ -1,4 +1,5 @@
 #include "policies/cluster/join/identity.hpp"
+#include "policies/text/address.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::joining {
@@ -7,13 +8,15 @@ namespace {
 
 namespace json = api::json;
 
-constexpr std::int64_t format = 1;
+/// Format 2 is written only for clusters with IPv6, which older releases cannot restore.
+constexpr std::int64_t ipv4_format = 1, ipv6_format = 2;
 
 tl::unexpected<std::string> bad(std::string why) { return tl::make_unexpected(std::move(why)); }
 
 } // namespace
 
 std::string encode(const cluster_identity& c) {
+  const auto format = services::has_ipv6(c.settings.cluster_cidr) ? ipv6_format : ipv4_format;
   json::object out{{"format", format}, {"program", c.program}, {"cluster", document(c.settings)},
                    {"authority", c.authority}};
   if (c.has_keys()) out["authorityKey"] = c.authority_key;
@@ -26,7 +29,7 @@ tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_
   auto value = json::parse(text, error);
   auto* o = error ? nullptr : value.if_object();
   if (!o) return bad("its cluster description is not a JSON object");
-  if (auto version = api::int_at(*o, {"format"}); version != format)
+  if (auto version = api::int_at(*o, {"format"}); version != ipv4_format && version != ipv6_format)
     return bad(fmt::format("it describes its cluster in format {}, which this version does not support", version));
   auto text_of = [&](std::string_view name) { return std::string(api::string_at(*o, {name})); };
   cluster_identity out;

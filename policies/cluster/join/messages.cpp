@@ -89,6 +89,7 @@ std::string encode(const join_request& r) {
                    {"encryption", r.encryption},
                    {"keyRotation", r.key_rotation},
                    {"wireguard", r.wireguard},
+                   {"ipv6", r.ipv6},
                    {"expected", document(r.expected)}};
   write_placement(out, r.placed);
   return json::serialize(out);
@@ -109,6 +110,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.encryption = api::bool_at(*o, {"encryption"});
   r.key_rotation = api::bool_at(*o, {"keyRotation"});
   r.wireguard = api::bool_at(*o, {"wireguard"});
+  r.ipv6 = api::bool_at(*o, {"ipv6"});
   if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);
   r.placed = read_placement(*o);
   r.worker = false;
@@ -203,6 +205,7 @@ std::string encode(const renew_reply& r) {
                    {"node", parsed(cluster::encode(r.node))},
                    {"authority", r.authority},
                    {"roster", parsed(cluster::encode(r.nodes))}};
+  if (!r.settings.id.empty()) out["cluster"] = document(r.settings);
   if (!r.certificate.empty()) out["certificate"] = r.certificate;
   if (r.key_version.number != 0) out["keyVersion"] = version_document(r.key_version);
   if (!r.authority_key.empty()) out["authorityKey"] = r.authority_key;
@@ -220,6 +223,7 @@ tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text)
   r.authority_key = text_of(*o, "authorityKey");
   r.service_account_key = text_of(*o, "serviceAccountKey");
   r.key_version = version_at(*o, "keyVersion");
+  if (const auto* settings = api::object_at(*o, {"cluster"})) r.settings = settings_in(*settings);
   return r;
 }
 

@@ -14,7 +14,7 @@ namespace troupe::policies::joining {
 /// Of the documents below; a change that an older peer would misread raises it.
 inline constexpr std::int64_t protocol_version = 1;
 
-/// What every node must know of its cluster.
+/// What every node must know of its cluster. The CIDRs are dual-stack lists.
 struct cluster_settings {
   std::string id{}, cluster_cidr{}, service_cidr{}, dns_address{}, domain{};
   std::string network = "auto"; ///< The value of --network
@@ -40,6 +40,7 @@ struct join_request {
   cluster_settings expected{.network = {}}; ///< from the flags of the node; an empty field matches any value
   std::optional<cluster::placement> placed{}; ///< Replaces the roles. Older releases do not send it.
   bool key_rotation = true;                   ///< Its release supports key rotation.
+  bool ipv6 = true;                           ///< Its release supports IPv6 and dual-stack clusters.
   [[nodiscard]] cluster::component_set components() const {
     return placed ? placed->components : cluster::components_of_roles(control_plane, worker);
   }
@@ -80,6 +81,7 @@ struct renew_reply {
   std::vector<cluster::node_record> nodes;
   std::string authority_key{}, service_account_key{}; ///< PEM; empty unless an API server host asked for them
   cluster::key_version key_version{};                 ///< Of the CA and the keys in this response
+  cluster_settings settings{};                        ///< Empty from older releases
 };
 [[nodiscard]] std::string encode(const renew_reply& r);
 [[nodiscard]] tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text);

@@ -96,12 +96,16 @@ tl::expected<std::vector<node_record>, std::string> with_addresses(std::vector<n
   for (const auto& assignment : assignments) {
     const auto separator = assignment.find('=');
     const auto name = assignment.substr(0, separator), address = assignment.substr(separator + 1);
-    if (separator == std::string::npos || services::parse_ipv4(address).value_or(0) == 0)
+    const auto ip = services::parse_address(address);
+    if (separator == std::string::npos || !ip || ip->unspecified())
       return tl::make_unexpected(
-          fmt::format("\"{}\" is not a node name with an IPv4 address, such as host1=10.1.0.1", assignment));
+          fmt::format("\"{}\" is not a node name with an IP address, such as host1=10.1.0.1", assignment));
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
     if (node == nodes.end()) return tl::make_unexpected(fmt::format("this node knows no node \"{}\"", name));
-    node->address = address;
+    if (const auto family = text::family_of(node->pod_cidr); ip->family() != family)
+      return tl::make_unexpected(
+          fmt::format("{}: the cluster's nodes connect over {}", assignment, text::name_of(family)));
+    node->address = ip->to_string();
   }
   return nodes;
 }

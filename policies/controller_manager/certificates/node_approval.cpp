@@ -3,6 +3,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/framework/stock_node.hpp"
+#include "policies/text/address.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
@@ -45,7 +46,7 @@ bool names_api_server(const node_approval_view& view, const std::string& name) {
   if (std::ranges::any_of(view.reserved.names, matches)) return true;
   for (const auto& member : view.members)
     if (member.control_plane && !member.removed && (matches(member.name) || matches(member.address))) return true;
-  const auto services = text::parse_cidr(view.reserved.service_cidr);
+  const auto services = text::parse_cidr(services::item_for(text::family_of(name), view.reserved.service_cidr));
   return ip && (ip->loopback() || ip->unspecified() || ip->maps_ipv4() || (services && services->contains(*ip)));
 }
 

@@ -6,6 +6,7 @@
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/endpoints/service_backends.hpp"
 #include "policies/controller_manager/endpoints/topology_hints.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -28,7 +29,7 @@ struct group_key {
 
 using endpoints = std::map<std::string, json::object>; ///< by uid of the pod
 
-std::string_view family_of(std::string_view ip) { return ip.find(':') == ip.npos ? "IPv4" : "IPv6"; }
+std::string_view family_of(std::string_view ip) { return text::name_of(text::family_of(ip)); }
 
 /// The families that the service has; the pods' own where it does not say.
 std::set<std::string> families(corev1::service service) {

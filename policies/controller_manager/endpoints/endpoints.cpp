@@ -1,5 +1,6 @@
 #include "policies/controller_manager/endpoints/endpoints.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/endpoints/service_backends.hpp"
 #include "policies/framework/mutations.hpp"
@@ -24,14 +25,23 @@ bool serves(corev1::service service, const backend& b) {
   return service.spec().ports().empty() ? service.spec().cluster_ip() == "None" : !b.ports->empty();
 }
 
+/// Endpoints have only the addresses of the Service's primary family. Empty if the pod has none.
+std::string_view address_for(corev1::service service, const backend& b) {
+  const auto family = services::primary_family_of(service);
+  for (const auto ip : pod_ips(*b.pod))
+    if (text::family_of(ip) == family) return ip;
+  return {};
+}
+
 struct subset {
   std::vector<const backend*> ready, not_ready;
 };
 
-void set_address(corev1::endpoint_address_editor address, const api::object& pod, std::string_view service) {
+void set_address(corev1::endpoint_address_editor address, const backend& b, corev1::service service) {
+  const api::object& pod = *b.pod;
   const auto spec = corev1::pod(pod).spec();
-  address.set_ip(pod_ip(pod));
-  if (!spec.hostname().empty() && spec.subdomain() == service) address.set_hostname(spec.hostname());
+  address.set_ip(address_for(service, b));
+  if (!spec.hostname().empty() && spec.subdomain() == service.name()) address.set_hostname(spec.hostname());
   if (!spec.node_name().empty()) address.set_node_name(spec.node_name());
   address.set_target_ref(target_reference(pod));
 }
@@ -43,7 +53,7 @@ void set_port(corev1::endpoint_port_editor port, const backend_port& from) {
 }
 
 /// Pods that serve the same ports share a subset. Ready addresses go first into what there is room for.
-void set_subsets(corev1::endpoints_editor endpoints, std::vector<backend>& backends, std::string_view service) {
+void set_subsets(corev1::endpoints_editor endpoints, std::vector<backend>& backends, corev1::service service) {
   std::ranges::stable_partition(backends, [](auto& b) { return b.ready; });
   using port_list = const std::vector<backend_port>*;
   auto before = [](port_list a, port_list b) { return a != b && *a < *b; };
@@ -60,16 +70,16 @@ void set_subsets(corev1::endpoints_editor endpoints, std::vector<backend>& backe
       std::ranges::sort(*list, {}, [](auto* b) { return std::pair(pod_ip(*b->pod), b->pod->uid()); });
     const auto added = endpoints.add_to_subsets();
     for (auto* b : s.ready)
-      set_address(added.add_to_addresses(), *b->pod, service);
+      set_address(added.add_to_addresses(), *b, service);
     for (auto* b : s.not_ready)
-      set_address(added.add_to_not_ready_addresses(), *b->pod, service);
+      set_address(added.add_to_not_ready_addresses(), *b, service);
     for (auto& port : *ports)
       set_port(added.add_to_ports(), port);
   }
 }
 
 json::object wanted(const api::object& service, std::vector<backend> backends, const api::object* current) {
-  std::erase_if(backends, [&](auto& b) { return !serves(service, b); });
+  std::erase_if(backends, [&](auto& b) { return !serves(service, b) || address_for(service, b).empty(); });
   json::object body = current ? editable(*current)
                               : json::object{{"apiVersion", "v1"},
                                              {"kind", "Endpoints"},
@@ -80,7 +90,7 @@ json::object wanted(const api::object& service, std::vector<backend> backends, c
   // The time of the change that triggered the last version would be wrong for this one.
   metadata.erase_from_annotations(trigger_annotation).erase_from_annotations(over_capacity_annotation);
   if (backends.size() > endpoints_addresses_max) metadata.set_in_annotations(over_capacity_annotation, "truncated");
-  set_subsets(corev1::endpoints_editor(body), backends, service.name());
+  set_subsets(corev1::endpoints_editor(body), backends, service);
   return body;
 }
 

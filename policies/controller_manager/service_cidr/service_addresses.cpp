@@ -1,5 +1,6 @@
 #include "policies/controller_manager/service_cidr/service_addresses.hpp"
 #include "policies/api/editors/networking_v1.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
@@ -14,12 +15,11 @@ namespace {
 constexpr std::string_view range_finalizer = "networking.k8s.io/service-cidr-finalizer";
 constexpr api::duration range_grace = std::chrono::seconds(10);
 
-std::string_view cluster_ip_of(corev1::service service) { return service.spec().cluster_ip(); }
-
 bool is_left_behind(const api::object& address, const api::object_table& all_services) {
   if (!strategy::is_of_service(address.body())) return false;
   auto parent = all_services.find(strategy::parent_of(address));
-  return !parent || cluster_ip_of(*parent) != address.name();
+  return !parent ||
+         std::ranges::count(services::cluster_ips_of(*parent), address.name(), &text::ip_address::to_string) == 0;
 }
 
 void add_spans(std::vector<services::address_span>& out, networkingv1::service_cidr range) {
@@ -38,7 +38,8 @@ bool is_range_needed(const service_addresses_view& view, const api::object& rang
     return address && std::ranges::any_of(own, has) && std::ranges::none_of(others, has);
   };
   for (auto& each : view.services)
-    if (depends(cluster_ip_of(*each))) return true;
+    for (const auto& address : services::cluster_ips_of(*each))
+      if (depends(address.to_string())) return true;
   for (auto& each : view.addresses)
     if (strategy::is_of_service(each->body()) && depends(each->name())) return true;
   return false;
@@ -49,12 +50,14 @@ bool is_range_needed(const service_addresses_view& view, const api::object& rang
 plan plan_address_of_service(const service_addresses_view& view, const api::object_key& key) {
   plan out;
   auto service = view.services.find(key);
-  if (!service || !services::parse_ipv4(cluster_ip_of(*service))) return out;
-  if (auto there = view.addresses.find({"", std::string(cluster_ip_of(*service))})) {
-    if (!is_left_behind(*there, view.services)) return out;
-    out.then(remove(strategy::addresses_type, *there));
+  if (!service) return out;
+  for (const auto& address : services::cluster_ips_of(*service)) {
+    if (auto there = view.addresses.find({"", address.to_string()})) {
+      if (!is_left_behind(*there, view.services)) continue;
+      out.then(remove(strategy::addresses_type, *there));
+    }
+    out.then(create(strategy::addresses_type, strategy::address_object(*service, address)));
   }
-  out.then(create(strategy::addresses_type, strategy::address_object(*service)));
   return out;
 }
 

@@ -8,7 +8,7 @@ struct service_addresses_view {
   const api::object_table &services, &addresses, &ranges; ///< the last two: IPAddresses, ServiceCIDRs
 };
 
-/// Makes the IPAddress of a Service's cluster IP, in place of one that another Service has left.
+/// Makes the IPAddress of each of a Service's cluster IPs, in place of one that another Service has left.
 [[nodiscard]] plan plan_address_of_service(const service_addresses_view& view, const api::object_key& service);
 /// Removes an IPAddress that was made for a Service which does not have it any more.
 [[nodiscard]] plan plan_ip_address(const service_addresses_view& view, const api::object_key& address);

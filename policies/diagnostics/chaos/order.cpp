@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/order.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -16,12 +17,8 @@ namespace {
 constexpr std::size_t addresses_max = 2'000;
 constexpr std::int64_t delay_ms_max = 10'000, skew_ms_max = 3'600'000;
 
-/// These go into the rules of a packet filter: nothing but digits, dots and the length of a range.
-bool plain(std::string_view address) {
-  constexpr std::size_t longest = std::string_view("255.255.255.255/32").size();
-  return address.size() >= std::string_view("0.0.0.0").size() && address.size() <= longest &&
-         address.find_first_not_of("0123456789./") == address.npos;
-}
+/// These go into nftables rules, so they must be addresses or CIDRs.
+bool plain(std::string_view address) { return text::parse_ip(address) || text::parse_cidr(address); }
 
 std::string wrong_amount(const order& o) {
   const bool slow = o.what == fault_kind::slow_disk || o.what == fault_kind::slow_actor;

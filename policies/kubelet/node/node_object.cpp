@@ -3,6 +3,7 @@
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -156,7 +157,11 @@ api::json::object node_object(const node_facts& f, const node_health& health, ap
   api::json::object labels, spec;
   for (auto& [key, value] : all_labels(f)) labels[key] = value;
   const corev1::node_spec_editor edit(spec);
-  if (!f.pod_cidr.empty()) edit.set_pod_cidr(f.pod_cidr).add_to_pod_cidrs(f.pod_cidr);
+  if (!f.pod_cidr.empty()) {
+    const auto cidrs = text::split(f.pod_cidr, ',');
+    edit.set_pod_cidr(cidrs.front());
+    for (const auto cidr : cidrs) edit.add_to_pod_cidrs(cidr);
+  }
   for (auto& t : f.taints) {
     auto colon = t.rfind(':');
     auto equals = t.find('=');

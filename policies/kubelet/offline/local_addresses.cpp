@@ -5,6 +5,8 @@
 #include "policies/api/services/backends.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
 #include "policies/proxy/interface/peer.hpp"
+#include "policies/text/address.hpp"
+#include "policies/text/strings.hpp"
 
 namespace troupe::policies::offline {
 
@@ -13,16 +15,26 @@ namespace json = api::json;
 namespace {
 
 struct local_endpoint {
-  std::string ip; ///< Empty if the pod is not running
+  std::string ips; ///< A dual-stack list; empty if the pod is not running
   bool ready = false;
 };
 using endpoints_by_uid = std::map<std::string, local_endpoint, std::less<>>;
 
+std::string ips_in(corev1::pod_status status) {
+  std::string out(status.pod_ip());
+  if (const auto second = status.pod_ips()[1].ip(); !out.empty() && !second.empty()) out.append(",").append(second);
+  return out;
+}
+
 /// The result has an older revision, so that a kubelet replaces it with the API server's version.
-api::object_ptr with_ip(const api::object& pod, const std::string& ip) {
+api::object_ptr with_ips(const api::object& pod, const std::string& ips) {
   auto body = pod.body();
   const auto status = corev1::pod_editor(body).status().clear_pod_ip().clear_pod_ips();
-  if (!ip.empty()) status.set_pod_ip(ip).add_to_pod_ips().set_ip(ip);
+  if (!ips.empty()) {
+    status.set_pod_ip(services::primary_item(ips));
+    for (const auto ip : text::split(ips, ','))
+      status.add_to_pod_ips().set_ip(ip);
+  }
   return api::object::make(std::move(body), pod.revision() - 1);
 }
 
@@ -30,12 +42,14 @@ api::object_ptr with_ip(const api::object& pod, const std::string& ip) {
 api::object_ptr with_endpoints(const api::object& slice, const endpoints_by_uid& local, bool publish_not_ready) {
   const discoveryv1::endpoint_slice view(slice);
   const auto is_local = [&](discoveryv1::endpoint each) { return local.contains(each.target_ref().uid()); };
-  if (view.address_type() != "IPv4" || !view.endpoints().find_if(is_local)) return nullptr;
+  if (view.address_type() == "FQDN" || !view.endpoints().find_if(is_local)) return nullptr;
+  const auto family = view.address_type() == "IPv6" ? text::ip_family::ipv6 : text::ip_family::ipv4;
   json::array endpoints;
   for (const auto each : view.endpoints()) {
     auto document = each.document();
     if (const auto pod = local.find(each.target_ref().uid()); pod != local.end()) {
-      const auto& [ip, ready] = pod->second;
+      const auto& [ips, ready] = pod->second;
+      const auto ip = services::item_for(family, ips);
       if (ip.empty()) continue;
       const bool terminating = each.conditions().terminating().value_or(false);
       const discoveryv1::endpoint_editor edit(document);
@@ -70,10 +84,10 @@ tables with_local_addresses(tables state) {
     const auto saved = checkpoint_of(*pod, checkpoints->second);
     if (saved.status.empty()) continue;
     const corev1::pod_status status(saved.status);
-    const std::string ip(status.pod_ip());
-    local[std::string(pod->uid())] = {ip, api::is_condition_true(status.conditions(), "Ready")};
-    if (ip == corev1::pod(*pod).status().pod_ip()) continue;
-    const auto moved = with_ip(*pod, ip);
+    const auto ips = ips_in(status);
+    local[std::string(pod->uid())] = {ips, api::is_condition_true(status.conditions(), "Ready")};
+    if (ips == ips_in(corev1::pod(*pod).status())) continue;
+    const auto moved = with_ips(*pod, ips);
     pods->second.put(moved);
     if (peers == state.end()) continue;
     peers->second.erase(pod->key());

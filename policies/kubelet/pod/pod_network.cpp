@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
+#include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -115,7 +116,7 @@ std::string pod_hostname(corev1::pod pod, std::string_view domain) {
   return out;
 }
 
-std::string hosts_file(corev1::pod pod, const std::vector<std::string>& pod_ips, std::string_view domain,
+std::string hosts_file(corev1::pod pod, const std::vector<std::string>& ips, std::string_view domain,
                        std::string_view node_hosts) {
   std::string out = "# Kubernetes-managed hosts file";
   if (pod.spec().host_network()) {
@@ -127,7 +128,7 @@ std::string hosts_file(corev1::pod pod, const std::vector<std::string>& pod_ips,
     auto full = pod_fqdn(pod, domain);
     auto name = pod_hostname(pod, domain);
     if (name == full) name = name.substr(0, name.find('.'));
-    for (auto& ip : pod_ips)
+    for (auto& ip : ips)
       out += full.empty() ? fmt::format("{}\t{}\n", ip, name) : fmt::format("{}\t{}\t{}\n", ip, full, name);
   }
   if (pod.spec().host_aliases().empty()) return out;
@@ -156,6 +157,19 @@ std::vector<oci::port_mapping> host_ports(corev1::pod pod) {
                      static_cast<std::uint16_t>(p.container_port_()), static_cast<std::uint16_t>(host),
                      std::string(p.host_ip())});
     }
+  }
+  return out;
+}
+
+std::vector<std::string> pod_ips(bool host_network, const std::vector<std::string>& of_sandbox,
+                                 const std::vector<std::string>& of_node) {
+  if (host_network) return of_node;
+  const auto primary = text::family_of(of_node.empty() ? "" : of_node.front());
+  std::vector<std::string> out;
+  for (const bool is_primary : {true, false}) {
+    const auto found =
+        std::ranges::find_if(of_sandbox, [&](auto& ip) { return (text::family_of(ip) == primary) == is_primary; });
+    if (found != of_sandbox.end()) out.push_back(*found);
   }
   return out;
 }

@@ -28,10 +28,14 @@ struct cluster_dns {
 [[nodiscard]] std::string pod_fqdn(corev1::pod pod, std::string_view cluster_domain);
 
 /// The pod's /etc/hosts. With host network the node's file comes first, as `node_hosts`.
-[[nodiscard]] std::string hosts_file(corev1::pod pod, const std::vector<std::string>& pod_ips,
+[[nodiscard]] std::string hosts_file(corev1::pod pod, const std::vector<std::string>& ips,
                                      std::string_view cluster_domain, std::string_view node_hosts);
 
 /// Ports of app and init containers that ask for a host port; with host network none, they are there anyway.
 [[nodiscard]] std::vector<oci::port_mapping> host_ports(corev1::pod pod);
+
+/// Returns the addresses for a pod's status: the first of each family, with the family of the node's address first.
+[[nodiscard]] std::vector<std::string> pod_ips(bool host_network, const std::vector<std::string>& of_sandbox,
+                                               const std::vector<std::string>& of_node);
 
 } // namespace troupe::policies::node

@@ -36,7 +36,7 @@ std::vector<server> servers_of(const host_table& hosts, const host_reports& repo
     std::uint16_t port = 0;
     std::from_chars(text.data(), text.data() + text.size(), port);
     // The API rejects a slice with a loopback address.
-    if (port != 0 && services::parse_ipv4(address) && !address.starts_with("127."))
+    if (const auto ip = services::parse_address(address); port != 0 && ip && !ip->loopback())
       out.push_back({address, port, !each.running.has(component::dns), each.live});
   }
   // If all servers seem lost, the fault is more likely in the controller's own links.
@@ -46,13 +46,13 @@ std::vector<server> servers_of(const host_table& hosts, const host_reports& repo
   return out;
 }
 
-json::object empty_slice(std::uint16_t port) {
+json::object empty_slice(std::uint16_t port, text::ip_family family) {
   json::object out{{"apiVersion", "discovery.k8s.io/v1"}, {"kind", "EndpointSlice"}};
   const discoveryv1::endpoint_slice_editor slice(out);
   slice.metadata().set_namespace(dns_service_key.ns).set_name(dns_service_key.name + "-" + std::to_string(port));
   slice.metadata().set_in_labels(services::service_name_label, dns_service_key.name);
   slice.metadata().set_in_labels(services::slice_manager_label, services::builtin_dns_manager);
-  slice.set_address_type("IPv4");
+  slice.set_address_type(text::name_of(family));
   slice.add_to_ports().set_name("dns").set_protocol("UDP").set_port(port);
   slice.add_to_ports().set_name("dns-tcp").set_protocol("TCP").set_port(port);
   return out;
@@ -86,7 +86,7 @@ std::vector<json::object> dns_slices(const host_table& hosts, const host_reports
   std::map<std::uint16_t, json::object> by_port;
   for (const auto& each : servers_of(hosts, reports)) {
     auto& slice = by_port[each.port];
-    if (slice.empty()) slice = empty_slice(each.port);
+    if (slice.empty()) slice = empty_slice(each.port, text::family_of(each.address));
     const auto endpoint = discoveryv1::endpoint_slice_editor(slice).add_to_endpoints();
     endpoint.add_to_addresses(each.address);
     endpoint.conditions().set_ready(!each.draining).set_serving(true).set_terminating(each.draining);

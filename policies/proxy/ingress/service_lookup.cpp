@@ -1,4 +1,5 @@
 #include "policies/proxy/ingress/service_lookup.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/services/port_protocol.hpp"
 
 namespace troupe::policies::ingress {
@@ -23,7 +24,9 @@ http_routes::backend service_lookup::backend_of(const api::object_key& service, 
   if (indexed_.insert(service.ns).second)
     for (auto& slice : slices_.in_namespace(service.ns))
       slices_of_[services::service_of_slice(*slice)].push_back(slice);
-  auto& index = endpoints_.try_emplace(service, slices_of_[service], "").first->second;
+  const auto object = services_.find(service);
+  const auto family = object ? services::primary_family_of(*object) : text::ip_family::ipv4;
+  auto& index = endpoints_.try_emplace(service, slices_of_[service], "", std::nullopt, family).first->second;
   auto& used = used_[route];
   const auto room = used < route_endpoints_max ? route_endpoints_max - used : 1;
   auto endpoints = index.of(port.name(), "TCP", room).cluster;

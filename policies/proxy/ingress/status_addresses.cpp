@@ -44,6 +44,17 @@ api::json::value status_entry(const api::object& node) {
   return status_entry(address, text);
 }
 
+api::json::array status_entries(const api::object& node) {
+  api::json::array out;
+  auto first = status_entry(node);
+  if (first.is_null()) return out;
+  auto second = status_entry(services::secondary_address(node), corev1::node(node).annotations()[ports_annotation]);
+  const bool has_second = !second.is_null() && second != first;
+  out.push_back(std::move(first));
+  if (has_second) out.push_back(std::move(second));
+  return out;
+}
+
 api::json::value status_entry(std::string_view address, std::string_view text) {
   api::json::array ports;
   while (!text.empty() && ports.size() < 2) {
@@ -55,7 +66,7 @@ api::json::value status_entry(std::string_view address, std::string_view text) {
     text.remove_prefix(std::min(word.size() + 1, text.size()));
   }
   // One node must not make the whole list invalid.
-  if (ports.empty() || !services::parse_ipv4(address)) return nullptr;
+  if (ports.empty() || !services::parse_address(address)) return nullptr;
   return api::json::object{{"ip", address}, {"ports", std::move(ports)}};
 }
 
@@ -67,7 +78,8 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
     return !present.empty() && status_written_by_us(ingress) ? std::optional(api::json::array()) : std::nullopt;
   api::json::array ours;
   for (auto& node : nodes)
-    if (auto entry = status_entry(*node); !entry.is_null()) ours.push_back(std::move(entry));
+    for (auto& entry : status_entries(*node))
+      ours.push_back(std::move(entry));
   ours.insert(ours.end(), others.begin(), others.end());
   if (present.document() == ours) return std::nullopt;
   return ours;
@@ -78,7 +90,9 @@ std::uint16_t port_taken_by(const api::object& service, const api::object& node,
   if (!services::is_balanced(service) || service.labels().contains(services::node_proxy_label)) return 0;
   const auto declared = corev1::service(service).spec().ports();
   for (const auto entry : services::ingress_of(service)) {
-    if (entry.ip().empty() || entry.ip() != node_address(node, "InternalIP")) continue;
+    const bool on_node =
+        entry.ip() == node_address(node, "InternalIP") || entry.ip() == services::secondary_address(node);
+    if (entry.ip().empty() || !on_node) continue;
     const services::served_ports served(entry);
     for (auto port : ports)
       if (served.contains("TCP", port) && std::ranges::any_of(declared, [port](auto each) {

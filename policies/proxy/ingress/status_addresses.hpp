@@ -13,6 +13,8 @@ inline constexpr std::string_view ports_annotation = services::ingress_ports_ann
 
 /// The node as an entry of `status.loadBalancer.ingress`; null unless it is ready and its proxy runs.
 [[nodiscard]] api::json::value status_entry(const api::object& node);
+/// Also has the entry for the address of the secondary family.
+[[nodiscard]] api::json::array status_entries(const api::object& node);
 /// The entry for a host whose `ports_annotation` is `text`; null if that or the address is not valid.
 [[nodiscard]] api::json::value status_entry(std::string_view address, std::string_view text);
 

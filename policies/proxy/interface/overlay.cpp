@@ -28,8 +28,12 @@ std::uint32_t overlay_number(std::string_view cluster_id) noexcept {
   return folded == 0 ? 1 : folded;
 }
 
-hardware_address overlay_hardware(ipv4 node) noexcept {
-  return {0x02, 0x74, std::uint8_t(node >> 24), std::uint8_t(node >> 16), std::uint8_t(node >> 8), std::uint8_t(node)};
+hardware_address overlay_hardware(const ip_address& node) noexcept {
+  if (!node.v6) return {0x02, 0x74, node.bytes[0], node.bytes[1], node.bytes[2], node.bytes[3]};
+  // Two hashes fill 40 bits, which makes a collision unlikely even among thousands of nodes.
+  const auto name = node.to_string();
+  const auto low = ip_address(api::fnv1a(name)).bytes;
+  return {0x06, static_cast<std::uint8_t>(api::fnv1a(name + name) >> 24), low[0], low[1], low[2], low[3]};
 }
 
 std::uint32_t route_metric(std::string_view instance) noexcept { return 20'000 + api::fnv1a(instance) % 10'000; }

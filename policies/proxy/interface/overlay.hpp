@@ -13,8 +13,8 @@ using hardware_address = std::array<std::uint8_t, 6>;
 /// The protocol number of our routes: no routing daemon uses it (/etc/iproute2/rt_protos), so that routes of others
 /// are told apart.
 inline constexpr std::uint8_t route_protocol = 116;
-/// What the encapsulation takes from a packet: outer Ethernet 14, IPv4 20, UDP 8, VXLAN 8 (RFC 7348, section 5).
-inline constexpr std::uint32_t overlay_overhead = 50;
+/// The bytes that VXLAN adds: Ethernet 14, IPv4 20 or IPv6 40, UDP 8, VXLAN 8 (RFC 7348, section 5).
+[[nodiscard]] constexpr std::uint32_t overlay_overhead(ip_family outer) { return outer == ip_family::ipv6 ? 70 : 50; }
 /// The bytes that WireGuard adds, including room for an outer IPv6 header, as in its default MTU of 1420.
 inline constexpr std::uint32_t wireguard_overhead = 80;
 /// The port that the kernel and other pod networks use by default.
@@ -28,7 +28,7 @@ inline constexpr std::uint16_t overlay_port_default = 8472;
 /// The number of the cluster's virtual network, from 1 to 2^24 - 1.
 [[nodiscard]] std::uint32_t overlay_number(std::string_view cluster_id) noexcept;
 /// The tunnel's hardware address at the node with this IP address; a locally administered one.
-[[nodiscard]] hardware_address overlay_hardware(ipv4 node) noexcept;
+[[nodiscard]] hardware_address overlay_hardware(const ip_address& node) noexcept;
 /// The metric of an instance's routes. With `route_protocol` it tells them from those of other instances on the same
 /// machine, also when the ranges of the cluster are no longer known.
 [[nodiscard]] std::uint32_t route_metric(std::string_view instance) noexcept;

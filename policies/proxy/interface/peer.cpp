@@ -22,9 +22,12 @@ std::vector<corev1::container_port> all_named_ports(corev1::pod pod) {
 
 } // namespace
 
-std::optional<ipv4> address_of(corev1::pod pod) {
-  if (api::is_terminal(pod) || pod.spec().host_network()) return std::nullopt;
-  return services::parse_ipv4(pod.status().pod_ip());
+std::vector<ip_address> addresses_of(corev1::pod pod) {
+  const auto primary = services::parse_address(pod.status().pod_ip());
+  if (!primary || api::is_terminal(pod) || pod.spec().host_network()) return {};
+  const auto secondary = services::parse_address(pod.status().pod_ips()[1].ip());
+  if (!secondary || secondary->family() == primary->family()) return {*primary};
+  return {*primary, *secondary};
 }
 
 port_numbers named_ports_of(corev1::pod pod) {
@@ -36,11 +39,15 @@ port_numbers named_ports_of(corev1::pod pod) {
 }
 
 std::optional<api::json::object> peer_of(corev1::pod pod) {
-  if (!address_of(pod)) return std::nullopt;
+  const auto addresses = addresses_of(pod);
+  if (addresses.empty()) return std::nullopt;
   api::json::object out{{"apiVersion", "troupe.dev/v1"}, {"kind", "PodPeer"}};
   const corev1::pod_editor peer(out);
   peer.metadata().set_name(pod.name()).set_namespace(pod.ns()).set_labels(pod.labels());
   peer.status().set_pod_ip(pod.status().pod_ip());
+  if (addresses.size() > 1)
+    for (const auto& address : addresses)
+      peer.status().add_to_pod_ips().set_ip(address.to_string());
   const auto ports = all_named_ports(pod);
   if (ports.empty()) return out;
   const auto container = peer.spec().add_to_containers();

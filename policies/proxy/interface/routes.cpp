@@ -1,5 +1,6 @@
 #include "policies/proxy/interface/routes.hpp"
 #include "policies/api/services/balanced_service.hpp"
+#include "policies/api/services/cluster_ips.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/rule_limits.hpp"
 #include "policies/api/services/served_ports.hpp"
@@ -32,30 +33,31 @@ struct port_rules {
   [[nodiscard]] std::string_view protocol_name() const { return proto == protocol::tcp ? "TCP" : "UDP"; }
 };
 
-std::vector<ipv4> strings_to_addresses(api::string_list all) {
-  std::vector<ipv4> out;
+std::vector<ip_address> strings_to_addresses(api::string_list all, ip_family family) {
+  std::vector<ip_address> out;
   for (const auto text : all)
-    if (const auto address = parse_ipv4(text)) out.push_back(*address);
+    if (const auto address = parse_address(text); address && address->family() == family) out.push_back(*address);
   return out;
 }
 
 /// The load balancer's addresses that are not served by the balancer itself (ipMode Proxy).
-std::vector<std::pair<ipv4, served_ports>> balancer_addresses(corev1::service service) {
-  std::vector<std::pair<ipv4, served_ports>> out;
+std::vector<std::pair<ip_address, served_ports>> balancer_addresses(corev1::service service, ip_family family) {
+  std::vector<std::pair<ip_address, served_ports>> out;
   if (!is_balanced(service)) return out;
   for (const auto entry : ingress_of(service))
-    if (entry.ip_mode() != "Proxy")
-      if (auto a = parse_ipv4(entry.ip()); a && *a != 0) out.emplace_back(*a, served_ports(entry));
+    if (const auto a = parse_address(entry.ip()); a && entry.ip_mode() != "Proxy")
+      if (a->family() == family && !a->unspecified()) out.emplace_back(*a, served_ports(entry));
   return out;
 }
 
-std::optional<std::vector<std::pair<ipv4, ipv4>>> ipv4_sources(corev1::service service) {
+std::optional<std::vector<std::pair<ip_address, ip_address>>> sources_of(corev1::service service, ip_family family) {
   auto spans = source_ranges(service);
   if (!spans) return std::nullopt;
-  std::vector<std::pair<ipv4, ipv4>> out;
+  std::vector<std::pair<ip_address, ip_address>> out;
   for (auto& span : *spans)
-    if (auto first = as_ipv4(span.first)) out.emplace_back(*first, *as_ipv4(span.last));
-  if (out.size() == 1 && out.front() == std::pair(ipv4{0}, ~ipv4{0})) return std::nullopt;
+    if (const auto first = narrowed(span.first); first.family() == family) out.emplace_back(first, narrowed(span.last));
+  const auto any = ip_address::any(family);
+  if (out.size() == 1 && out.front() == std::pair(any, text::ip_range{any, 0}.last())) return std::nullopt;
   return out;
 }
 
@@ -89,7 +91,7 @@ std::vector<api::object_ptr> dns_slices_to_use(std::vector<api::object_ptr> slic
   return slices;
 }
 
-void prefer_machine(std::vector<endpoint>& endpoints, ipv4 address) {
+void prefer_machine(std::vector<endpoint>& endpoints, const ip_address& address) {
   if (std::ranges::count(endpoints, address, &endpoint::address) > 0)
     std::erase_if(endpoints, [=](const endpoint& each) { return each.address != address; });
 }
@@ -98,10 +100,11 @@ void prefer_machine(std::vector<endpoint>& endpoints, ipv4 address) {
 class outside_frontends {
 public:
   /// Leaves out the addresses that exceed a limit. Validation rejects most such Services, but older ones may be stored.
-  outside_frontends(corev1::service service, std::size_t ports, const routes_view& view, service_routes& out)
-      : view_(view), out_(out), sticky_(affinity_seconds(service.spec())), local_(keeps_client_addresses(service)),
-        external_(strings_to_addresses(service.spec().external_ips())),
-        balancers_(balancer_addresses(service)), sources_(ipv4_sources(service)) {
+  outside_frontends(corev1::service service, ip_family family, std::size_t ports, const routes_view& view,
+                    service_routes& out)
+      : view_(view), out_(out), family_(family), sticky_(affinity_seconds(service.spec())),
+        local_(keeps_client_addresses(service)), external_(strings_to_addresses(service.spec().external_ips(), family)),
+        balancers_(balancer_addresses(service, family)), sources_(sources_of(service, family)) {
     if (ports * external_.size() > network_product_max) {
       out_.problems["TooManyExternalIPs"] =
           fmt::format("the external IPs are not served: {} ports times {} addresses exceeds the limit of {}", ports,
@@ -129,21 +132,21 @@ public:
     for (auto address : external_)
       if (!out_.routes.contains({p.proto, client::any, address, p.port}) && is_free(address, p, false))
         add_frontend(p, address, p.port).yields = true;
-    if (p.node_port != 0) add_frontend(p, 0, p.node_port);
+    if (p.node_port != 0) add_frontend(p, ip_address::any(family_), p.node_port);
   }
 
 private:
-  bool is_free(ipv4 address, const port_rules& p, bool from_balancer) {
+  bool is_free(const ip_address& address, const port_rules& p, bool from_balancer) {
     auto reason = view_.reserved ? view_.reserved->conflict(address, p.proto == protocol::tcp, p.port, from_balancer)
                                  : std::string_view();
     if (!reason.empty())
-      out_.problems.try_emplace("AddressReserved", fmt::format("{}:{}/{} is not served, because it {}",
-                                                               to_text(address), p.port, p.protocol_name(), reason));
+      out_.problems.try_emplace("AddressReserved", fmt::format("{}/{} is not served, because it {}",
+ text::join_host_port(to_text(address), p.port), p.protocol_name(), reason));
     return reason.empty();
   }
 
   /// Returns the route for all clients.
-  route& add_frontend(const port_rules& p, ipv4 address, std::uint16_t port) {
+  route& add_frontend(const port_rules& p, const ip_address& address, std::uint16_t port) {
     if (local_) out_.routes.emplace(frontend{p.proto, client::inside, address, port}, to(p.to.cluster, sticky_, true));
     auto for_all = local_ ? local_only(p.to, sticky_) : to(p.to.cluster, sticky_, true);
     return out_.routes.emplace(frontend{p.proto, client::any, address, port}, std::move(for_all)).first->second;
@@ -151,49 +154,58 @@ private:
 
   const routes_view& view_;
   service_routes& out_;
+  ip_family family_;
   std::uint32_t sticky_;
   bool local_;
-  std::vector<ipv4> external_;
-  std::vector<std::pair<ipv4, served_ports>> balancers_;
-  std::optional<std::vector<std::pair<ipv4, ipv4>>> sources_;
+  std::vector<ip_address> external_;
+  std::vector<std::pair<ip_address, served_ports>> balancers_;
+  std::optional<std::vector<std::pair<ip_address, ip_address>>> sources_;
 };
+
+/// Adds the rules for the family of `vip`, which is one of the Service's cluster IPs.
+void add_routes(service_routes& out, const api::object& service, const ip_address& vip,
+                const std::vector<api::object_ptr>& slices, const routes_view& view) {
+  const corev1::service_spec spec = service.spec();
+  auto ports = ports_of(service);
+  if (ports.empty()) return;
+  const auto family = vip.family();
+  const auto node_address = view.node_address.family() == family ? view.node_address : view.secondary_node_address;
+  auto sticky = affinity_seconds(spec);
+  bool inside_local = spec.internal_traffic_policy() == "Local";
+  outside_frontends outside(service, family, ports.size(), view, out);
+  std::size_t frontends = 0;
+  for (auto& p : ports)
+    frontends += 1 + outside.count(p);
+  const auto endpoints_each = std::clamp<std::size_t>(service_entries_max / frontends, 1, endpoints_max);
+  const bool is_dns = vip == view.dns_address;
+  const backend_index index(is_dns ? dns_slices_to_use(slices, view.local_dns) : slices, view.node, view.zone,
+                            family);
+  for (auto& p : ports) {
+    p.to = index.of(p.name, p.protocol_name(), endpoints_each);
+    if (is_dns) prefer_machine(p.to.cluster, node_address);
+    if (service.labels().contains(node_proxy_label) && p.node_port != 0 && !node_address.unspecified())
+      p.to.cluster = p.to.local = {{node_address, p.node_port}};
+    auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
+    if (!is_dns || !inner.endpoints.empty())
+      out.routes.emplace(frontend{p.proto, client::any, vip, p.port}, std::move(inner));
+    outside.add(p);
+    for (auto& e : p.to.local)
+      if (!service.labels().contains(node_proxy_label)) out.hairpins.insert(e.address);
+  }
+}
 
 } // namespace
 
 service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,
                          const routes_view& view) {
   service_routes out;
-  const corev1::service_spec spec = service.spec();
-  if (spec.type() == "ExternalName") return out;
   if (service.labels().contains("service.kubernetes.io/service-proxy-name")) return out;
-  auto vip = parse_ipv4(spec.cluster_ip());
-  auto ports = ports_of(service);
-  if (!vip || ports.empty()) return out;
-  auto sticky = affinity_seconds(spec);
-  bool inside_local = spec.internal_traffic_policy() == "Local";
-  outside_frontends outside(service, ports.size(), view, out);
-  std::size_t frontends = 0;
-  for (auto& p : ports)
-    frontends += 1 + outside.count(p);
-  const auto endpoints_each = std::clamp<std::size_t>(service_entries_max / frontends, 1, endpoints_max);
-  const bool is_dns = *vip == view.dns_address;
-  const backend_index index(is_dns ? dns_slices_to_use(slices, view.local_dns) : slices, view.node, view.zone);
-  for (auto& p : ports) {
-    p.to = index.of(p.name, p.protocol_name(), endpoints_each);
-    if (is_dns) prefer_machine(p.to.cluster, view.node_address);
-    if (service.labels().contains(node_proxy_label) && p.node_port != 0 && view.node_address != 0)
-      p.to.cluster = p.to.local = {{view.node_address, p.node_port}};
-    auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
-    if (!is_dns || !inner.endpoints.empty())
-      out.routes.emplace(frontend{p.proto, client::any, *vip, p.port}, std::move(inner));
-    outside.add(p);
-    for (auto& e : p.to.local)
-      if (!service.labels().contains(node_proxy_label)) out.hairpins.insert(e.address);
-  }
+  for (const auto& vip : cluster_ips_of(service))
+    add_routes(out, service, vip, slices, view);
   return out;
 }
 
-service_routes dns_routes(ipv4 address, std::uint16_t port) {
+service_routes dns_routes(const ip_address& address, std::uint16_t port) {
   service_routes out;
   // A DNS server that runs in pods replaces the built-in one as soon as the Service has endpoints.
   for (auto proto : {protocol::tcp, protocol::udp})

@@ -16,7 +16,7 @@ enum class client : std::uint8_t { any, inside };
 struct frontend {
   protocol proto = protocol::tcp;
   client from = client::any;
-  ipv4 address = 0; ///< 0: all addresses of the node, as for node ports
+  ip_address address; ///< Unspecified for a node port, which is on all addresses of the node in that family
   std::uint16_t port = 0;
   auto operator<=>(const frontend&) const = default;
 };
@@ -31,7 +31,7 @@ struct route {
   bool masquerade = false;         ///< endpoints see the node's address, so that answers come back through it
   when_empty otherwise = when_empty::reject;
   /// First and last addresses of the clients that are let in, sorted and apart; nothing: all are.
-  std::optional<std::vector<std::pair<ipv4, ipv4>>> sources{};
+  std::optional<std::vector<std::pair<ip_address, ip_address>>> sources{};
   bool yields = false; ///< other claims to the same frontend go first; set for external IPs, which anyone can choose
   bool operator==(const route&) const = default;
 };
@@ -39,7 +39,7 @@ struct route {
 struct service_routes {
   std::map<frontend, route> routes;
   /// Endpoints on this node: where such a one reaches itself through a service, it must not see its own address.
-  std::set<ipv4> hairpins;
+  std::set<ip_address> hairpins;
   std::map<std::string, std::string> problems{}; ///< why parts of the Service are not served, by event reason
 };
 
@@ -50,11 +50,12 @@ struct reserved_addresses;
 
 struct routes_view {
   std::string_view node; ///< this one's name
-  ipv4 dns_address = 0;  ///< the node answers it itself: without endpoints there is no rule for it
-  ipv4 node_address = 0;
+  ip_address dns_address{};  ///< the node answers it itself: without endpoints there is no rule for it
+  ip_address node_address{};
   const reserved_addresses* reserved = nullptr; ///< null: nothing is reserved
   bool local_dns = false; ///< `dns_routes` apply, so the built-in DNS servers of other hosts are not used
   std::string_view zone{}; ///< The node's label topology.kubernetes.io/zone.
+  ip_address secondary_node_address{};
 };
 
 /// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,
@@ -67,6 +68,6 @@ inline constexpr std::string_view node_proxy_label = "troupe.dev/served-by-nodes
                                        const routes_view& view);
 
 /// The rules that send port 53 of the cluster DNS address to the port on which the node's DNS server listens.
-[[nodiscard]] service_routes dns_routes(ipv4 address, std::uint16_t port);
+[[nodiscard]] service_routes dns_routes(const ip_address& address, std::uint16_t port);
 
 } // namespace troupe::policies::services

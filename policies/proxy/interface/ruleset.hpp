@@ -16,7 +16,7 @@
 /// Pods of the whole cluster are elements of sets and nothing else, so that one of them changes no rule.
 namespace troupe::policies::network_policy {
 
-using services::ipv4;
+using services::ip_address;
 
 enum direction : std::uint8_t { inbound, outbound };
 inline constexpr std::array directions{inbound, outbound};
@@ -27,26 +27,28 @@ enum class protocol : std::uint8_t { tcp, udp, sctp };
   return name == "UDP" ? protocol::udp : name == "SCTP" ? protocol::sctp : protocol::tcp;
 }
 
-/// Of addresses or ports, with both ends. Those of one list are sorted and do not touch each other.
-struct range {
-  std::uint32_t first = 0, last = 0;
-  auto operator<=>(const range&) const = default;
+/// Includes both ends. The intervals of one list are sorted and do not touch each other.
+template <class T> struct interval {
+  T first{}, last{};
+  auto operator<=>(const interval&) const = default;
 };
+using range = interval<std::uint32_t>; ///< Of ports
+using address_range = interval<ip_address>;
 
 /// Numbers of sets and chains begin at 1 and are not used again.
 using set_id = std::uint32_t;
 using chain_id = std::uint32_t;
 
 struct element {
-  ipv4 address = 0;
+  ip_address address;
   std::uint16_t port = 0; ///< 0 in a set of addresses
   auto operator<=>(const element&) const = default;
 };
 
 /// Accepts a connection that meets all conditions. What is empty or 0 is no condition.
 struct rule {
-  set_id peers = 0;             ///< has the address of the other end
-  std::vector<range> addresses; ///< of the other end
+  set_id peers = 0;                     ///< has the address of the other end
+  std::vector<address_range> addresses; ///< of the other end
   std::optional<protocol> transport;
   std::vector<range> ports; ///< of the destination
   set_id named_ports = 0;   ///< has address and port of the destination
@@ -69,7 +71,7 @@ enum class set_kind : std::uint8_t { addresses, addresses_and_ports };
 struct layout {
   std::map<set_id, set_kind> sets;
   std::map<chain_id, chain> chains;
-  std::map<ipv4, pod_chains> pods; ///< all of the node
+  std::map<ip_address, pod_chains> pods; ///< all of the node
   /// Whether some policy of the cluster has the direction. Then it is closed for the node's addresses that are not in
   /// `pods`: a pod runs before its address is known.
   std::array<bool, 2> closed{};

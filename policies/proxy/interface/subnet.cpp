@@ -1,36 +1,37 @@
 #include "policies/proxy/interface/subnet.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::network {
 
-namespace {
-
-ipv4 mask(int bits) noexcept { return bits <= 0 ? 0 : ~ipv4{0} << (32 - bits); }
-
-} // namespace
-
-bool subnet::contains(ipv4 address) const noexcept { return (address & mask(bits)) == base; }
+bool subnet::contains(const ip_address& address) const noexcept { return subnet_of(address, bits).base == base; }
 
 bool subnet::contains(const subnet& other) const noexcept { return other.bits >= bits && contains(other.base); }
 
 bool subnet::overlaps(const subnet& other) const noexcept { return contains(other) || other.contains(*this); }
 
-subnet subnet_of(ipv4 address, int bits) noexcept { return {address & mask(bits), bits}; }
-
-std::optional<subnet> parse_subnet(std::string_view text) noexcept {
-  auto slash = text.find('/');
-  if (slash == std::string_view::npos) return std::nullopt;
-  auto base = services::parse_ipv4(text.substr(0, slash));
-  auto length = text.substr(slash + 1);
-  int bits = 0;
-  auto [end, error] = std::from_chars(length.data(), length.data() + length.size(), bits);
-  if (!base || error != std::errc{} || end != length.data() + length.size() || length.size() > 2 ||
-      (length.size() == 2 && length[0] == '0') || bits < 0 || bits > 32 || (*base & ~mask(bits)) != 0)
-    return std::nullopt;
-  return subnet{*base, bits};
+subnet subnet_of(const ip_address& address, int bits) noexcept {
+  return {text::ip_range{address, bits}.network(), bits};
 }
 
-std::string to_text(const subnet& s) { return fmt::format("{}/{}", services::to_text(s.base), s.bits); }
+std::optional<subnet> parse_subnet(std::string_view text) noexcept {
+  const auto slash = text.find('/');
+  if (slash == std::string_view::npos) return std::nullopt;
+  const auto base = services::parse_address(text.substr(0, slash));
+  const auto length = text.substr(slash + 1);
+  const auto bits = text::parse_integer<std::uint8_t>(length);
+  if (!base || !bits || (length.size() > 1 && length[0] == '0') || *bits > base->bits()) return std::nullopt;
+  const auto out = subnet_of(*base, *bits);
+  return out.base == *base ? std::optional(out) : std::nullopt;
+}
+
+std::vector<subnet> parse_subnets(std::string_view list) {
+  std::vector<subnet> out;
+  for (const auto item : text::split(list, ','))
+    if (const auto cidr = parse_subnet(item)) out.push_back(*cidr);
+  return out;
+}
+
+std::string to_text(const subnet& s) { return fmt::format("{}/{}", s.base.to_string(), s.bits); }
 
 } // namespace troupe::policies::network

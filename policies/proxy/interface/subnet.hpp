@@ -1,30 +1,33 @@
 #pragma once
 #include "policies/text/address.hpp"
-#include <optional>
-#include <string>
-#include <string_view>
 
 namespace troupe::policies::network {
 
-using services::ipv4;
+using text::ip_address;
+using text::ip_family;
 
-/// An IPv4 range. Invariant: the bits of `base` behind the first `bits` are zero.
+/// A CIDR without host bits. It contains only addresses of its own family.
 struct subnet {
-  ipv4 base = 0;
-  int bits = 0; ///< 0 to 32
+  ip_address base;
+  int bits = 0;
 
-  [[nodiscard]] bool contains(ipv4 address) const noexcept;
+  [[nodiscard]] ip_family family() const noexcept { return base.family(); }
+  [[nodiscard]] bool contains(const ip_address& address) const noexcept;
   [[nodiscard]] bool contains(const subnet& other) const noexcept;
   [[nodiscard]] bool overlaps(const subnet& other) const noexcept;
   /// The address of the range's gateway, as the bridge of a node's pods has it.
-  [[nodiscard]] ipv4 first_host() const noexcept { return bits < 32 ? base + 1 : base; }
+  [[nodiscard]] ip_address first_host() const noexcept { return base.plus(bits < base.bits() ? 1 : 0); }
+  [[nodiscard]] ip_address last() const noexcept { return text::ip_range{base, bits}.last(); }
   auto operator<=>(const subnet&) const = default;
 };
 
-/// The range of this length that an address is in.
-[[nodiscard]] subnet subnet_of(ipv4 address, int bits) noexcept;
-/// "10.244.1.0/24". Nothing for text that is no IPv4 range or has bits set behind its length.
+/// Returns the CIDR of this length that contains the address.
+[[nodiscard]] subnet subnet_of(const ip_address& address, int bits) noexcept;
+[[nodiscard]] inline subnet single_address(const ip_address& address) noexcept { return {address, address.bits()}; }
+/// Parses "10.244.1.0/24" or "fd00:10:244:1::/64". Rejects host bits and leading zeros.
 [[nodiscard]] std::optional<subnet> parse_subnet(std::string_view text) noexcept;
+/// Returns the valid items of a comma-separated list.
+[[nodiscard]] std::vector<subnet> parse_subnets(std::string_view list);
 [[nodiscard]] std::string to_text(const subnet& s);
 
 } // namespace troupe::policies::network

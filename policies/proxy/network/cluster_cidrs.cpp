@@ -1,60 +1,62 @@
 #include "policies/proxy/network/cluster_cidrs.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::network {
 
 namespace {
 
-constexpr int cidr_bits_min = 8;
+struct prefix_limits {
+  int min, max;
+};
 
-constexpr subnet slash_16(int first, int second) {
-  return {static_cast<ipv4>(first) << 24 | static_cast<ipv4>(second) << 16, 16};
-}
+subnet slash_16(int first, int second) { return {static_cast<std::uint32_t>(first << 24 | second << 16), 16}; }
 
-tl::expected<subnet, std::string> parse_configured_cidr(std::string_view text, int bits_max) {
-  if (text.find_first_of(":,") != text.npos)
-    return tl::unexpected(fmt::format("{}: only one IPv4 CIDR is supported, not IPv6 or dual-stack", text));
-  const auto slash = std::min(text.find('/'), text.size());
-  const auto address = services::parse_ipv4(text.substr(0, slash));
-  const auto length = text.substr(std::min(slash + 1, text.size()));
-  int bits = 0;
-  const auto parsed = std::from_chars(length.data(), length.data() + length.size(), bits);
-  if (!address || parsed.ec != std::errc() || parsed.ptr != length.data() + length.size())
-    return tl::unexpected(fmt::format("\"{}\" is not a CIDR such as 10.42.0.0/16", text));
-  if (bits < cidr_bits_min || bits > bits_max)
-    return tl::unexpected(
-        fmt::format("{}: the prefix length must be between {} and {}", text, cidr_bits_min, bits_max));
-  const auto cidr = subnet_of(*address, bits);
+tl::expected<subnet, std::string> parse_configured_cidr(std::string_view text, prefix_limits limits) {
+  const auto slash = text.find('/');
+  const auto address = services::parse_address(text.substr(0, slash));
+  const auto bits = slash == text.npos ? std::nullopt : text::parse_integer<int>(text.substr(slash + 1));
+  if (!address || !bits)
+    return tl::unexpected(fmt::format("\"{}\" is not a CIDR such as 10.42.0.0/16 or fd00:42::/56", text));
+  if (*bits < limits.min || *bits > limits.max)
+    return tl::unexpected(fmt::format("{}: the prefix length must be between {} and {}", text, limits.min, limits.max));
+  const auto cidr = subnet_of(*address, *bits);
   if (cidr.base != *address)
     return tl::unexpected(fmt::format("{} has host bits set; did you mean {}?", text, to_text(cidr)));
-  // "This network", loopback, link-local, and multicast together with the reserved block.
-  for (const subnet special : {subnet{0, 8}, subnet{127U << 24, 8}, slash_16(169, 254), subnet{224U << 24, 3}})
+  // For each family: unspecified and loopback, link-local, and multicast.
+  for (const auto& special : parse_subnets("0.0.0.0/8,127.0.0.0/8,169.254.0.0/16,224.0.0.0/3,::/8,fe80::/10,ff00::/8"))
     if (cidr.overlaps(special))
       return tl::unexpected(fmt::format("{} overlaps the reserved range {}", text, to_text(special)));
   return cidr;
 }
 
+tl::expected<std::string, std::string> parse_cidr_list(std::string_view list, prefix_limits ipv4, prefix_limits ipv6) {
+  std::string out;
+  for (const auto item : text::split(list, ',')) {
+    const auto family = text::family_of(item);
+    const auto cidr = parse_configured_cidr(text::trim(item), family == ip_family::ipv6 ? ipv6 : ipv4);
+    if (!cidr) return tl::unexpected(cidr.error());
+    if (!services::item_for(family, out).empty())
+      return tl::unexpected(fmt::format("{}: give at most one IPv4 CIDR and one IPv6 CIDR", list));
+    out += (out.empty() ? "" : ",") + to_text(*cidr);
+  }
+  return out;
+}
+
 /// The defaults, followed by pairs from 172.16.0.0/12 for hosts that route all of 10.0.0.0/8.
-std::vector<cluster_cidrs> candidate_cidrs() {
+std::vector<cluster_cidrs> candidate_cidrs(ip_family family) {
   std::vector<cluster_cidrs> out;
   for (int number = 0; number < default_cidrs_count; ++number)
-    out.push_back(default_cidrs(number));
-  for (int second = 30; second >= 16; second -= 2)
+    out.push_back(default_cidrs(number, family));
+  for (int second = 30; second >= 16 && family == ip_family::ipv4; second -= 2)
     out.push_back({slash_16(172, second), slash_16(172, second + 1)});
   return out;
 }
 
-} // namespace
-
-cluster_cidrs default_cidrs(int number) noexcept { return {slash_16(10, 244 - number), slash_16(10, 96 + number)}; }
-
-tl::expected<subnet, std::string> parse_cluster_cidr(std::string_view text) { return parse_configured_cidr(text, 24); }
-tl::expected<subnet, std::string> parse_service_cidr(std::string_view text) { return parse_configured_cidr(text, 28); }
-
-tl::expected<cluster_cidrs, std::string> choose_cidrs(std::optional<subnet> pods, std::optional<subnet> services,
-                                                      const std::vector<used_network>& used) {
+tl::expected<cluster_cidrs, std::string> choose_for_family(ip_family family, std::optional<subnet> pods,
+                                                           std::optional<subnet> services,
+                                                           const std::vector<used_network>& used) {
   if (pods && services && pods->overlaps(*services))
     return tl::unexpected(fmt::format("--cluster-cidr {} overlaps --service-cidr {}; choose separate CIDRs",
                                       to_text(*pods), to_text(*services)));
@@ -66,7 +68,7 @@ tl::expected<cluster_cidrs, std::string> choose_cidrs(std::optional<subnet> pods
   const auto is_unused = [&](const subnet& cidr) {
     return std::ranges::none_of(used, [&](const used_network& other) { return other.cidr.overlaps(cidr); });
   };
-  for (const auto& candidate : candidate_cidrs()) {
+  for (const auto& candidate : candidate_cidrs(family)) {
     const cluster_cidrs chosen{pods.value_or(candidate.pods), services.value_or(candidate.services)};
     if ((pods || is_unused(chosen.pods)) && (services || is_unused(chosen.services)) &&
         !chosen.pods.overlaps(chosen.services))
@@ -74,6 +76,40 @@ tl::expected<cluster_cidrs, std::string> choose_cidrs(std::optional<subnet> pods
   }
   return tl::unexpected(std::string("every default CIDR overlaps a route or another cluster on this host; choose "
                                     "unused CIDRs with --cluster-cidr and --service-cidr"));
+}
+
+} // namespace
+
+cluster_cidrs default_cidrs(int number, ip_family family) {
+  if (family == ip_family::ipv4) return {slash_16(10, 244 - number), slash_16(10, 96 + number)};
+  const auto both = parse_subnets(fmt::format("fd00:10:{}::/56,fd00:10:{}::/112", 244 - number, 96 + number));
+  return {both.at(0), both.at(1)};
+}
+
+tl::expected<std::string, std::string> parse_cluster_cidr(std::string_view list) {
+  return parse_cidr_list(list, {8, 24}, {32, 64});
+}
+
+tl::expected<std::string, std::string> parse_service_cidr(std::string_view list) {
+  return parse_cidr_list(list, {8, 28}, {64, 124});
+}
+
+tl::expected<std::vector<cluster_cidrs>, std::string> choose_cidrs(std::string_view pods, std::string_view services,
+                                                                   const std::vector<used_network>& used,
+                                                                   std::string_view node_ips) {
+  auto families = services::families_in(pods.empty() ? services : pods);
+  if (!services.empty() && families != services::families_in(services))
+    return tl::unexpected(fmt::format(
+        "--cluster-cidr {} and --service-cidr {} must have the same IP families in the same order", pods, services));
+  if (families.empty()) families = node_ips.empty() ? std::vector{ip_family::ipv4} : services::families_in(node_ips);
+  std::vector<cluster_cidrs> out;
+  for (const auto family : families) {
+    const auto chosen = choose_for_family(family, parse_subnet(services::item_for(family, pods)),
+                                          parse_subnet(services::item_for(family, services)), used);
+    if (!chosen) return tl::unexpected(chosen.error());
+    out.push_back(*chosen);
+  }
+  return out;
 }
 
 } // namespace troupe::policies::network

@@ -9,12 +9,11 @@
 /// Chooses and validates the pod and Service CIDRs of a new cluster.
 namespace troupe::policies::network {
 
+/// The CIDRs of one family.
 struct cluster_cidrs {
   subnet pods, services;
-  /// The first node gets the first /24.
-  [[nodiscard]] subnet first_node() const noexcept { return {pods.base, 24}; }
   /// The tenth Service address, as in kubeadm and k3s.
-  [[nodiscard]] ipv4 dns_address() const noexcept { return services.base + 10; }
+  [[nodiscard]] ip_address dns_address() const noexcept { return services.base.plus(10); }
   bool operator==(const cluster_cidrs&) const = default;
 };
 
@@ -26,15 +25,19 @@ struct used_network {
 
 inline constexpr int default_cidrs_count = 60;
 /// The defaults in order of preference: 10.244.0.0/16 and 10.96.0.0/16, then 10.243.0.0/16 and 10.97.0.0/16, and so on.
-[[nodiscard]] cluster_cidrs default_cidrs(int number) noexcept;
+/// For IPv6 they start with fd00:10:244::/56 and fd00:10:96::/112.
+[[nodiscard]] cluster_cidrs default_cidrs(int number, ip_family family = ip_family::ipv4);
 
-/// Parse the values of --cluster-cidr and --service-cidr.
-[[nodiscard]] tl::expected<subnet, std::string> parse_cluster_cidr(std::string_view text);
-[[nodiscard]] tl::expected<subnet, std::string> parse_service_cidr(std::string_view text);
+/// Validate the values of --cluster-cidr and --service-cidr, and return them in canonical form.
+[[nodiscard]] tl::expected<std::string, std::string> parse_cluster_cidr(std::string_view list);
+[[nodiscard]] tl::expected<std::string, std::string> parse_service_cidr(std::string_view list);
 
-/// Uses the requested CIDRs, and for the others the first defaults that overlap nothing in `used`. A requested CIDR
-/// must not contain a used network. It may be part of a larger one, such as a route to 10.0.0.0/8.
-[[nodiscard]] tl::expected<cluster_cidrs, std::string>
-choose_cidrs(std::optional<subnet> pods, std::optional<subnet> services, const std::vector<used_network>& used);
+/// Returns the CIDRs of each family, the primary one first. The families are those of the lists `pods` and `services`,
+/// or else of `node_ips`, or else IPv4. For an empty list, it takes the first default that overlaps nothing in `used`.
+/// A requested CIDR must not contain a used network. It may be part of a larger one, such as a route to 10.0.0.0/8.
+[[nodiscard]] tl::expected<std::vector<cluster_cidrs>, std::string> choose_cidrs(std::string_view pods,
+                                                                                 std::string_view services,
+                                                                                 const std::vector<used_network>& used,
+                                                                                 std::string_view node_ips = {});
 
 } // namespace troupe::policies::network

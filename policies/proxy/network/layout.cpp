@@ -1,5 +1,6 @@
 #include "policies/proxy/network/layout.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/proxy/interface/node_cidrs.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -7,18 +8,29 @@ namespace troupe::policies::network {
 
 namespace {
 
-std::optional<ipv4> internal_address(corev1::node node) {
+std::optional<ip_address> internal_address(corev1::node node, ip_family family) {
   for (const auto entry : node.status().addresses())
     if (entry.type() == "InternalIP")
-      if (auto found = services::parse_ipv4(entry.address())) return found;
+      if (auto found = services::parse_address(entry.address()); found && found->family() == family) return found;
   return std::nullopt;
 }
 
-/// The IPv4 one of a node's ranges.
-std::optional<subnet> pod_range(corev1::node node) {
+/// Returns the Node's pod CIDR inside `cluster`.
+std::optional<subnet> pod_range(corev1::node node, const subnet& cluster) {
   for (const auto cidr : node.spec().pod_cidrs())
-    if (auto found = parse_subnet(cidr)) return found;
-  return parse_subnet(node.spec().pod_cidr());
+    if (auto found = parse_subnet(cidr); found && cluster.contains(*found)) return found;
+  const auto single = parse_subnet(node.spec().pod_cidr());
+  return single && cluster.contains(*single) ? single : std::nullopt;
+}
+
+/// The secondary CIDR must belong to the primary one. Otherwise a node could claim that of another node.
+std::optional<node_stack> secondary_stack(corev1::node node, const subnet& primary, const subnet& cluster,
+                                          const subnet& secondary_cluster) {
+  const auto pods = pod_range(node, secondary_cluster);
+  const auto expected =
+      parse_subnets(node_cidrs(to_text(cluster) + "," + to_text(secondary_cluster), to_text(primary)));
+  if (!pods || *pods != expected.back()) return std::nullopt;
+  return node_stack{internal_address(node, pods->family()).value_or(ip_address()), *pods};
 }
 
 /// Who of the earlier ones stands in the way, and with what; empty if nobody.
@@ -39,37 +51,72 @@ constexpr std::uint32_t mtu_default = 1500;
 struct underlay {
   const interface* device = nullptr;
   subnet range;
+  ip_address own;
 };
 
-underlay underlay_of(const machine_view& machine, ipv4 self) {
+underlay underlay_of(const machine_view& machine, const ip_address& self) {
   for (auto& i : machine.interfaces)
-    for (auto& a : i.addresses)
-      if (a.address == self && self != 0) return {&i, subnet_of(a.address, a.bits)};
+    for (auto& a : i.addresses) {
+      if (a.address != self || self.unspecified()) continue;
+      // DHCPv6 assigns single addresses, and a router advertisement adds the route to their subnet.
+      const bool advertised = a.bits == 128 && std::ranges::count(machine.foreign, subnet_of(self, 64)) > 0;
+      return {&i, subnet_of(self, advertised ? 64 : a.bits), self};
+    }
   return {};
 }
 
 tunnel tunnel_of(const cluster_view& c, const underlay& under) {
-  auto mtu = under.device ? under.device->mtu : mtu_default;
-  return {overlay_name(c.instance),
-          overlay_number(c.cluster_id),
-          c.overlay_port,
-          under.device ? c.self.address : 0,
-          c.self.pods.first_host(),
-          overlay_hardware(c.self.address),
-          // Less would be no IPv4 link any more (RFC 791).
-          std::max<std::uint32_t>(mtu, 68 + overlay_overhead) - overlay_overhead};
+  const auto mtu = under.device ? under.device->mtu : mtu_default;
+  const auto overhead = overlay_overhead(c.self.address.family());
+  tunnel out{overlay_name(c.instance),
+             overlay_number(c.cluster_id),
+             c.overlay_port,
+             // The kernel does not report an unspecified IPv6 address, so such a tunnel would always seem outdated.
+             under.device || c.self.address.v6 ? c.self.address : ip_address(),
+             {c.self.pods.first_host()},
+             overlay_hardware(c.self.address),
+             // Less would be no IPv4 link any more (RFC 791).
+             std::max<std::uint32_t>(mtu, 68 + overhead) - overhead};
+  if (c.self.secondary) out.addresses.insert(c.self.secondary->pods.first_host());
+  return out;
 }
 
-void add_service_route(layout& out, const cluster_view& c, const machine_view& machine, const underlay& under) {
+void add_service_routes(layout& out, const cluster_view& c, const cluster_cidrs& cidrs, const machine_view& machine,
+                        const underlay& under) {
   if (!under.device) return;
+  const auto family = cidrs.services.family();
   auto add = [&](const subnet& range) {
-    bool covered =
-        std::any_of(machine.foreign.begin(), machine.foreign.end(), [&](auto& to) { return to.contains(range); });
-    if (!covered) out.routes.insert({range, 0, under.device->name, c.self.address});
+    if (std::ranges::none_of(machine.foreign, [&](auto& to) { return to.contains(range); }))
+      out.routes.insert({range, {}, under.device->name, under.own.family() == family ? under.own : ip_address()});
   };
-  add(c.services);
-  for (auto address : c.outlying)
-    if (!c.cluster.contains(address)) add({address, 32});
+  add(cidrs.services);
+  for (const auto& address : c.outlying)
+    if (address.family() == family && !cidrs.pods.contains(address)) add(single_address(address));
+}
+
+/// An IPv6 next hop is link-local, because the kernel rejects one that another route leads to.
+ip_address tunnel_next_hop(const subnet& pods, const hardware_address& hardware) {
+  if (!pods.base.v6) return pods.first_host();
+  auto out = ip_address::from_number(ip_family::ipv6, text::uint128{0xfe80} << 112);
+  std::ranges::copy(hardware, out.bytes.end() - hardware.size());
+  return out;
+}
+
+/// Adds the route to one of the pod CIDRs of `n`.
+void add_pod_route(layout_plan& out, const cluster_view& c, const machine_view& machine, const underlay& under,
+                   const node& n, const node_stack& stack) {
+  for (auto& f : machine.foreign)
+    if (stack.pods.contains(f))
+      out.problems.push_back(
+          fmt::format("node {}: another route to {} may divert traffic from its pods", n.name, to_text(f)));
+  if (c.direct && under.device && !stack.address.unspecified() && under.range.contains(stack.address)) {
+    out.wanted.routes.insert({stack.pods, stack.address, under.device->name, {}});
+    return;
+  }
+  const auto hardware = overlay_hardware(n.address);
+  const auto next_hop = tunnel_next_hop(stack.pods, hardware);
+  out.wanted.peers.insert({next_hop, hardware, n.address});
+  out.wanted.routes.insert({stack.pods, next_hop, overlay_name(c.instance), {}});
 }
 
 bool leads_to(const std::set<route>& routes, const subnet& to) {
@@ -79,10 +126,11 @@ bool leads_to(const std::set<route>& routes, const subnet& to) {
 
 } // namespace
 
-node_list nodes_of(const api::object_table& nodes, const node& self, const subnet& cluster) {
+node_list nodes_of(const api::object_table& nodes, const node& self, const subnet& cluster,
+                   const std::optional<cluster_cidrs>& secondary) {
   node_list out;
   // Ranges do not overlap, so that looking at the neighbours in order is enough.
-  std::map<ipv4, const node*> by_range, by_address;
+  std::map<ip_address, const node*> by_range, by_address;
   out.nodes.reserve(nodes.size());
   auto note = [&](const node& n) {
     by_range.emplace(n.pods.base, &n);
@@ -91,12 +139,13 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
   note(self);
   for (auto& object : nodes) {
     if (object->name() == self.name) continue;
-    auto address = internal_address(*object);
-    auto pods = pod_range(*object);
-    if (!address || !pods || !cluster.contains(*pods)) continue;
+    auto address = internal_address(*object, cluster.family());
+    auto pods = pod_range(*object, cluster);
+    if (!address || !pods) continue;
     // A host without a Node shares its machine with this one, such as a stock kubelet, whose pods need no route.
     if (*address == self.address && !nodes.find({"", self.name})) continue;
     node fresh{std::string(object->name()), *address, *pods};
+    if (secondary) fresh.secondary = secondary_stack(*object, *pods, cluster, secondary->pods);
     std::string problem;
     auto after = by_range.upper_bound(fresh.pods.base);
     if (after != by_range.end()) problem = clash(fresh, *after->second);
@@ -115,26 +164,19 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
 
 layout_plan plan_layout(const cluster_view& c, const machine_view& machine) {
   layout_plan out;
-  auto under = underlay_of(machine, c.self.address);
-  add_service_route(out.wanted, c, machine, under);
+  const auto under = underlay_of(machine, c.self.address);
+  const auto second = c.self.secondary ? underlay_of(machine, c.self.secondary->address) : underlay{};
+  add_service_routes(out.wanted, c, {c.cluster, c.services}, machine, under);
+  if (c.secondary) add_service_routes(out.wanted, c, *c.secondary, machine, second.device ? second : under);
   if (c.wireguard) {
     // The route of the WireGuard device takes precedence. Without that device, the default route must not apply.
-    out.wanted.routes.insert({c.cluster, 0, {}, 0});
+    out.wanted.routes.insert({c.cluster, {}, {}, {}});
+    if (c.secondary) out.wanted.routes.insert({c.secondary->pods, {}, {}, {}});
     return out;
   }
-  auto name = overlay_name(c.instance);
   for (auto& n : c.nodes) {
-    for (auto& f : machine.foreign)
-      if (n.pods.contains(f))
-        out.problems.push_back(
-            fmt::format("node {}: another route to {} may divert traffic from its pods", n.name, to_text(f)));
-    bool direct = c.direct && under.device && under.range.contains(n.address);
-    if (direct) {
-      out.wanted.routes.insert({n.pods, n.address, under.device->name, 0});
-      continue;
-    }
-    out.wanted.peers.insert({n.pods.first_host(), overlay_hardware(n.address), n.address});
-    out.wanted.routes.insert({n.pods, n.pods.first_host(), name, 0});
+    add_pod_route(out, c, machine, under, n, {n.address, n.pods});
+    if (n.secondary) add_pod_route(out, c, machine, second, n, *n.secondary);
   }
   if (!out.wanted.peers.empty()) out.wanted.device = tunnel_of(c, under);
   return out;
@@ -161,10 +203,15 @@ std::vector<step> steps_between(const layout& present, const layout& wanted) {
     std::erase_if(routes, [&](auto& r) { return r.device == present.device->name; });
   }
   if (wanted.device && present.device != wanted.device) out.emplace_back(make_device{*wanted.device});
-  for (auto& p : peers)
-    if (!wanted.peers.contains(p)) out.emplace_back(remove_peer{p});
+  // Both families of a node share one forwarding entry, so removing one peer also breaks the other.
+  std::set<hardware_address> removed;
+  for (auto& p : peers) {
+    if (wanted.peers.contains(p)) continue;
+    out.emplace_back(remove_peer{p});
+    removed.insert(p.hardware);
+  }
   for (auto& p : wanted.peers)
-    if (!peers.contains(p)) out.emplace_back(add_peer{p});
+    if (!peers.contains(p) || removed.contains(p.hardware)) out.emplace_back(add_peer{p});
   put_routes(true);
   return out;
 }

@@ -2,6 +2,7 @@
 #include "policies/api/object_table.hpp"
 #include "policies/proxy/interface/overlay.hpp"
 #include "policies/proxy/interface/subnet.hpp"
+#include "policies/proxy/network/cluster_cidrs.hpp"
 #include <compare>
 #include <optional>
 #include <set>
@@ -19,11 +20,19 @@
 /// follow from the nodes' addresses.
 namespace troupe::policies::network {
 
+/// A node's part in the secondary family of a dual-stack cluster.
+struct node_stack {
+  ip_address address; ///< If it is unspecified, the pods are reached through the tunnel.
+  subnet pods;
+  bool operator==(const node_stack&) const = default;
+};
+
 /// Another node, as far as packets to its pods are concerned.
 struct node {
   std::string name;
-  ipv4 address = 0; ///< where other nodes reach it
+  ip_address address; ///< In the primary family, which the tunnel uses for the pod traffic of both families
   subnet pods;
+  std::optional<node_stack> secondary{};
   bool operator==(const node&) const = default;
 };
 
@@ -32,13 +41,14 @@ struct node_list {
   std::vector<std::string> problems; ///< why a node's pods are not reached, one sentence each
 };
 
-/// The other nodes of the cluster: those with an IPv4 InternalIP and a range of pods inside the cluster's. Of two nodes
-/// that claim the same addresses the first by name has them. Nodes without a range yet, nodes of other address
-/// families and simulated nodes, whose ranges lie elsewhere, are left out silently.
-[[nodiscard]] node_list nodes_of(const api::object_table& nodes, const node& self, const subnet& cluster);
+/// The other nodes of the cluster: those with an InternalIP of the primary family and a pod CIDR inside the cluster's.
+/// Of two nodes that claim the same addresses the first by name has them. Nodes without a pod CIDR yet and simulated
+/// nodes, whose CIDRs lie elsewhere, are left out silently.
+[[nodiscard]] node_list nodes_of(const api::object_table& nodes, const node& self, const subnet& cluster,
+                                 const std::optional<cluster_cidrs>& secondary = {});
 
 struct interface_address {
-  ipv4 address = 0;
+  ip_address address;
   int bits = 32;
 };
 
@@ -64,34 +74,35 @@ struct cluster_view {
   bool direct = true; ///< false: all nodes through the tunnel, for networks that let only their own addresses pass
   std::vector<node> nodes;
   std::uint16_t api_port = 0; ///< of the API server on this node; 0: there is none
-  std::set<ipv4> outlying = {}; ///< addresses of services that are not in `services`
+  std::set<ip_address> outlying = {}; ///< addresses of services that are not in `services`
   bool wireguard = false;       ///< Pod traffic must leave the node only through the WireGuard device.
+  std::optional<cluster_cidrs> secondary{}; ///< Of a dual-stack cluster
 };
 
 struct tunnel {
   std::string name;
   std::uint32_t number = 0; ///< VNI
   std::uint16_t port = 0;
-  ipv4 local = 0;           ///< outer source address; 0: the kernel chooses
-  ipv4 address = 0;         ///< source of the node's own packets to pods behind the tunnel
+  ip_address local;           ///< outer source address; 0: the kernel chooses
+  std::set<ip_address> addresses; ///< The sources of the node's own packets to pods behind the tunnel
   hardware_address hardware{};
   std::uint32_t mtu = 0;
   bool operator==(const tunnel&) const = default;
 };
 
-/// A node behind the tunnel. In what a kernel shows, an entry of which a half is missing has zeros there.
+/// One family of a node behind the tunnel. In what a kernel shows, an entry of which a half is missing has zeros there.
 struct peer {
-  ipv4 address = 0;  ///< next hop of the route to its pods
+  ip_address address;  ///< next hop of the route to its pods
   hardware_address hardware{};
-  ipv4 node = 0;     ///< where the encapsulated packets go
+  ip_address node;     ///< where the encapsulated packets go
   auto operator<=>(const peer&) const = default;
 };
 
 struct route {
   subnet to;
-  ipv4 via = 0;       ///< 0: the destination is on the interface's link
+  ip_address via;       ///< 0: the destination is on the interface's link
   std::string device; ///< If empty, the route rejects packets.
-  ipv4 source = 0;    ///< of the node's own packets; 0: the kernel chooses
+  ip_address source;    ///< of the node's own packets; 0: the kernel chooses
   auto operator<=>(const route&) const = default;
 };
 

@@ -30,14 +30,15 @@ const std::vector<std::uint16_t>& address_sets::ports_in(const entry& set, const
 
 void address_sets::count(entry& set, const api::object& pod, int by) {
   ++comparisons_;
-  auto address = set.what.of.pods.matches(pod.labels()) ? address_of(pod) : std::nullopt;
-  if (!address) return;
-  for (auto port : ports_in(set, pod)) {
-    const element one{*address, port};
-    auto& holders = set.pods[one];
-    set.touched.try_emplace(one, holders > 0);
-    if ((holders += by) == 0) set.pods.erase(one);
-  }
+  if (!set.what.of.pods.matches(pod.labels())) return;
+  for (const auto& address : addresses_of(pod))
+    for (auto port : ports_in(set, pod)) {
+      const element one{address, port};
+      auto& holders = set.pods[one];
+      set.touched.try_emplace(one, holders > 0);
+      holders += by;
+      if (holders == 0) set.pods.erase(one);
+    }
 }
 
 void address_sets::count_namespace(entry& set, std::string_view ns, int by) {

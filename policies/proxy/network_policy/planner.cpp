@@ -14,7 +14,7 @@ bool took_over(const api::object& pod, const api::object& from) {
 }
 
 bool same_for_layout(const api::object_ptr& a, const api::object_ptr& b) {
-  return a && b && address_of(*a) == address_of(*b) && a->labels() == b->labels() && a->deleting() == b->deleting();
+  return a && b && addresses_of(*a) == addresses_of(*b) && a->labels() == b->labels() && a->deleting() == b->deleting();
 }
 
 } // namespace
@@ -116,14 +116,15 @@ private:
   std::size_t rules_ = 0, lists_ = 0, elements_ = 0, unpaid_elements_ = 0;
 };
 
-void planner::add_pod(layout& out, ipv4 address, const api::object& pod, namespace_writer& writer) {
+void planner::add_pod(layout& out, const ip_address& address, const api::object& pod, namespace_writer& writer) {
   auto& chains = out.pods[address];
   auto at = policies_.lower_bound({std::string(pod.ns()), ""});
   for (; at != policies_.end() && at->first.ns == pod.ns(); ++at) {
     auto& [meaning, ids] = at->second;
     if (!meaning.pods.matches(pod.labels())) continue;
     for (auto way : directions) {
-      if (!meaning.rules[way]) continue;
+      const auto& rules = meaning.rules[way];
+      if (!rules) continue;
       // A pod always gets its first chain, because that isolates it.
       if (!chains[way].empty() && !writer.add_jump()) {
         limited_.insert(at->first);
@@ -131,7 +132,7 @@ void planner::add_pod(layout& out, ipv4 address, const api::object& pod, namespa
       }
       chains[way].push_back(ids[way]);
       auto [entry, fresh] = out.chains.try_emplace(ids[way], chain{way, {}});
-      if (fresh && !writer.add_rules(entry->second, *meaning.rules[way])) limited_.insert(at->first);
+      if (fresh && !writer.add_rules(entry->second, *rules)) limited_.insert(at->first);
     }
   }
 }
@@ -141,11 +142,11 @@ layout planner::lay_out() {
   for (auto& [key, known] : policies_)
     for (auto way : directions)
       if (known.meaning.rules[way]) out.closed[way] = true;
-  std::map<ipv4, api::object_ptr> holders;
+  std::map<ip_address, api::object_ptr> holders;
   if (!out.idle())
     for (auto& pod : sets_.own_pods())
-      if (auto address = address_of(*pod))
-        if (auto& holder = holders[*address]; !holder || took_over(*pod, *holder)) holder = pod;
+      for (const auto& address : addresses_of(*pod))
+        if (auto& holder = holders[address]; !holder || took_over(*pod, *holder)) holder = pod;
   limited_.clear();
   std::map<std::string_view, namespace_writer> writers;
   for (auto& [address, pod] : holders)

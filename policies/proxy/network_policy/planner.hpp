@@ -41,7 +41,7 @@ private:
   void put_policy(const api::object_key& key, const api::object_ptr& object);
   [[nodiscard]] layout lay_out();
   class namespace_writer;
-  void add_pod(layout& out, ipv4 address, const api::object& pod, namespace_writer& writer);
+  void add_pod(layout& out, const ip_address& address, const api::object& pod, namespace_writer& writer);
 
   namespace_limits limits_;
   std::set<api::object_key> limited_;

@@ -10,20 +10,20 @@ namespace {
 constexpr std::int64_t port_max = 65535;
 
 /// Older objects have bits set behind the length, or zeros in front of decimal numbers; Kubernetes ignores both.
-std::optional<range> range_of_cidr(std::string_view input) {
+std::optional<address_range> range_of_cidr(std::string_view input) {
   const auto cidr = text::parse_cidr(input);
-  if (!cidr || cidr->base.v6) return std::nullopt;
-  const auto address = cidr->base.v4();
-  const auto hosts = static_cast<std::uint32_t>((std::uint64_t{1} << (32 - cidr->prefix)) - 1);
-  return range{address & ~hosts, address | hosts};
+  return cidr ? std::optional(address_range{cidr->network(), cidr->last()}) : std::nullopt;
 }
 
+bool is_next(std::uint32_t port, std::uint32_t after) { return port == after + 1; }
+bool is_next(const ip_address& address, const ip_address& after) { return address == after.plus(1); }
+
 /// The kernel refuses intervals that overlap.
-void merge_ranges(std::vector<range>& all) {
+template <class T> void merge_ranges(std::vector<interval<T>>& all) {
   std::ranges::sort(all);
-  std::vector<range> out;
+  std::vector<interval<T>> out;
   for (auto& each : all) {
-    if (!out.empty() && each.first <= std::uint64_t{out.back().last} + 1)
+    if (!out.empty() && (each.first <= out.back().last || is_next(each.first, out.back().last)))
       out.back().last = std::max(out.back().last, each.last);
     else
       out.push_back(each);
@@ -31,10 +31,10 @@ void merge_ranges(std::vector<range>& all) {
   all = std::move(out);
 }
 
-void add_block(std::vector<range>& to, networkingv1::ip_block block) {
+void add_block(std::vector<address_range>& to, networkingv1::ip_block block) {
   auto rest = range_of_cidr(block.cidr());
   if (!rest) return;
-  std::vector<range> holes;
+  std::vector<address_range> holes;
   for (const auto text : block.except()) {
     auto hole = range_of_cidr(text);
     if (!hole) return;
@@ -42,9 +42,10 @@ void add_block(std::vector<range>& to, networkingv1::ip_block block) {
   }
   merge_ranges(holes);
   for (auto& hole : holes) {
-    if (hole.first > rest->first) to.push_back({rest->first, hole.first - 1});
+    if (hole.first > rest->first)
+      to.push_back({rest->first, ip_address::from_number(hole.first.family(), hole.first.number() - 1)});
     if (hole.last >= rest->last) return;
-    rest->first = hole.last + 1;
+    rest->first = hole.last.plus(1);
   }
   to.push_back(*rest);
 }

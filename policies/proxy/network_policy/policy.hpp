@@ -21,7 +21,7 @@ struct named_port {
 struct policy_rule {
   bool any_peer = false, any_port = false;
   std::vector<pod_selection> pods;
-  std::vector<range> addresses; ///< of all blocks, without their exceptions
+  std::vector<address_range> addresses; ///< of all blocks, without their exceptions
   std::map<protocol, std::vector<range>> ports;
   std::vector<named_port> named_ports;
 };
@@ -34,7 +34,7 @@ struct policy {
   std::size_t skipped_rules = 0; ///< left out because they exceed `services::network_product_max`
 };
 
-/// A peer that cannot be understood allows nothing. So do blocks of IPv6 addresses, which no pod has.
+/// A peer that cannot be understood allows nothing.
 [[nodiscard]] policy read_policy(networkingv1::network_policy object);
 
 } // namespace troupe::policies::network_policy

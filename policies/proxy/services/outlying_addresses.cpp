@@ -1,20 +1,24 @@
 #include "policies/proxy/services/outlying_addresses.hpp"
-#include "policies/api/views/core_v1.hpp"
+#include "policies/api/services/cluster_ips.hpp"
+#include <algorithm>
 
 namespace troupe::policies::services {
 
 void outlying_addresses::set(const api::object_key& key, const api::object* service) {
-  auto address = service && own_ ? parse_ipv4(corev1::service(*service).spec().cluster_ip()) : std::nullopt;
-  if (address && (*address < as_ipv4(own_->first) || *address > as_ipv4(own_->last)))
-    of_services_[key] = *address;
+  auto addresses = service && !own_.empty() ? cluster_ips_of(*service) : std::vector<ip_address>();
+  std::erase_if(addresses, [this](const ip_address& address) {
+    return std::ranges::any_of(own_, [&](const auto& cidr) { return cidr.contains(address); });
+  });
+  if (!addresses.empty())
+    of_services_[key] = std::move(addresses);
   else
     of_services_.erase(key);
 }
 
-std::set<ipv4> outlying_addresses::all() const {
-  std::set<ipv4> out;
-  for (auto& [key, address] : of_services_)
-    out.insert(address);
+std::set<ip_address> outlying_addresses::all() const {
+  std::set<ip_address> out;
+  for (auto& [key, addresses] : of_services_)
+    out.insert(addresses.begin(), addresses.end());
   return out;
 }
 

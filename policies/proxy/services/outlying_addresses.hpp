@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
-#include "policies/text/address_span.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <map>
 #include <set>
 
@@ -10,16 +10,16 @@ namespace troupe::policies::services {
 /// one, so that a range takes from the network around them no more than its services have.
 class outlying_addresses {
 public:
-  explicit outlying_addresses(std::string_view own_range = {}) : own_(parse_span(own_range)) {}
+  explicit outlying_addresses(std::string_view own_cidrs = {}) : own_(network::parse_subnets(own_cidrs)) {}
 
   /// Takes in a service as it is now; null: it is gone.
   void set(const api::object_key& key, const api::object* service);
   void clear() noexcept { of_services_.clear(); }
-  [[nodiscard]] std::set<ipv4> all() const;
+  [[nodiscard]] std::set<ip_address> all() const;
 
 private:
-  std::optional<address_span> own_;
-  std::map<api::object_key, ipv4> of_services_;
+  std::vector<network::subnet> own_;
+  std::map<api::object_key, std::vector<ip_address>> of_services_;
 };
 
 } // namespace troupe::policies::services

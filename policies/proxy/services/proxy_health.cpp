@@ -14,7 +14,9 @@ proxy_health_response report_health(const proxy_health& health, bool liveness_on
   // Like kube-proxy, a healthy proxy reports a recent time even if nothing has changed.
   api::json::object body{{"lastUpdated", in_sync ? current : updated}, {"currentTime", current}, {"healthy", in_sync}};
   if (!liveness_only) body["nodeEligible"] = health.node_eligible;
-  body["status"].emplace_object()["IPv4"] = api::json::object{{"lastUpdated", updated}, {"healthy", in_sync}};
+  auto& status = body["status"].emplace_object();
+  for (const auto family : health.families)
+    status[text::name_of(family)] = api::json::object{{"lastUpdated", updated}, {"healthy", in_sync}};
   return {in_sync && (liveness_only || health.node_eligible) ? 200 : 503, api::json::serialize(body)};
 }
 

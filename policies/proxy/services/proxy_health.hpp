@@ -1,8 +1,10 @@
 #pragma once
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/ip.hpp"
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace troupe::policies::services {
 
@@ -10,6 +12,7 @@ struct proxy_health {
   api::time_point last_updated{};
   std::optional<api::time_point> pending_since{}; ///< The time of the oldest change that the kernel does not have yet.
   bool node_eligible = true;
+  std::vector<text::ip_family> families{text::ip_family::ipv4};
 };
 
 /// Returns false for a node that is about to be removed, so that load balancers drain it.

@@ -9,7 +9,7 @@ using route_ptr = std::shared_ptr<const route>;
 /// From what a node has to what it should have. A route that changes is in both maps.
 struct route_change {
   std::map<frontend, route_ptr> removed, added;
-  std::vector<ipv4> hairpins_removed, hairpins_added;
+  std::vector<ip_address> hairpins_removed, hairpins_added;
   [[nodiscard]] bool empty() const noexcept {
     return removed.empty() && added.empty() && hairpins_removed.empty() && hairpins_added.empty();
   }
@@ -35,11 +35,11 @@ private:
   void drop(const api::object_key& service);
   std::map<api::object_key, service_routes> services_;
   std::map<frontend, claims> wanted_;
-  std::map<ipv4, std::size_t> hairpins_; ///< how many services have it
+  std::map<ip_address, std::size_t> hairpins_; ///< how many services have it
   std::map<frontend, route_ptr> taken_;
-  std::set<ipv4> taken_hairpins_;
+  std::set<ip_address> taken_hairpins_;
   std::set<frontend> touched_;
-  std::set<ipv4> touched_hairpins_;
+  std::set<ip_address> touched_hairpins_;
 };
 
 } // namespace troupe::policies::services

@@ -1,6 +1,7 @@
 #include "policies/proxy/wireguard/announcement.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/proxy/interface/node_cidrs.hpp"
 #include "policies/text/base64.hpp"
 
 namespace troupe::policies::wireguard {
@@ -9,11 +10,11 @@ namespace {
 
 constexpr std::size_t key_bytes = 32;
 
-ipv4 external_address_of(corev1::node node) {
+ip_address external_address_of(corev1::node node) {
   for (const auto entry : node.status().addresses())
     if (entry.type() == "ExternalIP")
-      if (const auto address = services::parse_ipv4(entry.address())) return *address;
-  return 0;
+      if (const auto address = services::parse_address(entry.address())) return *address;
+  return {};
 }
 
 } // namespace
@@ -36,22 +37,24 @@ std::optional<announcement> decode_announcement(std::string_view input) {
   return out;
 }
 
-member_map members_of(const std::vector<cluster::node_record>& records, const api::object_table& nodes) {
+member_map members_of(const std::vector<cluster::node_record>& records, const api::object_table& nodes,
+                      std::string_view cluster_cidrs) {
   member_map out;
   for (const auto& record : records) {
     const auto object = nodes.find({"", record.name});
-    const auto pods = network::parse_subnet(record.pod_cidr);
-    if (!record.has(cluster::component::kubelet) || !object || !pods) continue;
+    const auto pods = network::parse_subnets(network::node_cidrs(cluster_cidrs, record.pod_cidr));
+    if (!record.has(cluster::component::kubelet) || !object || pods.empty()) continue;
     const corev1::node node(*object);
     auto announced = decode_announcement(node.annotations()[announcement_annotation]);
     if (!announced) continue;
     out[record.id] = {.name = record.name,
-                      .pods = *pods,
-                      .address = services::parse_ipv4(record.address).value_or(0),
+                      .pods = pods[0],
+                      .address = services::parse_address(record.address).value_or(ip_address()),
                       .external_address = external_address_of(node),
                       .control_plane = record.control_plane,
                       .ready = api::is_condition_true(node.status().conditions(), "Ready"),
-                      .announced = std::move(*announced)};
+                      .announced = std::move(*announced),
+                      .secondary_pods = pods.size() > 1 ? std::optional(pods[1]) : std::nullopt};
   }
   return out;
 }

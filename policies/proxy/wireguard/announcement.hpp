@@ -8,7 +8,7 @@
 /// What nodes tell each other about their WireGuard devices.
 namespace troupe::policies::wireguard {
 
-using network::ipv4;
+using network::ip_address;
 using network::subnet;
 using node_id = std::uint64_t;
 
@@ -27,14 +27,16 @@ struct announcement {
 struct member {
   std::string name;
   subnet pods;
-  ipv4 address = 0, external_address = 0; ///< 0 if unknown
+  ip_address address, external_address; ///< Unspecified if unknown
   bool control_plane = false, ready = true;
   announcement announced;
+  std::optional<subnet> secondary_pods{}; ///< In a dual-stack cluster
 };
 using member_map = std::map<node_id, member>;
 
 /// Returns the members of the cluster that have announced a key. The pod CIDR comes from the node's record, which the
 /// node cannot change, and not from its Node object.
-[[nodiscard]] member_map members_of(const std::vector<cluster::node_record>& records, const api::object_table& nodes);
+[[nodiscard]] member_map members_of(const std::vector<cluster::node_record>& records, const api::object_table& nodes,
+                                    std::string_view cluster_cidrs = {});
 
 } // namespace troupe::policies::wireguard

@@ -1,7 +1,6 @@
 #include "policies/proxy/wireguard/mesh.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include <algorithm>
-#include <fmt/format.h>
 
 namespace troupe::policies::wireguard {
 
@@ -30,13 +29,14 @@ std::optional<node_id> next_hop(const member_map& members, node_id from, node_id
 
 /// Alternates between the addresses of a peer that does not respond.
 std::string endpoint_to_try(const member& self, const member& other, monotonic_time silence) {
-  std::vector<ipv4> candidates{other.external_address, other.address};
+  std::vector<ip_address> candidates{other.external_address, other.address};
   // Nodes behind the same NAT share its external address, and nodes at different sites may share a private address.
-  std::erase_if(candidates,
-                [&](ipv4 each) { return each == 0 || each == self.address || each == self.external_address; });
+  std::erase_if(candidates, [&](const ip_address& each) {
+    return each.unspecified() || each == self.address || each == self.external_address;
+  });
   if (candidates.empty()) return {};
   const auto address = candidates[static_cast<std::size_t>(silence / endpoint_attempt) % candidates.size()];
-  return fmt::format("{}:{}", services::to_text(address), services::wireguard_port);
+  return text::join_host_port(address.to_string(), services::wireguard_port);
 }
 
 } // namespace
@@ -78,14 +78,16 @@ mesh_plan mesh::plan(member_map members, const device_state& device, monotonic_t
     const auto& other = members.at(id);
     // Nodes that announce the same key share one peer, so a copied key cannot displace its owner.
     auto& wanted = out.peers[other.announced.public_key];
-    wanted.allowed.insert({probe_address(other.pods), 32});
+    wanted.allowed.insert(network::single_address(probe_address(other.pods)));
     out.probes.push_back(probe_address(other.pods));
     if (!seen.connected && wanted.endpoint.empty())
       wanted.endpoint = endpoint_to_try(self, other, now - seen.last_packet);
 
     const auto hop = next_hop(members, self_, id);
     const auto& via = members.at(hop.value_or(id));
-    out.peers[via.announced.public_key].allowed.insert(other.pods);
+    auto& allowed = out.peers[via.announced.public_key].allowed;
+    allowed.insert(other.pods);
+    if (other.secondary_pods) allowed.insert(*other.secondary_pods);
     if (&via != &other) out.relays[other.name] = via.name;
     if (hop || !other.ready) seen.last_path = now;
     // The end with fewer connections reports the failure, so one isolated node does not mark all others.

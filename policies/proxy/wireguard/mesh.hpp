@@ -12,11 +12,11 @@ inline constexpr std::chrono::seconds probe_interval{2};
 inline constexpr std::chrono::seconds peer_timeout{15};
 
 /// Probes use the network address of a pod CIDR. No pod has that address, so it never needs a relay.
-[[nodiscard]] inline ipv4 probe_address(const subnet& pods) { return pods.base; }
+[[nodiscard]] inline ip_address probe_address(const subnet& pods) { return pods.base; }
 
 struct mesh_plan {
   peer_map peers;
-  std::vector<ipv4> probes;
+  std::vector<ip_address> probes;
   announcement announced;
   std::map<std::string, std::string> relays; ///< The relay for each node that needs one, by name
   std::vector<std::string> unreachable;      ///< The Ready nodes that cannot reach this node's pods

@@ -5,16 +5,12 @@ namespace troupe::net::cni {
 namespace {
 
 TEST(cni_config, subnets_are_read_or_refused) {
-  auto s = parse_subnet("10.244.1.0/24");
-  ASSERT_TRUE(s);
-  EXPECT_EQ(s->base, 0x0af40100u);
-  EXPECT_EQ(s->bits, 24);
-  EXPECT_EQ(s->gateway(), "10.244.1.1");
-  EXPECT_TRUE(parse_subnet("10.0.0.0/8"));
-  EXPECT_TRUE(parse_subnet("10.0.0.8/29"));
+  EXPECT_EQ(parse_pod_cidrs("10.244.1.0/24,fd00::/64").value().size(), 2U);
+  EXPECT_TRUE(parse_pod_cidrs("10.0.0.0/8"));
+  EXPECT_TRUE(parse_pod_cidrs("10.0.0.8/29"));
   for (auto* bad : {"", "10.0.0.0", "10.0.0.0/7", "10.0.0.0/30", "10.0.0.1/24", "10.0.0/24", "256.0.0.0/24",
-                    "10.0.0.0/24x", "10.0.0.0/", "a.b.c.d/24", "10.0.0.0.0/24", "fd00::/64", "-1.0.0.0/24"})
-    EXPECT_FALSE(parse_subnet(bad)) << bad;
+                    "10.0.0.0/24x", "10.0.0.0/", "a.b.c.d/24", "10.0.0.0.0/24", "fd00::/126", "-1.0.0.0/24"})
+    EXPECT_FALSE(parse_pod_cidrs(bad)) << bad;
 }
 
 TEST(cni_config, bridge_names_fit_the_kernel_and_stay_different) {

@@ -1,4 +1,5 @@
 #include "net/dns/loopback_address.hpp"
+#include "net/netlink/address.hpp"
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -24,15 +25,15 @@ TEST(loopback_address_test, comes_and_goes_and_twice_is_fine) {
     if (::unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "needs root: makes a network namespace";
     constexpr std::uint32_t address = 0x0a60000a;
     // A namespace that never had an address takes any: it has no table yet to look into.
-    ASSERT_TRUE(add_loopback_address(address + 1));
+    ASSERT_TRUE(netlink::add_loopback_address(address + 1));
     EXPECT_FALSE(can_bind(address));
     for (int i = 0; i < 2; ++i) {
-      auto done = add_loopback_address(address);
+      auto done = netlink::add_loopback_address(address);
       ASSERT_TRUE(done) << done.error();
     }
     EXPECT_TRUE(can_bind(address));
     for (int i = 0; i < 2; ++i) {
-      auto done = remove_loopback_address(address);
+      auto done = release_loopback_address(address, 0);
       ASSERT_TRUE(done) << done.error();
     }
     EXPECT_FALSE(can_bind(address));

@@ -13,7 +13,7 @@ TEST(request, an_answer_of_many_messages_is_read_whole) {
   in_new_network([] {
     ASSERT_TRUE(make_bridge("br", 1, 1500));
     for (std::uint32_t i = 1; i <= 1500; ++i) ASSERT_TRUE(add_address("br", 0x0a000000 + i, 32));
-    std::set<std::uint32_t> seen;
+    std::set<text::ip_address> seen;
     auto all = addresses();
     ASSERT_TRUE(all) << all.error();
     for (auto& a : *all) seen.insert(a.ip);

@@ -6,7 +6,7 @@
 namespace troupe::net::nftables {
 namespace {
 
-TEST(filter_listing, tables_for_ipv4_are_read_but_our_own) {
+TEST(filter_listing, tables_for_ip_are_read_but_our_own) {
   std::string listing;
   for (auto* name : {"ip nat", "ip6 filter", "inet own", "ip troupe_x", "bridge filter", "ip troupe-x-pods"})
     listing += fmt::format("table {} {{ # handle 1\n\tset s {{ # handle 2\n\t\ttype ipv4_addr\n\t}}\n"
@@ -14,10 +14,11 @@ TEST(filter_listing, tables_for_ipv4_are_read_but_our_own) {
                            "\t\taccept # handle 4\n\t}}\n}}\n",
                            name);
   auto found = parse_filter_tables(listing, "x");
-  ASSERT_EQ(found.size(), 2u);
-  EXPECT_EQ(found[1].family, "inet");
-  EXPECT_EQ(found[1].name, "own");
-  auto& chain = found[1].chains.at("c");
+  ASSERT_EQ(found.size(), 3u);
+  EXPECT_EQ(found[1].family, "ip6");
+  EXPECT_EQ(found[2].family, "inet");
+  EXPECT_EQ(found[2].name, "own");
+  auto& chain = found[2].chains.at("c");
   EXPECT_EQ(chain.hook, "forward");
   EXPECT_TRUE(chain.drops);
   EXPECT_EQ(chain.rules.size(), 1u);

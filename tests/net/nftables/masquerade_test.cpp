@@ -20,7 +20,7 @@ TEST(masquerade, names_each_range_once) {
 }
 
 TEST(masquerade, is_removed_whether_it_is_there_or_not) {
-  EXPECT_EQ(no_masquerade("a"), "add table ip troupe-a-pods\ndelete table ip troupe-a-pods\n");
+  EXPECT_EQ(no_masquerade("a", "10.244.0.0/16"), "add table ip troupe-a-pods\ndelete table ip troupe-a-pods\n");
 }
 
 } // namespace

@@ -69,7 +69,7 @@ TEST(commands, one_pod_among_ten_thousand_is_one_element) {
   in_own_network([](nftables::client& kernel) {
     auto rich = rich_layout();
     change all{nullptr, rich, {}, {}};
-    for (ipv4 n = 0; n < 10'000; ++n)
+    for (std::uint32_t n = 0; n < 10'000; ++n)
       all.added[1].push_back({0x0a010000 + n, 0});
     const change one{rich, rich, {{1, {{0x0a020001, 0}}}}, {}};
     EXPECT_EQ(commands(config, one), "add element inet troupe-1-a-policies s1 { 10.2.0.1 }\n");

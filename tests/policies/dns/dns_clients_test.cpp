@@ -14,9 +14,9 @@ TEST(dns_clients, are_pods_members_and_nodes_but_not_the_rest_of_the_lan) {
   members[1].removed = true;
   const auto clients = dns_clients_of({"10.244.0.0/16"}, members, nodes);
   for (const auto* address : {"10.244.0.1", "10.244.255.254", "192.0.2.1", "192.0.2.7"})
-    EXPECT_TRUE(clients.admits(parse_ipv4(address).value_or(0))) << address;
+    EXPECT_TRUE(clients.admits(parse_address(address).value_or(0))) << address;
   for (const auto* address : {"10.245.0.1", "192.0.2.2", "192.0.2.3"})
-    EXPECT_FALSE(clients.admits(parse_ipv4(address).value_or(0))) << address;
+    EXPECT_FALSE(clients.admits(parse_address(address).value_or(0))) << address;
 }
 
 } // namespace

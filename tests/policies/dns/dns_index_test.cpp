@@ -14,7 +14,7 @@ TEST(dns_index_test, a_headless_service_has_its_ready_endpoints_by_host_name_or_
   EXPECT_EQ(s->endpoints[1].host, "db-0");
   EXPECT_EQ(s->endpoints[1].ports->at(0).key, "_http._tcp");
   EXPECT_EQ(s->endpoints[1].ports->at(0).number, 8080);
-  EXPECT_FALSE(s->cluster_ip);
+  EXPECT_TRUE(s->cluster_ips.empty());
 }
 
 TEST(dns_index_test, addresses_of_services_and_headless_endpoints_have_names) {
@@ -25,8 +25,8 @@ TEST(dns_index_test, addresses_of_services_and_headless_endpoints_have_names) {
   slices.put(slice_of(R"([{"addresses":["10.1.0.1"]}])"));
   auto index = make_dns_index("Cluster.Local", services, slices, namespaces);
   EXPECT_EQ(index->names.size(), 2u) << "endpoints of a service with an address have no name of their own";
-  EXPECT_EQ(index->names.at(*parse_ipv4("10.96.0.9")), "web.shop.svc.cluster.local");
-  EXPECT_EQ(index->names.at(*parse_ipv4("10.1.0.2")), "db-0.db.shop.svc.cluster.local");
+  EXPECT_EQ(index->names.at(*parse_address("10.96.0.9")), "web.shop.svc.cluster.local");
+  EXPECT_EQ(index->names.at(*parse_address("10.1.0.2")), "db-0.db.shop.svc.cluster.local");
 }
 
 } // namespace

@@ -104,7 +104,8 @@ class Process:
 class Host:
     """Made by `Hosts`. `data` is a folder of its own, the same inside and outside; it survives `crash`."""
 
-    def __init__(self, hosts, number, name, address, subnet, bare=False):
+    def __init__(self, hosts, number, name, address, subnet, bare=False, other_addresses=()):
+        self.other_addresses = other_addresses
         self.hosts, self.number, self.name, self.address, self.subnet, self.bare = hosts, number, name, address, subnet, bare
         self.folder = os.path.join(hosts.home, name)
         self.data = os.path.join(self.folder, "data")
@@ -115,6 +116,11 @@ class Host:
             self.write_etc("machine-id", f"{number + 1:032x}\n")
             self.write_etc("hostname", name + "\n")
             self.write_etc("resolv.conf", "nameserver 192.0.2.53\n")  # nobody, RFC 5737
+
+    @property
+    def addresses(self):
+        """One for each family of the network."""
+        return [self.address, *self.other_addresses]
 
     def write_etc(self, file, text):
         pathlib.Path(self.folder, "etc", file).write_text(text)
@@ -177,7 +183,7 @@ class Host:
     def connect(self, address, port, seconds=3):
         """A TCP connection from this host to another one."""
         with self.network():
-            s = socket.socket(socket.AF_INET, socket.SOCK_STREAM)
+            s = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_STREAM)
         s.settimeout(seconds)
         try:
             s.connect((address, port))

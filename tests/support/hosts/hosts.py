@@ -16,11 +16,13 @@ class Hosts:
     """`with Hosts(3) as hosts:` three running hosts, `hosts[0]` to `hosts[2]`, and `hosts.outside`, where users sit.
 
     With `subnets=2` they are on both in turn, with a router between. The outside is on the first.
+    With `families=("IPv4", "IPv6")` each has both addresses, and `address` is the first. Faults between subnets need IPv4.
     """
 
     here = pathlib.Path(__file__).resolve().parent
 
-    def __init__(self, count, subnets=1, beside=None):
+    def __init__(self, count, subnets=1, beside=None, families=("IPv4",)):
+        self.families = families
         self.lock, self.hosts = threading.Lock(), []
         self.keeper = subprocess.Popen([sys.executable, "-E", "-s", str(self.here / "keeper.py"), beside or tempfile.gettempdir()],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -28,17 +30,21 @@ class Hosts:
             self.home = self.answer()["home"]
             self.network = Network(self, subnets)
             self.network.start(self.ask({"do": "start", "name": "core", "folder": ""})["pid"])
-            self.outside = Host(self, 250, "outside", address_of(0, 250), 0, bare=True).boot()
+            self.outside = self.new_host(250, "outside", 0, 250, bare=True).boot()
             for n in range(count):
                 self.add(n % subnets)
         except BaseException:
             self.end()
             raise
 
+    def new_host(self, number, name, subnet, host_part, bare=False):
+        address, *others = (address_of(subnet, host_part, family) for family in self.families)
+        return Host(self, number, name, address, subnet, bare, others)
+
     def add(self, subnet=0):
         """One more host, running."""
         number = len(self.hosts) + 1
-        host = Host(self, number, f"host{number}", address_of(subnet, 10 + number), subnet)
+        host = self.new_host(number, f"host{number}", subnet, 10 + number)
         self.hosts.append(host)
         return host.boot()
 

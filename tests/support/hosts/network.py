@@ -10,8 +10,17 @@ import sys
 from .host import HostFailure
 
 
-def address_of(subnet, number):
-    return f"10.77.{subnet}.{number}"
+def address_of(subnet, number, family="IPv4"):
+    return f"fd77:{subnet + 1}::{number}" if family == "IPv6" else f"10.77.{subnet}.{number}"
+
+
+def add_address(address, device):
+    """The command of `ip -batch`."""
+    return f"addr add {address}/64 dev {device} nodad" if ":" in address else f"addr add {address}/24 dev {device}"
+
+
+def host_port(address, port):
+    return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
 
 
 class Network:
@@ -27,8 +36,10 @@ class Network:
         self.core = core
         lines = []
         for n in range(self.subnets):
-            lines += [f"link add br{n} type bridge forward_delay 0 mcast_snooping 0", f"addr add {address_of(n, 1)}/24 dev br{n}",
-                      f"link set br{n} up"]
+            lines += [f"link add br{n} type bridge forward_delay 0 mcast_snooping 0", f"link set br{n} up"]
+            lines += [add_address(address_of(n, 1, family), f"br{n}") for family in self.hosts.families]
+        if "IPv6" in self.hosts.families:
+            self.at(self.core, "sysctl", "net.ipv6.conf.default.accept_dad=0", "net.ipv6.conf.all.forwarding=1")
         self.batch(self.core, lines)
         # The bridges' frames are no business of the router's firewall.
         self.at(self.core, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward; for f in /proc/sys/net/bridge/bridge-nf-call-*; do "
@@ -52,8 +63,10 @@ class Network:
         mac = f"02:77:00:00:{host.subnet:02x}:{host.number:02x}"
         self.batch(self.core, [f"link add {host.port} type veth peer name eth0 address {mac} netns {host.pid}",
                                f"link set {host.port} master br{host.subnet} up"])
-        self.batch(host.pid, [f"addr add {host.address}/24 dev eth0", "link set eth0 up",
-                              f"route add default via {address_of(host.subnet, 1)}"])
+        if "IPv6" in self.hosts.families:  # A tentative link-local address would delay neighbor discovery.
+            self.at(host.pid, "sysctl", "net.ipv6.conf.eth0.accept_dad=0")
+        self.batch(host.pid, [*(add_address(address, "eth0") for address in host.addresses), "link set eth0 up",
+                              *(f"route add default via {address_of(host.subnet, 1, family)}" for family in self.hosts.families)])
         if self.gone or self.lossy:
             self.apply()
 

@@ -107,7 +107,11 @@ void check_node_update(report& out, const json::object& body, const json::object
   for (const auto& [at, address] : objects_in(status_at / "addresses", api::array_at(body, {"status", "addresses"})))
     if (!seen.emplace(api::string_at(address, {"type"}), api::string_at(address, {"address"})).second)
       out.duplicate_shown(at, json::serialize(address));
-  if (has_items(old, {"spec", "podCIDRs"}) && !same_at(body, old, {"spec", "podCIDRs"}))
+  // Unlike Kubernetes, Troupe lets a second family be added, so that a Node survives the change to dual-stack.
+  const auto before = corev1::node(old).spec().pod_cidrs(), now = corev1::node(body).spec().pod_cidrs();
+  const bool adds_family = before.size() == 1 && now.size() == 2 && now[0] == before[0] &&
+                           text::family_of(now[1]) != text::family_of(now[0]);
+  if (!before.empty() && !adds_family && !same_at(body, old, {"spec", "podCIDRs"}))
     out.forbidden(spec_at / "podCIDRs", "node updates may not change podCIDR except from \"\" to valid");
   auto provider = api::string_at(old, {"spec", "providerID"});
   if (!provider.empty() && provider != api::string_at(body, {"spec", "providerID"}))

@@ -99,7 +99,7 @@ TEST_F(proxy_test, waits_until_it_has_seen_everything_and_then_writes_once) {
   auto& to = log->jobs[0].what->added.at(web);
   ASSERT_EQ(to.endpoints.size(), 1u);
   EXPECT_EQ(to.endpoints[0], (net::nftables::endpoint{0x0af40005, 8080}));
-  EXPECT_EQ(log->jobs[0].what->hairpins_added, std::vector<std::uint32_t>{0x0af40005});
+  EXPECT_EQ(log->jobs[0].what->hairpins_added, std::vector<text::ip_address>{0x0af40005});
 }
 
 TEST_F(proxy_test, ignores_slices_that_are_labelled_as_headless) {

@@ -1,12 +1,14 @@
 #include "policies/api/services/reserved_addresses.hpp"
 #include "tests/policies/proxy/services/objects.hpp"
+#include <fmt/format.h>
 
 namespace troupe::policies::services {
 namespace {
 
 TEST(reserved_addresses_test, no_service_captures_them) {
-  reserved_addresses reserved{.ranges = {*parse_span("10.96.0.0/16"), *parse_span("10.244.0.0/16")},
-                              .cluster_ips = {*parse_ipv4("10.200.0.1")},
+  reserved_addresses reserved{.ranges = {parse_span("10.96.0.0/16").value_or(address_span{}),
+                                         parse_span("10.244.0.0/16").value_or(address_span{})},
+                              .cluster_ips = {parse_address("10.200.0.1").value_or(0)},
                               .tcp_ports = {6440}};
   reserved.add_node(*object_of(R"({"metadata": {"annotations": {"troupe.dev/ingress-ports": "80,443"}}, "status": {
     "addresses": [{"address": "192.0.2.2"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})"));
@@ -25,8 +27,8 @@ TEST(reserved_addresses_test, no_service_captures_them) {
   for (auto& [address, port, proto, as_external_ip, as_balancer] : all) {
     const auto spec = R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","ports":[{"protocol":")" + proto +
                       R"(","port":)" + std::to_string(port) + "}]";
-    const routes_view view{"n1", 0, *parse_ipv4("192.0.2.1"), &reserved};
-    auto external = routes_of(*service_of(spec + R"(,"externalIPs":[")" + address + "\"]}"), {}, view);
+    const routes_view view{"n1", 0, parse_address("192.0.2.1").value_or(0), &reserved};
+    auto external = routes_of(*service_of(fmt::format(R"({},"externalIPs":["{}"]}})", spec, address)), {}, view);
     auto balanced =
         routes_of(*service_of(spec + "}", R"({"loadBalancer":{"ingress":[{"ip":")" + address + "\"}]}}"), {}, view);
     EXPECT_EQ(external.routes.size(), as_external_ip ? 2u : 1u) << address << ':' << port;

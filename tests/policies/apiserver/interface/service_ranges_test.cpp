@@ -13,11 +13,14 @@ TEST(service_ranges, addresses_come_from_ready_ranges_and_are_nobody_elses) {
       object_of(R"({"spec":{"cidrs":["fd00::/112","10.3.0.0/30"]}})")};
   service_allocations held;
   hold_address(held, *object_of(R"({"metadata":{"name":"10.3.0.1"}})"));
+  for (const auto* address : {"10.4.0.1", "10.4.0.2"}) // The default range is full.
+    hold_address(held, *object_of(R"({"metadata":{"name":")" + std::string(address) + "\"}}"));
   auto given = [&](std::string_view wanted) -> std::string {
     api::json::object body;
     api::set_at(body, {"spec", "clusterIP"}, api::json::value(wanted));
-    auto done = allocate_in_ranges(body, nullptr, held, {}, ranges, [] { return std::uint64_t{0}; });
-    if (!done || !*done) return done ? "refused" : "in no range";
+    const auto network = with_ranges({.cidrs = {{0x0a040000, 30}}}, ranges);
+    const auto done = allocate_service(body, nullptr, held, network, [] { return std::uint64_t{0}; });
+    if (!done) return done.error().message.find("valid range") == std::string::npos ? "refused" : "in no range";
     held.add(body);
     return std::string(api::string_at(body, {"spec", "clusterIP"}));
   };

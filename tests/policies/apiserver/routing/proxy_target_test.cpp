@@ -36,8 +36,8 @@ TEST(proxy_target, of_a_pod_is_its_address_and_its_first_port) {
 }
 
 TEST(proxy_target, is_never_the_server_itself) {
-  for (auto ip :
-       {"", "127.0.0.1", "169.254.0.1", "0.0.0.0", "224.0.0.1", "255.255.255.255", "x", "10.0.0", "10.0.0.1x"}) {
+  for (auto ip : {"", "127.0.0.1", "169.254.0.1", "0.0.0.0", "224.0.0.1", "255.255.255.255", "x", "10.0.0", "10.0.0.1x",
+                  "::", "::1", "::ffff:127.0.0.1", "fe80::1", "ff02::1"}) {
     auto pod = object((R"({"spec":{},"status":{"podIP":")" + std::string(ip) + "\"}}").c_str());
     EXPECT_EQ(text_of(proxy_address_of_pod(*pod, {"", "p", ""})), "400 address not allowed") << ip;
   }

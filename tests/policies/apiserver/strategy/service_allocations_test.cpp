@@ -6,8 +6,8 @@ namespace troupe::policies::strategy {
 TEST(service_allocations, networks_have_a_base_and_a_prefix) {
   auto network = service_network::parse("10.96.3.4/12");
   ASSERT_TRUE(network);
-  EXPECT_EQ(network->cidr(), "10.96.0.0/12");
-  for (auto text : {"", "10.96.0.0", "10.96.0.0/", "10.96.0.0/7", "10.96.0.0/31", "x/12", "::/64"})
+  EXPECT_EQ(to_text(network->cidrs.at(0)), "10.96.0.0/12");
+  for (auto text : {"", "10.96.0.0", "10.96.0.0/", "10.96.0.0/7", "10.96.0.0/31", "x/12", "fd00::/63"})
     EXPECT_FALSE(service_network::parse(text)) << text;
 }
 

@@ -123,6 +123,12 @@ TEST(service_allocator, an_update_keeps_what_it_leaves_out) {
   EXPECT_EQ(a.allocate(on_nodes, &old)["spec"], old["spec"]);
 }
 
+TEST(service_allocator, an_update_without_an_address_keeps_a_service_headless) {
+  allocator a;
+  const auto old = a.allocate(R"({"metadata":{"name":"s"},"spec":{"type":"ClusterIP","clusterIP":"None"}})");
+  EXPECT_EQ(at(a.allocate(plain, &old), {"spec", "clusterIPs"}), R"(["None"])");
+}
+
 TEST(service_allocator, a_change_of_type_releases_what_is_not_needed) {
   allocator a;
   auto old = a.allocate(on_nodes);

@@ -36,7 +36,7 @@ TEST(identity, what_is_not_whole_is_refused_with_the_reason) {
     EXPECT_EQ(read.error(), "its cluster description is incomplete") << each.name;
   }
   EXPECT_FALSE(decode_cluster_identity("[]").has_value());
-  EXPECT_NE(decode_cluster_identity(R"({"format":2})").error().find("in format 2"), std::string::npos);
+  EXPECT_NE(decode_cluster_identity(R"({"format":3})").error().find("in format 3"), std::string::npos);
 }
 
 } // namespace

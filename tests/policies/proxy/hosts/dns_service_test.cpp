@@ -20,8 +20,8 @@ struct dns_service_test : sample_cluster {
   /// Returns where the proxy of a machine sends queries.
   std::string targets(int machine = 99, bool local_dns = false) {
     publish();
-    const auto dns_address = services::parse_ipv4("10.96.0.10").value_or(0);
-    const auto own = services::parse_ipv4("192.0.2." + std::to_string(machine)).value_or(0);
+    const auto dns_address = services::parse_address("10.96.0.10").value_or(0);
+    const auto own = services::parse_address("192.0.2." + std::to_string(machine)).value_or(0);
     const auto planned =
         services::routes_of(*service, slices.in_namespace("kube-system"), {"", dns_address, own, nullptr, local_dns});
     const auto found = planned.routes.find({services::protocol::udp, services::client::any, dns_address, 53});

@@ -12,10 +12,10 @@ TEST(peer, has_nothing_but_labels_address_and_named_ports) {
     "initContainers": [{"ports": [{"name": "private", "containerPort": 2}]},
       {"restartPolicy": "Always", "ports": [{"name": "side", "containerPort": 3}]}]},
     "status": {"podIP": "10.0.0.1", "message": "private"}})");
-  auto peer = api::object::make(peer_of(*whole).value());
+  auto peer = api::object::make(peer_of(*whole).value_or(api::json::object()));
   EXPECT_EQ(peer->encoded()->find("private"), std::string::npos) << *peer->encoded();
   EXPECT_EQ(peer->labels(), whole->labels());
-  EXPECT_EQ(address_of(*peer), ip("10.0.0.1"));
+  EXPECT_EQ(addresses_of(*peer), std::vector<ip_address>{ip("10.0.0.1")});
   const port_numbers expected{{{"dns", protocol::udp}, {53}}, {{"side", protocol::tcp}, {3}}};
   EXPECT_EQ(named_ports_of(*peer), expected);
 }

@@ -36,7 +36,7 @@ struct row {
 TEST(routes_test, a_service_that_the_nodes_serve_goes_to_this_one_at_its_node_port) {
   auto service = object_of(R"({"metadata": {"labels": {"troupe.dev/served-by-nodes": "true"}},
     "spec": {"clusterIP": "10.96.0.9", "ports": [{"port": 80, "nodePort": 30080}]}})");
-  EXPECT_EQ(text_of(routes_of(*service, {}, {"n1", 0, *parse_ipv4("192.0.2.1")})),
+  EXPECT_EQ(text_of(routes_of(*service, {}, {"n1", 0, *parse_address("192.0.2.1")})),
             "tcp node:30080 -> 192.0.2.1:30080 masquerade\ntcp 10.96.0.9:80 -> 192.0.2.1:30080\n");
 }
 
@@ -110,7 +110,8 @@ TEST(routes_test, each_kind_of_service_has_its_rules) {
        .expected = "tcp 10.96.0.10:53 -> 10.1.0.1:8080 10.1.1.1:8080\n"},
   };
   for (auto& r : rows) {
-    auto found = routes_of(*service_of(r.spec, r.status), {slice_of(r.endpoints)}, {"n1", *parse_ipv4("10.96.0.10")});
+    auto found =
+        routes_of(*service_of(r.spec, r.status), {slice_of(r.endpoints)}, {"n1", *parse_address("10.96.0.10")});
     EXPECT_EQ(text_of(found), r.expected) << r.name;
   }
 }
@@ -148,7 +149,7 @@ TEST(routes_test, ports_times_endpoints_is_bounded_and_nodes_use_different_endpo
 TEST(routes_test, endpoints_of_the_node_may_reach_themselves) {
   auto found =
       routes_of(*service_of(R"({"clusterIP":"10.96.0.9","ports":[{"port":80}]})"), {slice_of(two_nodes)}, {"n1", 0});
-  EXPECT_EQ(found.hairpins, std::set<ipv4>{*parse_ipv4("10.1.0.1")});
+  EXPECT_EQ(found.hairpins, std::set<ip_address>{*parse_address("10.1.0.1")});
 }
 
 TEST(routes_test, a_service_of_another_proxy_is_left_alone) {
@@ -156,6 +157,19 @@ TEST(routes_test, a_service_of_another_proxy_is_left_alone) {
     "labels":{"service.kubernetes.io/service-proxy-name":"x"}},
     "spec":{"clusterIP":"10.96.0.9","ports":[{"port":80}]}})");
   EXPECT_TRUE(routes_of(*service, {slice_of(two_nodes)}, {"n1", 0}).routes.empty());
+}
+
+TEST(routes_test, a_dual_stack_service_keeps_its_families_apart) {
+  const auto service = service_of(R"({"type":"NodePort","clusterIP":"fd00::9","clusterIPs":["fd00::9","10.96.0.9"],
+    "externalIPs":["2001:db8::7"],"ports":[{"port":80,"nodePort":30080}]})");
+  auto ipv6 = slice_of(R"([{"addresses":["fd01::1"]}])")->body();
+  ipv6["addressType"] = "IPv6";
+  EXPECT_EQ(text_of(routes_of(*service, {slice_of(far_away), api::object::make(ipv6)}, {"n1"})),
+            "tcp node:30080 -> 10.1.1.1:8080 masquerade\n"
+            "tcp 10.96.0.9:80 -> 10.1.1.1:8080\n"
+            "tcp :::30080 -> fd01::1:8080 masquerade\n"
+            "tcp 2001:db8::7:80 -> fd01::1:8080 masquerade\n"
+            "tcp fd00::9:80 -> fd01::1:8080\n");
 }
 
 } // namespace

@@ -21,7 +21,9 @@ TEST(subnet, is_read_as_kubernetes_writes_it) {
     {"negative", "10.244.1.0/-1", false},
     {"a length with a leading zero", "10.244.1.0/024", false},
     {"words behind it", "10.244.1.0/24 ", false},
-    {"another family", "fd00::/64", false},
+    {"IPv6", "fd00::/64", true},
+    {"IPv6 with host bits", "fd00::1/64", false},
+    {"IPv6, too long", "fd00::/129", false},
     {"a bad address", "10.244.1/24", false},
     {"nothing", "", false},
   };
@@ -46,6 +48,8 @@ TEST(subnet, knows_what_is_inside) {
   EXPECT_FALSE(node.overlaps(*parse_subnet("10.244.2.0/24")));
   EXPECT_EQ(node.first_host(), 0x0af40101u);
   EXPECT_EQ(one.first_host(), 0x0af40100u);
+  EXPECT_FALSE(all.overlaps(*parse_subnet("::/0")));
+  EXPECT_EQ(parse_subnet("fd00::/63")->last().to_string(), "fd00::1:ffff:ffff:ffff:ffff");
   EXPECT_EQ(subnet_of(0x0af40163, 24), node);
   EXPECT_EQ(subnet_of(0x0af40163, 0), all);
 }

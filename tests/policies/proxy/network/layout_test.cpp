@@ -4,7 +4,7 @@
 namespace troupe::policies::network {
 namespace {
 
-constexpr ipv4 ip_a = 0xc0a80101, ip_b = 0xc0a80102, ip_c = 0xc6336402; // 192.168.1.1, .2 and 198.51.100.2
+constexpr ip_address ip_a = 0xc0a80101, ip_b = 0xc0a80102, ip_c = 0xc6336402; // 192.168.1.1, .2 and 198.51.100.2
 const subnet pods_a{0x0af40100, 24}, pods_b{0x0af40200, 24}, pods_c{0x0af40300, 24}, services{0x0a600000, 16},
   anywhere{0, 0};
 
@@ -82,7 +82,7 @@ TEST(layout, what_one_end_of_the_tunnel_is_the_other_end_knows) {
   ASSERT_TRUE(at_a.device && at_c.device);
   EXPECT_EQ(at_a.device->number, at_c.device->number) << "whatever the instances are called";
   EXPECT_EQ(at_a.device->port, 8472);
-  EXPECT_EQ(at_c.peers.begin()->address, at_a.device->address);
+  EXPECT_EQ(at_c.peers.begin()->address, *at_a.device->addresses.begin());
   EXPECT_EQ(at_c.peers.begin()->hardware, at_a.device->hardware);
   EXPECT_EQ(at_c.peers.begin()->node, at_a.device->local);
   EXPECT_EQ(at_a.device->mtu, 1450u);
@@ -131,6 +131,27 @@ TEST(layout, a_tiny_link_does_not_turn_the_mtu_over) {
   auto on = machine();
   on.interfaces[0].mtu = 40;
   EXPECT_EQ(plan_layout(cluster({c}), on).wanted.device->mtu, 68u);
+}
+
+TEST(layout, each_family_takes_its_own_way) {
+  const auto cidr = [](const char* text) { return parse_subnet(text).value(); };
+  const auto own = cidr("2001:db8::1/128").base;
+  auto view = cluster({b, {"d", ip_b, pods_c}});
+  view.secondary = {cidr("fd00::/56"), cidr("fd01::/112")};
+  view.self.secondary = {own, cidr("fd00:0:0:1::/64")};
+  view.nodes[0].secondary = {own.plus(1), cidr("fd00:0:0:2::/64")};
+  view.nodes[1].secondary = {{}, cidr("fd00:0:0:3::/64")}; // This node has no IPv6 address.
+  auto on = machine();
+  on.interfaces[0].addresses.push_back({own, 128});
+  on.foreign.push_back(cidr("2001:db8::/64"));
+  const auto wanted = plan_layout(view, on).wanted;
+  const auto next_hop = cidr("fe80::274:c0a8:102/128").base;
+  EXPECT_EQ(wanted.routes, (std::set<route>{direct_b,
+                                            {pods_c, ip_b, "eth0", {}},
+                                            {cidr("fd00:0:0:2::/64"), own.plus(1), "eth0", {}},
+                                            {cidr("fd00:0:0:3::/64"), next_hop, "tr-x-v", {}},
+                                            {cidr("fd01::/112"), {}, "eth0", own}}));
+  EXPECT_EQ(wanted.peers, (std::set<peer>{{next_hop, peer_b.hardware, ip_b}}));
 }
 
 } // namespace

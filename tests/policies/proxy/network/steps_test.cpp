@@ -8,7 +8,7 @@ namespace {
 
 const subnet pods_b{0x0af40200, 24}, pods_c{0x0af40300, 24};
 const tunnel device{
-  .name = "tr-x-v", .number = 7, .port = 8472, .local = 1, .address = 2, .hardware = {2}, .mtu = 1450};
+  .name = "tr-x-v", .number = 7, .port = 8472, .local = 1, .addresses = {2}, .hardware = {2}, .mtu = 1450};
 const peer b{0x0af40201, {2, 1}, 10}, b_moved{0x0af40201, {2, 2}, 11}, c{0x0af40301, {2, 3}, 12};
 const route direct_b{pods_b, 10, "eth0", 0}, tunnel_b{pods_b, 0x0af40201, "tr-x-v", 0},
   tunnel_c{pods_c, 0x0af40301, "tr-x-v", 0};
@@ -82,13 +82,13 @@ TEST(steps, from_any_layout_to_any_other_can_all_be_done) {
   auto draw = [&] {
     layout out;
     if (random() % 3) out.device = random() % 2 ? device : changed();
-    for (ipv4 i = 1; i <= 5; ++i) {
+    for (std::uint32_t i = 1; i <= 5; ++i) {
       subnet to{i << 8, 24};
       auto how = random() % 4;
-      if (how == 0) out.routes.insert({to, ipv4(100 + random() % 2), "eth0", 0});
+      if (how == 0) out.routes.insert({to, ip_address(100 + random() % 2), "eth0", 0});
       if (how == 1 && out.device) {
         out.routes.insert({to, i, "tr-x-v", 0});
-        out.peers.insert({i, {2, std::uint8_t(i)}, ipv4(50 + random() % 2)});
+        out.peers.insert({i, {2, std::uint8_t(i)}, ip_address(50 + random() % 2)});
       }
     }
     return out;

@@ -6,7 +6,7 @@
 
 namespace troupe::policies::network_policy {
 
-inline services::ipv4 ip(std::string_view text) { return services::parse_ipv4(text).value(); }
+inline services::ip_address ip(std::string_view text) { return services::parse_address(text).value_or(0); }
 
 /// Has the label "app", and a port "http".
 inline api::object_ptr pod(std::string_view ns, std::string_view name, std::string_view app, std::string_view address,

@@ -36,7 +36,7 @@ struct filtering_node {
               protocol transport = protocol::tcp) {
     auto found = table->pods.find(ip(own));
     if (found == table->pods.end()) return !table->closed[way];
-    auto within = [](const std::vector<range>& all, std::uint32_t n) {
+    auto within = [](const auto& all, auto n) {
       return all.empty() || std::ranges::any_of(all, [&](auto& r) { return r.first <= n && n <= r.last; });
     };
     for (auto id : found->second[way])

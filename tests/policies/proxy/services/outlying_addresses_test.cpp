@@ -11,7 +11,7 @@ TEST(outlying_addresses, are_the_cluster_ips_beyond_the_own_range) {
     api::set_at(body, {"spec", "clusterIP"}, address);
     found.set({"n", address}, api::object::make(std::move(body)).get());
   }
-  EXPECT_EQ(found.all(), std::set<ipv4>{0x0a610001});
+  EXPECT_EQ(found.all(), std::set<ip_address>{0x0a610001});
   found.set({"n", "10.97.0.1"}, nullptr);
   EXPECT_TRUE(found.all().empty());
 }

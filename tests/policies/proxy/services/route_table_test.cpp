@@ -6,7 +6,7 @@ namespace {
 
 const frontend web{protocol::tcp, client::any, 0x0a600009, 80}, dns{protocol::udp, client::any, 0x0a60000a, 53};
 
-service_routes to(const frontend& f, std::vector<endpoint> endpoints, std::set<ipv4> hairpins = {}) {
+service_routes to(const frontend& f, std::vector<endpoint> endpoints, std::set<ip_address> hairpins = {}) {
   return {{{f, {std::move(endpoints)}}}, std::move(hairpins)};
 }
 
@@ -50,11 +50,11 @@ TEST(route_table_test, a_hairpin_stays_as_long_as_one_service_needs_it) {
   route_table t;
   t.replace({"a", "web"}, to(web, {{1, 80}}, {1}));
   t.replace({"a", "dns"}, to(dns, {{1, 53}}, {1}));
-  EXPECT_EQ(t.take().hairpins_added, std::vector<ipv4>{1});
+  EXPECT_EQ(t.take().hairpins_added, std::vector<ip_address>{1});
   t.replace({"a", "web"}, {});
   EXPECT_TRUE(t.take().hairpins_removed.empty());
   t.replace({"a", "dns"}, {});
-  EXPECT_EQ(t.take().hairpins_removed, std::vector<ipv4>{1});
+  EXPECT_EQ(t.take().hairpins_removed, std::vector<ip_address>{1});
 }
 
 TEST(route_table_test, gives_everything_to_a_kernel_that_knows_nothing) {

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 /// Four nodes, whose names and keys are their IDs. Node 2 is the control plane.
 struct wireguard_mesh : testing::Test {
   wireguard_mesh() {
-    for (ipv4 id = 1; id <= 4; ++id) {
+    for (std::uint32_t id = 1; id <= 4; ++id) {
       const auto name = std::to_string(id);
       members[id] = {name, {0x0af40000 + (id << 8), 24}, 0x0a000000 + id, 0, id == 2, true, {name}};
       devices[id].public_key = name;
