@@ -5,6 +5,16 @@
 
 namespace troupe::tools {
 
+namespace {
+
+#ifdef __aarch64__
+constexpr const char* platform = "linux/arm64";
+#else
+constexpr const char* platform = "linux/amd64";
+#endif
+
+} // namespace
+
 std::string program_version() { return TROUPE_VERSION; }
 
 std::string version_document() {
@@ -20,16 +30,16 @@ std::string version_document() {
                                                 {"buildDate", "1970-01-01T00:00:00Z"},
                                                 {"goVersion", "none"},
                                                 {"compiler", "gcc"},
-                                                {"platform", "linux/amd64"}});
+                                                {"platform", platform}});
 }
 
 std::string build_info() {
   return fmt::format("# HELP kubernetes_build_info [ALPHA] A metric with a constant '1' value labeled by major, minor, "
                      "git version and platform from which Kubernetes was built, and platform on which it is running.\n"
                      "# TYPE kubernetes_build_info gauge\nkubernetes_build_info{{git_version=\"{}\",major=\"{}\","
-                     "minor=\"{}\",platform=\"linux/amd64\"}} 1\n",
+                     "minor=\"{}\",platform=\"{}\"}} 1\n",
                      TROUPE_KUBERNETES_VERSION "+troupe-" TROUPE_VERSION, TROUPE_KUBERNETES_MAJOR,
-                     TROUPE_KUBERNETES_MINOR);
+                     TROUPE_KUBERNETES_MINOR, platform);
 }
 
 } // namespace troupe::tools
