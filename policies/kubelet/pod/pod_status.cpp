@@ -91,8 +91,9 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
   else if (r.previous)
     set_terminated(last_state, *r.previous, runtime);
   if (shown && shown->state == run_state::created && r.previous) shown = &*r.previous;
-  bool done_init = container.kind == container_kind::init && r.exited() && r.current->exit_code == 0;
-  out.set_ready(done_init || (r.running() && r.ready)).set_restart_count(r.current ? r.current->attempt : 0);
+  const bool is_init = container.kind == container_kind::init;
+  const bool ready = is_init ? r.exited() && r.current->exit_code == 0 : r.running() && r.ready;
+  out.set_ready(ready).set_restart_count(r.current ? r.current->attempt : 0);
   out.set_image(container.spec.image()).set_image_id(shown ? shown->image_id : std::string());
   if (shown && !shown->id.empty()) out.set_container_id(full_id(runtime, shown->id));
   out.set_started(r.running() && r.started);

@@ -46,13 +46,16 @@ TEST(pod_status, a_crash_that_waits_shows_its_end_as_the_last_state) {
   EXPECT_EQ(api::int_at(s, {"restartCount"}), 1);
 }
 
-TEST(pod_status, a_finished_init_container_is_ready) {
+TEST(pod_status, an_init_container_is_ready_only_when_it_has_finished) {
   auto pod = make_pod(R"({"initContainers":[{"name":"i","image":"x"}],"containers":[{"name":"app","image":"i"}]})");
   container_record r;
   r.current = ran(0, 0);
   auto s = container_status(*pod, container_named(*pod, "i"), r);
   EXPECT_TRUE(api::bool_at(s, {"ready"}));
   EXPECT_EQ(api::string_at(s, {"state", "terminated", "reason"}), "Completed");
+  r.current = runs(0);
+  r.started = r.ready = true;
+  EXPECT_FALSE(api::bool_at(container_status(*pod, container_named(*pod, "i"), r), {"ready"}));
 }
 
 TEST(pod_status, lists_are_sorted_and_addresses_shown) {
