@@ -154,7 +154,7 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
   if (auto& c = ctx->config; (path == "/logs" || path.starts_with("/logs/")) && c.disk && !c.node_logs_dir.empty())
     return self->delegate(c.disk, logs_atom::value, c.node_logs_dir, std::string(path.substr(sizeof "/logs" - 1)));
   if (path == "/configz") return json_page(configuration(ctx->config));
-  if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor")
+  if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners")
     return self->delegate(ctx->meter, read_atom::value, std::string(path) + target.substr(query));
   return text_page(404, "404 page not found\n");
 }

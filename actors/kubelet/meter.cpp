@@ -27,6 +27,13 @@ void add_up(measures::machine_usage& m, const measures::usage& u) {
   m.now.rss_bytes += u.rss_bytes;
   m.now.processes += u.processes;
 }
+
+std::string listeners_page(const measures::node_stats& node) {
+  api::json::object by_uid;
+  for (const auto& pod : node.pods)
+    if (pod.listeners) by_uid[pod.uid] = api::json::array(pod.listeners->begin(), pod.listeners->end());
+  return api::json::serialize(by_uid);
+}
 } // namespace
 
 std::int64_t meter_state::steady_us() const {
@@ -51,7 +58,7 @@ task<> meter_state::collect() {
     clock_was_set();
     const auto used = co_await self->request(config.runtime.pods, config.runtime_timeout, stats_atom::value, wanted);
     result = assemble(*all, *used);
-    if (wanted == detail::all) {
+    if (wanted >= detail::all) {
       co_await add_images(*result);
       co_await add_volumes(*result);
     }
@@ -140,6 +147,7 @@ std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inven
       p.cpu = rates.of(u.sandbox);
       p.whole = u.now;
       p.interfaces = u.interfaces;
+      if (u.has_listeners) p.listeners = u.listeners;
       continue;
     }
     auto found = containers.find(u.id);
@@ -196,6 +204,10 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
   } else if (path == "/metrics/resource") {
     write = measures::resource_page;
     wanted = detail::resources;
+  } else if (path == "/listeners") {
+    type = "application/json";
+    write = listeners_page;
+    wanted = detail::listeners;
   } else if (path == "/metrics") {
     write = measures::volumes_page;
   } else {

@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "policies/runtime/interface/control_group.hpp"
+#include "policies/runtime/interface/listeners.hpp"
 #include <ctime>
 #include <fmt/format.h>
 #include <map>
@@ -41,9 +42,16 @@ std::vector<container_usage> usage_of(const cgroups& groups, const environment& 
   for (auto& s : sandboxes) {
     add({}, s.status.id, s.cgroup, wanted == detail::resources ? detail::cpu : wanted);
     auto member = members.find(s.status.id);
-    if (wanted != detail::all || s.status.config.host_network || member == members.end()) continue;
-    out.back().interfaces =
-        policies::metrics::parse_interfaces(files::read(fmt::format("/proc/{}/net/dev", member->second)).value_or(""));
+    if (wanted < detail::all || s.status.config.host_network || member == members.end()) continue;
+    const auto table = [&](std::string_view name) {
+      return files::read(fmt::format("/proc/{}/net/{}", member->second, name)).value_or("");
+    };
+    out.back().interfaces = policies::metrics::parse_interfaces(table("dev"));
+    if (wanted < detail::listeners) continue;
+    const auto sockets = table("tcp") + table("tcp6");
+    // A sandboxed runtime has a network stack of its own.
+    out.back().has_listeners = !sockets.empty() && s.status.config.handler.empty();
+    out.back().listeners = policies::metrics::parse_listeners(sockets);
   }
   return out;
 }

@@ -86,6 +86,8 @@ struct container_usage {
   usage now;
   std::vector<policies::metrics::interface_usage> interfaces; ///< of a pod with a network of its own
   std::int64_t ran_us = 0; ///< since its start, by a clock that nobody sets; 0: nobody knows
+  bool has_listeners = false; ///< Whether `listeners` was read
+  std::vector<std::string> listeners = {};
 };
 
 /// A session on a container or sandbox. `what.container` and `what.pod` are for texts only.

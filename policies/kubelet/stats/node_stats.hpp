@@ -30,7 +30,8 @@ struct pod_stats {
   std::optional<usage> whole;              ///< of the pod's own group, if it was asked for
   std::optional<cpu_rates::rate> cpu;
   std::vector<interface_usage> interfaces; ///< none with the node's network
-  std::vector<volume_stats> volumes;       ///< of claims, if they were asked for
+  std::optional<std::vector<std::string>> listeners = {};
+  std::vector<volume_stats> volumes; ///< of claims, if they were asked for
 };
 
 /// Everything that one node measured at one time.

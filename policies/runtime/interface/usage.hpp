@@ -52,6 +52,7 @@ enum class detail : std::uint8_t {
   cpu = 0,       ///< CPU time alone
   resources = 1, ///< and memory of containers
   all = 2,       ///< and processes, throttling, pressure and networks, of pods as well
+  listeners = 3, ///< and the TCP addresses that pods listen on
 };
 
 } // namespace troupe::policies::metrics
