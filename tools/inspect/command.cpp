@@ -97,6 +97,27 @@ CLI::App* add_object(CLI::App& to, const settings_ptr& s, const std::string& nam
   return c;
 }
 
+CLI::App* add_why(CLI::App& to, const settings_ptr& s) {
+  auto* c = add_object(to, s, "why", "Find the cause of a problem with an object, a namespace or a connection",
+                       "  troupe inspect why deploy/web -n shop\n  troupe inspect why -n shop --exit-code\n"
+                       "  troupe inspect why -A -o json\n  troupe inspect why --from deploy/web --to svc/db:5432");
+  auto* object = c->get_option("object")->required(false);
+  object->description("Object as TYPE/NAME, such as pod/web-1 (default: all objects of the namespace)");
+  auto* all =
+      c->add_flag("-A,--all-namespaces", s->all_namespaces, "Examine all objects of the cluster")->excludes(object);
+  c->add_flag("--exit-code", s->exit_code, "Exit with status 3 if a problem is found");
+  auto* from =
+      c->add_option("--from", s->from, "Client of a connection: a pod or workload as TYPE/NAME")->excludes(object, all);
+  from->needs(
+      c->add_option("--to", s->to, "Destination of the connection: a Service, pod or workload as TYPE/NAME[:PORT]")
+          ->needs(from));
+  c->add_option("--to-namespace", s->to_namespace, "Namespace of the destination (default: that of the client)")
+      ->needs(from);
+  add_with_default(*c, "--protocol", s->protocol, "Protocol of the connection",
+                   CLI::IsMember({"TCP", "UDP", "SCTP"}, CLI::ignore_case));
+  return c;
+}
+
 } // namespace
 
 command_runner declare(CLI::App& app) {
@@ -138,10 +159,7 @@ command_runner declare(CLI::App& app) {
                        "  troupe inspect snapshot\n  troupe inspect snapshot --shard 1 --node host2");
   add_with_default(*snapshot, "--shard", s->shard, "Shard number");
   add_node(snapshot, s);
-  auto* why =
-      add_object(*inspect, s, "why", "Explain why a pod is pending, a deletion is stuck or a rollout does not finish",
-                 "  troupe inspect why pod/web-1\n  troupe inspect why deploy/web -n shop\n"
-                 "  troupe inspect why namespace/old -o json");
+  auto* why = add_why(*inspect, s);
   auto* follow = add_object(*inspect, s, "follow", "Show a timeline of an object's path through the components",
                             "  troupe inspect follow pod/web-1\n  troupe inspect follow deploy/web -o jsonl");
   return [=]() -> std::optional<int> {

@@ -19,6 +19,8 @@ struct inspect_settings {
   std::uint32_t rounds = 0;        ///< of `top`; 0: until it is ended
   std::uint64_t actor = 0;
   std::string object, ns;
+  std::string from, to, to_namespace, protocol = "TCP"; ///< Of a connection
+  bool all_namespaces = false, exit_code = false;
   std::string level;               ///< of logs
   std::string role, type;          ///< of traced messages
   std::uint32_t limit = 1'000;     ///< of messages per second, on each node

@@ -1,8 +1,9 @@
 #include "actors/diagnostics/inspector/asked.hpp"
 #include "actors/framework/base/error.hpp"
-#include "policies/diagnostics/inspector/checks.hpp"
+#include "policies/diagnostics/why/checks.hpp"
 #include "policies/diagnostics/inspector/follow.hpp"
-#include "policies/diagnostics/inspector/gather.hpp"
+#include "policies/diagnostics/why/advice.hpp"
+#include "policies/diagnostics/why/gather.hpp"
 
 // Questions about objects of the API: they are read as the asker.
 namespace troupe::actors::inspector {
@@ -43,25 +44,28 @@ api::status status_of(const inspection::read_error& e) {
 struct inspector_state::inquiry {
   apiserver::http_exchange_ptr x;
   apiserver::user who;
-  inspection::target of;
-  std::string ns;
+  std::string object, ns;
   bool way = false;
-  inspection::notebook notes = {};
+  inspection::target of = {};
+  inspection::notebook notes = inspection::notebook();
   std::size_t missing = 0; ///< answers of this round
   tl::expected<inspection::evidence, inspection::read_error> found = {};
 };
 
 void inspector_state::serve_object(const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool way) {
   const auto query = net::http::parse_query(x->request.query);
-  auto of = inspection::find_target(net::http::first(query, "object"));
-  if (!of) return refuse(*x, api::bad_request(of.error()));
-  std::string ns(net::http::first(query, "namespace"));
-  go_on(std::make_shared<inquiry>(inquiry{x, who, *of, ns.empty() ? "default" : std::move(ns), way}));
+  std::string object(net::http::first(query, "object")), ns(net::http::first(query, "namespace"));
+  go_on(std::make_shared<inquiry>(inquiry{x, who, std::move(object), ns.empty() ? "default" : std::move(ns), way}));
 }
 
 void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
-  i->found = inspection::gather(i->of, i->ns, i->notes);
+  const auto of = inspection::resolve_target(i->object, i->notes);
+  if (of) {
+    i->of = *of;
+    i->found = inspection::gather(i->of, i->ns, i->notes);
+  }
   auto gaps = i->notes.take_gaps();
+  if (gaps.empty() && !of) return refuse(*i->x, status_of(of.error()));
   if (gaps.empty()) return i->way ? tell_way(i) : tell_reasons(*i);
   if (!has_api_server())
     return refuse(*i->x, api::service_unavailable("there is no API server in this process: use a node that has one"));
@@ -90,15 +94,20 @@ void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
 void inspector_state::tell_reasons(const inquiry& i) {
   if (!i.found) return refuse(*i.x, status_of(i.found.error()));
   json::array out;
-  const auto reasons = inspection::why(*i.found);
-  for (auto& r : reasons)
-    out.push_back(json::object{{"object", r.object}, {"reason", r.code}, {"message", r.text}});
+  const auto reasons = inspection::why(*i.found, config.env ? config.env->now() : api::time_point());
+  const auto* cause = inspection::root_cause(reasons);
+  for (auto& r : reasons) {
+    auto entry = document(r);
+    entry["rootCause"] = &r == cause;
+    out.push_back(std::move(entry));
+  }
   const auto scope = inspection::scope_of_checks(i.found->object);
   respond(*i.x, 200,
           {{"object", inspection::name_of(i.found->object)},
            {"reasons", std::move(out)},
            {"checked", scope.checked},
            {"notChecked", scope.not_checked},
+           {"unreadable", json::array(i.found->unreadable.begin(), i.found->unreadable.end())},
            {"healthy", scope.has_rules && inspection::settled(i.found->object) && reasons.empty()}});
 }
 

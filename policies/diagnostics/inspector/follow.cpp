@@ -1,6 +1,6 @@
 #include "policies/diagnostics/inspector/follow.hpp"
 #include "policies/diagnostics/inspector/hops.hpp"
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/why/why.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/diagnostics/inspector/table.hpp"
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/why/why.hpp"
 
 /// What the nodes' samples show about the placement of components.
 namespace troupe::policies::inspection {

@@ -6,36 +6,30 @@
 
 namespace troupe::policies::inspection {
 
-namespace {
-
-namespace schema = policies::schema;
-
-/// Accepts NAME, NAME.GROUP and NAME.VERSION.GROUP, as kubectl does.
-bool called(const schema::descriptor& type, std::string_view text) {
+bool is_called(const schema::descriptor& type, std::string_view text) {
   const auto name = text.substr(0, text.find('.'));
-  if (name.size() < text.size()) {
-    const auto group = text.substr(name.size() + 1);
-    if (group != type.gvk.group && group != type.gvk.version + "." + type.gvk.group) return false;
-  }
-  return name == type.resource.resource || name == type.singular || name == text::lower(type.gvk.kind) ||
-         std::find(type.short_names.begin(), type.short_names.end(), name) != type.short_names.end();
+  const auto is_name = [name](std::string_view own) { return text::iequals(own, name); };
+  if (!is_name(type.resource.resource) && !is_name(type.singular) && !is_name(type.gvk.kind) &&
+      std::ranges::none_of(type.short_names, is_name))
+    return false;
+  if (name.size() == text.size()) return true;
+  const auto group = text::lower(text.substr(name.size() + 1));
+  return group == type.gvk.group || group == type.gvk.version + "." + type.gvk.group;
 }
 
-} // namespace
-
 const schema::descriptor* find_type(std::string_view text) {
-  auto name = text::lower(text);
   for (auto& type : schema::registry::builtin().all())
-    if (type.stored() && called(type, name)) return &type;
+    if (type.stored() && is_called(type, text)) return &type;
   return nullptr;
 }
 
-tl::expected<target, std::string> find_target(std::string_view text) {
+tl::expected<target, std::string>
+find_target(std::string_view text, const std::function<const schema::descriptor*(std::string_view)>& type_of) {
   auto slash = text.find('/');
   if (slash == std::string_view::npos || slash == 0 || slash + 1 == text.size())
     return tl::make_unexpected(
         fmt::format("\"{}\" is not an object reference: use TYPE/NAME, such as pod/web-1", text));
-  auto* type = find_type(text.substr(0, slash));
+  auto* type = type_of(text.substr(0, slash));
   if (!type)
     return tl::make_unexpected(fmt::format("the server doesn't have a resource type \"{}\"", text.substr(0, slash)));
   return target{type, std::string(text.substr(slash + 1))};

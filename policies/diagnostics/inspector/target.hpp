@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/schema/descriptor.hpp"
+#include <functional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -13,12 +14,17 @@ struct target {
   std::string name;
 };
 
+/// Accepts NAME, NAME.GROUP and NAME.VERSION.GROUP in any case, as kubectl does.
+[[nodiscard]] bool is_called(const schema::descriptor& type, std::string_view text);
+
+/// Returns a built-in type, or null.
+[[nodiscard]] const schema::descriptor* find_type(std::string_view text);
+
 /// "pod/web-1", "deploy/web", "deployments.apps/web": the type by its name, singular, short name or kind. The error is
 /// a sentence.
-[[nodiscard]] tl::expected<target, std::string> find_target(std::string_view text);
-
-/// Null for what is not served.
-[[nodiscard]] const policies::schema::descriptor* find_type(std::string_view text);
+[[nodiscard]] tl::expected<target, std::string>
+find_target(std::string_view text,
+            const std::function<const schema::descriptor*(std::string_view)>& type_of = find_type);
 
 /// Path of the object in the API, or of the list if `name` is empty. `ns` counts for types that have namespaces.
 [[nodiscard]] std::string path_of(const policies::schema::descriptor& type, std::string_view ns,

@@ -8,17 +8,17 @@ export interface OfNodes<Told> {
 }
 
 export interface Why {
-  reasons: { object: string; reason: string; message: string }[];
+  reasons: { object: string; reason: string; message: string; fix?: string; rootCause?: boolean }[];
   /** These three are missing in responses of older servers. */
   checked?: string;
   notChecked?: string;
   healthy?: boolean;
 }
 
-/** What is wrong with a pod is the cause of what is wrong with its owners, and goes first. */
+/** The root cause goes first. Older servers do not mark it, so pods go before their owners. */
 export function byCause({ reasons }: Why): Why["reasons"] {
-  const rank = ({ object, reason }: Why["reasons"][number]) =>
-    (reason === "NotReady" ? 2 : 0) + (object.startsWith("pod/") ? 0 : 1);
+  const rank = ({ object, reason, rootCause }: Why["reasons"][number]) =>
+    rootCause ? -1 : (reason === "NotReady" ? 2 : 0) + (object.startsWith("pod/") ? 0 : 1);
   return [...reasons].sort((a, b) => rank(a) - rank(b));
 }
 

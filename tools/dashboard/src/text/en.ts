@@ -157,6 +157,7 @@ export const en = {
   rolledBack: "Rolling back to revision {0}",
   fromTo: "Roll back from revision {0} to {1}",
   noDifference: "There is no difference",
+  suggestedFix: "Suggested fix:",
   whyNot: "Why this is not running correctly",
   whyRefused: "To see what blocks an object, you need permission to get /troupe/v1/inspect/why.",
   mapHint: "Objects that refer to this object, and objects that it refers to. Click a name to open it.",

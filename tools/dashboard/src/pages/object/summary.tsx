@@ -43,6 +43,12 @@ function Reasons({ place, thing }: { place: Place; thing: Thing }) {
             <b>{r.reason}</b> <small>{r.object}</small>
             <br />
             {r.message}
+            {r.rootCause && r.fix && (
+              <>
+                <br />
+                <b>{t("suggestedFix")}</b> {r.fix}
+              </>
+            )}
           </p>
         ))}
       {value.reasons.length > 6 && <p class="faint">{t("more", value.reasons.length - 6)}</p>}

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/why/why.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {
@@ -12,7 +12,7 @@ struct why_case {
   std::string name;
   std::string object;
   std::vector<std::string> codes;
-  std::string says = {};              ///< part of the last reason's text
+  std::string says = {}; ///< part of the last reason's text
   std::string events = "[]", children = "[]";
   std::string node = "{}";
   std::optional<bool> controlled = {};
@@ -24,7 +24,8 @@ const std::string dead_node = R"({"status": {"conditions": [{"type": "Ready", "s
 std::vector<json::object> objects(const std::string& list) {
   std::vector<json::object> out;
   auto all = json::parse(list);
-  for (auto& o : all.as_array()) out.push_back(o.as_object());
+  for (auto& o : all.as_array())
+    out.push_back(o.as_object());
   return out;
 }
 
@@ -42,7 +43,8 @@ void check(const std::vector<why_case>& cases) {
   for (auto& c : cases) {
     auto found = reasons(c);
     std::vector<std::string> codes;
-    for (auto& r : found) codes.push_back(r.code);
+    for (auto& r : found)
+      codes.push_back(r.code);
     EXPECT_EQ(codes, c.codes) << c.name;
     EXPECT_THAT(found.empty() ? c.says : found.back().text, testing::HasSubstr(c.says)) << c.name;
   }
@@ -51,10 +53,15 @@ void check(const std::vector<why_case>& cases) {
 TEST(why, an_object_that_asks_for_what_nobody_does) {
   const std::string with_volume = R"("spec": {"volumes": [{"name": "v", "cephfs": {}}]})";
   check({
-    {"running", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})",
-     {"NotSupported"}, "spec.volumes[0]: this volume type cannot be mounted"},
-    {"what blocks it comes last", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "PodScheduled",
-      "status": "False", "reason": "Unschedulable", "message": "no room"}]}})", {"NotSupported", "Unschedulable"}, "no room"},
+      {"running",
+       R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})",
+       {"NotSupported"},
+       "spec.volumes[0]: this volume type cannot be mounted"},
+      {"what blocks it comes last",
+       R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "PodScheduled",
+      "status": "False", "reason": "Unschedulable", "message": "no room"}]}})",
+       {"NotSupported", "Unschedulable"},
+       "no room"},
   });
 }
 
@@ -196,7 +203,7 @@ TEST(why, names_a_missing_scheduler_and_a_missing_target_port) {
   const std::string service = R"({"kind": "Service", "spec": {"selector": {"a": "b"}, "ports": [{"targetPort": 80},
     {"targetPort": "http"}]}})";
   const auto pods = [](const std::string& port) {
-    return R"([{"kind": "Pod", "spec": {"containers": [{"ports": [)" + port +
+    return R"([{"kind": "Pod", "spec": {"containers": [{"ports": [{"containerPort": 80}, )" + port +
            R"(]}]}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}])";
   };
   check({
@@ -209,19 +216,28 @@ TEST(why, names_a_missing_scheduler_and_a_missing_target_port) {
 
 TEST(why, workloads_say_what_their_controllers_say) {
   check({
-    {"as wished", R"({"kind": "Deployment", "metadata": {"generation": 2}, "spec": {"replicas": 2}, "status":
-      {"observedGeneration": 2, "readyReplicas": 2, "updatedReplicas": 2}})", {}},
-    {"scaled to nothing", R"({"kind": "ReplicaSet", "spec": {"replicas": 0}, "status": {}})", {}},
-    {"no quota", R"({"kind": "ReplicaSet", "spec": {"replicas": 1}, "status": {"conditions": [{"type": "ReplicaFailure",
+      {"as wished",
+       R"({"kind": "Deployment", "metadata": {"generation": 2}, "spec": {"replicas": 2}, "status":
+      {"observedGeneration": 2, "readyReplicas": 2, "updatedReplicas": 2}})",
+       {}},
+      {"scaled to nothing", R"({"kind": "ReplicaSet", "spec": {"replicas": 0}, "status": {}})", {"ScaledToZero"}},
+      {"no quota",
+       R"({"kind": "ReplicaSet", "spec": {"replicas": 1}, "status": {"conditions": [{"type": "ReplicaFailure",
       "status": "True", "reason": "FailedCreate", "message": "pods \"web\" is forbidden: exceeded quota"}]}})",
-     {"FailedCreate", "NotReady"}, "0 of 1"},
-    {"a rollout that does not move", R"({"kind": "Deployment", "spec": {"replicas": 3}, "status": {"readyReplicas": 2,
+       {"FailedCreate", "NotReady"},
+       "0 of 1"},
+      {"a rollout that does not move",
+       R"({"kind": "Deployment", "spec": {"replicas": 3}, "status": {"readyReplicas": 2,
       "conditions": [{"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}]}})",
-     {"ProgressDeadlineExceeded", "NotReady"}, "2 of 3"},
-    {"paused", R"({"kind": "Deployment", "spec": {"replicas": 1, "paused": true}, "status": {}})",
-     {"Paused", "NotReady"}},
-    {"not seen yet", R"({"kind": "Deployment", "metadata": {"generation": 3}, "spec": {"replicas": 1}, "status":
-      {"observedGeneration": 2, "readyReplicas": 1, "updatedReplicas": 1}})", {"NotObserved"}},
+       {"ProgressDeadlineExceeded", "NotReady"},
+       "2 of 3"},
+      {"paused",
+       R"({"kind": "Deployment", "spec": {"replicas": 1, "paused": true}, "status": {}})",
+       {"Paused", "NotReady"}},
+      {"not seen yet",
+       R"({"kind": "Deployment", "metadata": {"generation": 3}, "spec": {"replicas": 1}, "status":
+      {"observedGeneration": 2, "readyReplicas": 1, "updatedReplicas": 1}})",
+       {"NotObserved"}},
   });
 }
 
@@ -231,34 +247,46 @@ TEST(why, a_claim_says_that_its_data_is_out_of_reach) {
       "nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In",
       "values": ["host2"]}]}]}}}}])";
   check({
-    {"its node is there", claim, {}, "", "[]", volume, ready_node},
-    {"its node is silent", claim, {"NodeNotReady"}, "the node host2, which is not ready", "[]", volume, dead_node},
-    {"its node is gone", claim, {"NodeGone"}, "the node host2, which does not exist any more", "[]", volume},
+      {"its node is there", claim, {}, "", "[]", volume, ready_node},
+      {"its node is silent", claim, {"NodeNotReady"}, "the node host2, which is not ready", "[]", volume, dead_node},
+      {"its node is gone", claim, {"NodeGone"}, "the node host2, which does not exist any more", "[]", volume},
   });
 }
 
 TEST(why, claims_and_nodes_say_what_they_wait_for) {
   check({
-    {"bound", R"({"kind": "PersistentVolumeClaim", "status": {"phase": "Bound"}})", {}},
-    {"no class", R"({"kind": "PersistentVolumeClaim", "status": {"phase": "Pending"}})",
-     {"Pending"}, "no storage class"},
-    {"a class without volumes", R"({"kind": "PersistentVolumeClaim", "spec": {"storageClassName": "fast"}})",
-     {"Pending", "ProvisioningFailed"}, "storageclass not found",
-     R"([{"type": "Warning", "reason": "ProvisioningFailed", "message": "storageclass not found"}])"},
-    {"a node that is cordoned", R"({"kind": "Node", "spec": {"unschedulable": true}, "status": {"conditions": [
-      {"type": "Ready", "status": "True"}]}})", {"Unschedulable"}, "cordoned"},
-    {"a node that is ready, and whose disk is full", R"({"kind": "Node", "status": {"conditions": [
+      {"bound", R"({"kind": "PersistentVolumeClaim", "status": {"phase": "Bound"}})", {}},
+      {"no class",
+       R"({"kind": "PersistentVolumeClaim", "status": {"phase": "Pending"}})",
+       {"Pending"},
+       "no storage class"},
+      {"a class without volumes",
+       R"({"kind": "PersistentVolumeClaim", "spec": {"storageClassName": "fast"}})",
+       {"Pending", "ProvisioningFailed"},
+       "storageclass not found",
+       R"([{"type": "Warning", "reason": "ProvisioningFailed", "message": "storageclass not found"}])"},
+      {"a node that is cordoned",
+       R"({"kind": "Node", "spec": {"unschedulable": true}, "status": {"conditions": [
+      {"type": "Ready", "status": "True"}]}})",
+       {"Unschedulable"},
+       "cordoned"},
+      {"a node that is ready, and whose disk is full",
+       R"({"kind": "Node", "status": {"conditions": [
       {"type": "Ready", "status": "True"}, {"type": "DiskPressure", "status": "True"}]}})",
-     {"DiskPressure", "EvictionThresholdMet"}, "nodefs.available",
-     R"([{"type": "Warning", "reason": "EvictionThresholdMet", "message": "nodefs.available is 1Gi"}])"},
-    {"a node that was lost", R"({"kind": "Node", "status": {"conditions": [{"type": "Ready", "status": "Unknown",
+       {"DiskPressure", "EvictionThresholdMet"},
+       "nodefs.available",
+       R"([{"type": "Warning", "reason": "EvictionThresholdMet", "message": "nodefs.available is 1Gi"}])"},
+      {"a node that was lost",
+       R"({"kind": "Node", "status": {"conditions": [{"type": "Ready", "status": "Unknown",
       "reason": "NodeStatusUnknown", "message": "Kubelet stopped posting node status."}]}})",
-     {"NodeStatusUnknown"}, "stopped posting"},
+       {"NodeStatusUnknown"},
+       "stopped posting"},
   });
 }
 
 TEST(why, a_job_says_how_far_it_is_and_who_is_missing) {
-  const std::string fresh = R"({"kind": "Job", "metadata": {"generation": 1}, "spec": {"completions": 3}, "status": {}})";
+  const std::string fresh =
+      R"({"kind": "Job", "metadata": {"generation": 1}, "spec": {"completions": 3}, "status": {}})";
   check({
       {.name = "nobody works on jobs",
        .object = fresh,
@@ -286,21 +314,26 @@ TEST(why, a_service_says_why_it_has_no_endpoints) {
   const std::string web = R"({"kind": "Service", "spec": {"selector": {"app": "web"}}})";
   const std::string ready = R"([{"kind": "Pod", "status": {"conditions": [{"type": "Ready", "status": "True"}]}}])";
   check({
-    {"no pods", web, {"NoEndpoints"}, "no pod in its namespace has the labels app=web"},
-    {"pods that are not ready", web, {"NoEndpoints"}, "none of the 1 pods", "[]", R"([{"kind": "Pod"}])"},
-    {"as wished", web, {}, "", "[]", ready},
-    {"written by nobody", R"({"kind": "Service", "spec": {}})", {"NoEndpoints"}, "no selector"},
-    {"written by somebody", R"({"kind": "Service", "spec": {}})", {}, "", "[]", R"([{"endpoints": [{}]}])"},
-    {"another name", R"({"kind": "Service", "spec": {"type": "ExternalName"}})", {}},
-    {"no load balancer", R"({"kind": "Service", "spec": {"type": "LoadBalancer", "selector": {"app": "web"}}})",
-     {"NoAddress"}, "", "[]", ready},
+      {"no pods", web, {"NoEndpoints"}, "no pod in its namespace has the labels app=web"},
+      {"pods that are not ready", web, {"NoEndpoints"}, "none of the 1 pods", "[]", R"([{"kind": "Pod"}])"},
+      {"as wished", web, {}, "", "[]", ready},
+      {"written by nobody", R"({"kind": "Service", "spec": {}})", {"NoEndpoints"}, "no selector"},
+      {"written by somebody", R"({"kind": "Service", "spec": {}})", {}, "", "[]", R"([{"endpoints": [{}]}])"},
+      {"another name", R"({"kind": "Service", "spec": {"type": "ExternalName"}})", {}},
+      {"no load balancer",
+       R"({"kind": "Service", "spec": {"type": "LoadBalancer", "selector": {"app": "web"}}})",
+       {"NoAddress"},
+       "",
+       "[]",
+       ready},
   });
 }
 
 TEST(why, those_below_speak_after_it_and_who_is_well_says_nothing) {
   evidence e, set, good, bad;
   e.object = parsed(R"({"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"replicas": 2}, "status": {}})");
-  set.object = parsed(R"({"kind": "ReplicaSet", "metadata": {"name": "web-1"}, "spec": {"replicas": 2}, "status": {}})");
+  set.object =
+      parsed(R"({"kind": "ReplicaSet", "metadata": {"name": "web-1"}, "spec": {"replicas": 2}, "status": {}})");
   good.object = parsed(R"({"kind": "Pod", "metadata": {"name": "web-1-a"}, "status": {"phase": "Succeeded"}})");
   bad.object = parsed(R"({"kind": "Pod", "metadata": {"name": "web-1-b"}})");
   set.below = {good, bad};
@@ -313,8 +346,9 @@ TEST(why, those_below_speak_after_it_and_who_is_well_says_nothing) {
 }
 
 TEST(why, damaged_objects_are_no_trouble) {
-  for (auto* text : {"{}", R"({"kind": 3})", R"({"kind": "Pod", "spec": [], "status": {"containerStatuses": [1, null]}})",
-                     R"({"kind": "Pod", "metadata": {"deletionTimestamp": 5, "finalizers": [7]}})"}) {
+  for (auto* text :
+       {"{}", R"({"kind": 3})", R"({"kind": "Pod", "spec": [], "status": {"containerStatuses": [1, null]}})",
+        R"({"kind": "Pod", "metadata": {"deletionTimestamp": 5, "finalizers": [7]}})"}) {
     evidence e;
     e.object = parsed(text);
     EXPECT_LE(why(e).size(), 3U) << text;

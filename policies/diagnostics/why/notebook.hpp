@@ -1,16 +1,11 @@
 #pragma once
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/target.hpp"
-#include "policies/diagnostics/inspector/why.hpp"
-#include "policies/framework/tracing/steps.hpp"
+#include "policies/diagnostics/why/why.hpp"
 #include <compare>
-#include <cstddef>
+#include <deque>
 #include <map>
-#include <optional>
-#include <string>
 #include <tl/expected.hpp>
-#include <utility>
-#include <vector>
 
 namespace troupe::policies::inspection {
 
@@ -20,11 +15,14 @@ struct reading {
   std::string ns, name;
   std::string labels, fields; ///< selectors of a list
   std::size_t limit = 0;      ///< of a list; 0: none
+  bool prefetch = false;      ///< The list is complete, and answers all later reads of the type in its namespaces.
   auto operator<=>(const reading&) const = default;
 };
 
 /// The options of its query: "labelSelector", "fieldSelector", "limit".
 [[nodiscard]] std::map<std::string, std::string> query_of(const reading& r);
+
+[[nodiscard]] reading events_about(std::string ns, std::string_view uid);
 
 struct read_error {
   int code = 0; ///< HTTP status; 0: there was no answer
@@ -37,20 +35,36 @@ using read_answer = tl::expected<std::vector<api::json::object>, read_error>;
 /// What has been read to tell about an object, and what is missing yet.
 class notebook {
 public:
+  /// Only a caller that can reach the kubelets is asked for listeners.
+  explicit notebook(bool reaches_kubelets = false) : reaches_kubelets_(reaches_kubelets) {}
+
+  /// `by_pod` is the kubelet's page /listeners, or empty if that could not be read.
+  void learn_listeners(const std::string& node, api::json::object by_pod) { listeners_[node] = std::move(by_pod); }
   void learn(const reading& r, read_answer a);
   /// The actors of the nodes; nothing if the asker may not see them.
   void learn(std::optional<std::vector<node_sample>> nodes);
 
-  /// What was looked up without being there. The second is about actors. Both are forgotten by it.
+  /// What was looked up without being there. `take_gaps` resets them.
   struct gaps {
     std::vector<reading> reads;
     bool actors = false;
-    [[nodiscard]] bool empty() const noexcept { return reads.empty() && !actors; }
+    std::set<std::string> listeners; ///< Node names
+    [[nodiscard]] bool empty() const noexcept { return reads.empty() && !actors && listeners.empty(); }
   };
   [[nodiscard]] gaps take_gaps() { return std::exchange(gaps_, {}); }
 
   /// Null if it is not known yet.
   [[nodiscard]] const read_answer* find(const reading& r);
+  /// Returns the objects of a list that have this owner.
+  [[nodiscard]] std::vector<api::json::object> owned(const reading& list, std::string_view uid);
+
+  /// Like `find_type`, but also knows custom resources. Null while their definitions are not known yet.
+  [[nodiscard]] const schema::descriptor* type(std::string_view name);
+  /// The error says why the definitions could not be read.
+  [[nodiscard]] tl::expected<std::vector<const schema::descriptor*>, read_error> custom_types();
+
+  /// Returns the TCP addresses that the pod listens on, if they are known.
+  [[nodiscard]] std::optional<std::vector<std::string>> listeners_of(corev1::pod pod);
   /// Whether a supervisor has a controller of that name. Nothing if that is unknown, for example because a node that
   /// may run controllers did not respond.
   [[nodiscard]] std::optional<bool> runs(const std::string& label);
@@ -58,27 +72,17 @@ public:
   [[nodiscard]] std::optional<reason> outage(const api::json::object& object);
 
 private:
+  void index(const reading& list, const std::vector<api::json::object>& items);
+  [[nodiscard]] const read_answer* from_prefetched(const reading& r);
+
   std::map<reading, read_answer> answers_;
+  std::map<reading, std::multimap<std::string_view, const api::json::object*>> by_owner_;
+  std::deque<schema::descriptor> custom_types_;
+  bool reaches_kubelets_;
+  std::map<std::string, api::json::object> listeners_;
   bool actors_requested_ = false;
   std::optional<std::vector<node_sample>> nodes_;
   gaps gaps_;
 };
-
-/// The object and what tells about it: its events, its node, what it owns, and the same of what it owns. Works with
-/// what the notebook has: call it again with the gaps filled until there are none. The error is that of reading the
-/// object.
-[[nodiscard]] tl::expected<evidence, read_error> gather(const target& of, const std::string& ns, notebook& notes);
-
-/// All objects and events of the evidence.
-struct cast_of_objects {
-  std::vector<api::json::object> objects, events;
-};
-[[nodiscard]] cast_of_objects flatten(const evidence& e);
-
-/// Stands for an object that is gone: its kind and name.
-[[nodiscard]] api::json::object trace_of(const target& gone, const std::string& ns);
-
-/// What the nodes have noted of the objects, from their answers as `read_steps` takes them.
-[[nodiscard]] noted_ways read_ways(const api::json::object& answers, const std::vector<api::json::object>& objects);
 
 } // namespace troupe::policies::inspection

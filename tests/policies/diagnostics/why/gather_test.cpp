@@ -1,5 +1,5 @@
-#include "policies/diagnostics/inspector/gather.hpp"
 #include "policies/diagnostics/inspector/follow.hpp"
+#include "policies/diagnostics/why/gather.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {
@@ -9,6 +9,12 @@ namespace json = api::json;
 using testing::ElementsAre;
 
 json::object object(const char* text) { return json::parse(text).as_object(); }
+
+std::vector<json::object> in_namespace(std::vector<json::object> objects, const std::string& ns) {
+  for (auto& each : objects)
+    api::set_at(each, {"metadata", "namespace"}, json::string(ns));
+  return objects;
+}
 
 /// An API that has some objects, and counts the rounds in which it is asked.
 struct small_api {
@@ -26,12 +32,16 @@ struct small_api {
       ++rounds;
       for (auto& r : gaps.reads) {
         auto path = path_of(*r.type, r.ns, r.name);
-        for (auto& [name, value] : query_of(r)) path += " " + name + "=" + value;
+        for (auto& [name, value] : query_of(r))
+          path += " " + name + "=" + value;
         asked.push_back(path);
         auto at = has.find(path);
-        if (at != has.end()) notes.learn(r, at->second);
-        else if (r.name.empty()) notes.learn(r, std::vector<json::object>());
-        else notes.learn(r, tl::make_unexpected(read_error{404, path + " not found"}));
+        if (at != has.end())
+          notes.learn(r, in_namespace(at->second, r.ns));
+        else if (r.name.empty())
+          notes.learn(r, std::vector<json::object>());
+        else
+          notes.learn(r, tl::make_unexpected(read_error{404, path + " not found"}));
       }
       if (gaps.actors) notes.learn(actors);
     }
@@ -84,12 +94,12 @@ TEST(gather, knows_whether_a_controller_runs_only_if_all_nodes_have_told) {
   actor_sample controller;
   controller.label = "controller/deployment";
   node_sample here{.node = 1, .actors = {controller}}, silent{.node = 2, .error = "it does not answer"};
-  struct { std::optional<std::vector<node_sample>> told; std::optional<bool> runs; } cases[] = {
-    {std::vector{here}, true},
-    {std::vector{here, silent}, true},
-    {std::vector{silent}, std::nullopt},
-    {std::vector{node_sample{}}, false},
-    {std::nullopt, std::nullopt},
+  struct {
+    std::optional<std::vector<node_sample>> told;
+    std::optional<bool> runs;
+  } cases[] = {
+      {std::vector{here}, true},           {std::vector{here, silent}, true}, {std::vector{silent}, std::nullopt},
+      {std::vector{node_sample{}}, false}, {std::nullopt, std::nullopt},
   };
   for (auto& c : cases) {
     auto api = web();
@@ -106,7 +116,8 @@ TEST(gather, why_reports_a_missing_component_once_and_ignores_unreachable_nodes_
                 {.name = "b", .error = "not connected", .components = cluster::worker_components}};
   const auto codes = [&](const char* of) {
     std::vector<std::string> out;
-    for (const auto& r : why(*api.gather(of))) out.push_back(r.code);
+    for (const auto& r : why(*api.gather(of)))
+      out.push_back(r.code);
     return out;
   };
   EXPECT_EQ(api.gather("deploy/web")->controlled, false);
@@ -116,10 +127,12 @@ TEST(gather, why_reports_a_missing_component_once_and_ignores_unreachable_nodes_
 
 TEST(gather, a_service_leads_to_its_pods_and_a_dying_namespace_to_its_content) {
   small_api api;
-  api.has[shop + "services/web"] = {object(R"({"metadata": {"name": "web"}, "spec": {"selector": {"app": "web", "v": "1"}}})")};
+  api.has[shop + "services/web"] = {
+      object(R"({"metadata": {"name": "web"}, "spec": {"selector": {"app": "web", "v": "1"}}})")};
   api.has[shop + "pods labelSelector=app=web,v=1"] = {object(R"({"metadata": {"name": "web-1"}})")};
   EXPECT_EQ(api.gather("svc/web")->children.size(), 1U);
-  api.has["/api/v1/namespaces/old"] = {object(R"({"metadata": {"name": "old", "deletionTimestamp": "2026-01-01T00:00:00Z"}})")};
+  api.has["/api/v1/namespaces/old"] = {
+      object(R"({"metadata": {"name": "old", "deletionTimestamp": "2026-01-01T00:00:00Z"}})")};
   api.has["/api/v1/namespaces/old/secrets limit=20"] = {object(R"({"metadata": {"name": "left"}})")};
   auto e = api.gather("ns/old");
   ASSERT_EQ(e->children.size(), 1U);
@@ -127,7 +140,8 @@ TEST(gather, a_service_leads_to_its_pods_and_a_dying_namespace_to_its_content) {
 }
 
 TEST(gather, what_nodes_noted_is_told_by_object) {
-  auto told = object(R"({"nodes": [{"name": "host1", "steps": [{"object": "pods/shop/a", "step": "ready", "atUs": 5}]}]})");
+  auto told =
+      object(R"({"nodes": [{"name": "host1", "steps": [{"object": "pods/shop/a", "step": "ready", "atUs": 5}]}]})");
   auto a = object(R"({"kind": "Pod", "metadata": {"namespace": "shop", "name": "a"}})");
   auto b = object(R"({"kind": "Pod", "metadata": {"namespace": "shop", "name": "b"}})");
   auto ways = read_ways(told, {a, b});

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/why/why.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/checks.hpp"
+#include "policies/diagnostics/why/checks.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::inspection {
@@ -9,16 +9,17 @@ std::string text_without_reasons(std::string_view object) {
 }
 
 TEST(checks, a_kind_without_rules_is_reported_as_not_checked) {
-  EXPECT_EQ(text_without_reasons(R"({"kind":"Ingress","metadata":{"name":"web"}})"),
-            "ingress/web: not checked.\nChecked: pending deletion, unsupported fields.\n"
-            "Not checked: everything else; there are no rules for the kind Ingress.\n");
+  EXPECT_EQ(text_without_reasons(R"({"kind":"ConfigMap","metadata":{"name":"web"}})"),
+            "configmap/web: not checked.\nChecked: warning events, pending deletion, unsupported fields.\n"
+            "Not checked: everything else; there are no rules for the kind ConfigMap.\n");
   EXPECT_TRUE(text_without_reasons(R"({"kind":"Service","metadata":{"name":"s"},"spec":{"type":"ExternalName"}})")
                   .starts_with("service/s: not checked.\n"));
 }
 
 TEST(checks, a_healthy_object_lists_what_was_checked) {
   EXPECT_EQ(text_without_reasons(R"({"kind":"Pod","metadata":{"name":"p"},"status":{"phase":"Succeeded"}})"),
-            "pod/p: no problem found.\nChecked: scheduling, readiness, pending deletion, unsupported fields.\n"
+            "pod/p: no problem found.\nChecked: scheduling, readiness, restarts, its node and claims, "
+            "pending deletion, unsupported fields.\n"
             "Not checked: whether the application works and is reachable.\n");
 }
 

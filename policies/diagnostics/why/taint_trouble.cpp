@@ -1,6 +1,6 @@
 #include "policies/api/conditions.hpp"
 #include "policies/controller_manager/interface/taint_eviction.hpp"
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/why/why.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

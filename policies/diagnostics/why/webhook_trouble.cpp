@@ -1,6 +1,6 @@
 #include "policies/api/selector.hpp"
 #include "policies/api/views/apps_v1.hpp"
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/why/why.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::inspection {

@@ -2,6 +2,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/meta_v1.hpp"
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,35 +14,56 @@ struct webhook_evidence {
   api::json::object service;       ///< empty: it has a URL, or the Service is gone
 };
 
-/// One thing that an object waits for.
+/// Identifies the container log that shows more about a reason.
+struct log_source {
+  std::string container;
+  bool previous = false;
+  bool operator==(const log_source&) const = default;
+};
+
+/// One problem of an object, or one thing that it waits for.
 struct reason {
-  std::string object; ///< "pod/web-1": who says it
-  std::string code;   ///< a component's own word: "Unschedulable", "ImagePullBackOff", "Finalizer"
-  std::string text;   ///< a sentence, the component's own where there is one
+  std::string object; ///< "pod/web-1"
+  std::string code;   ///< The component's own where it has one: "Unschedulable", "ImagePullBackOff", "Finalizer"
+  std::string text;
+  std::string ns = {};
+  std::optional<log_source> log = {};
   bool operator==(const reason&) const = default;
 };
 
-/// An object with what is needed to tell what holds it up.
-struct evidence {
-  api::json::object object;
-  std::vector<api::json::object> events;   ///< about it
-  std::vector<api::json::object> children; ///< whose owner it is, what a Service selects, what is left in a Namespace
-  std::vector<evidence> below;             ///< the same for the children that count
-  /// Of a pod that is bound, and of a claim whose volume is on one node; empty if it is not or the node is gone.
-  api::json::object node = {};
-  std::optional<bool> controlled = {};     ///< whether a controller for its kind runs; nothing if that is not known
-  std::optional<webhook_evidence> webhook = {}; ///< that stands in the way of its pods
-  std::vector<evidence> tainted = {};           ///< of a pod that waits: some nodes whose taints keep it away
-  std::optional<reason> outage = {};            ///< Set if no node runs the component that it waits for
+/// An object that another one names, such as the Service behind an Ingress.
+struct reference {
+  std::string role; ///< Completes "its ...": "backend"
+  std::string group, kind, ns, name;
+  bool followed = false; ///< Its problems are also problems of the object that names it.
+  bool operator==(const reference&) const = default;
 };
 
-/// What blocks the object, the nearest cause last: first what it asks for and nobody does
-/// (`policies/apiserver/coverage`), then what itself says, then what those below it say. Empty if nothing does.
-/// Components' own words: conditions, states of containers, finalizers, warnings among the events.
-[[nodiscard]] std::vector<reason> why(const evidence& e);
+/// An object, and everything that the rules need to examine it.
+struct evidence {
+  api::json::object object;
+  std::vector<api::json::object> events;
+  std::vector<api::json::object> children; ///< What it owns, what a Service selects, what is left in a Namespace
+  std::vector<evidence> below;             ///< Of some of the children, and of the followed references
+  /// Of a pod that is bound, and of a claim whose volume is on one node; empty if it is not or the node is gone.
+  api::json::object node = {};
+  std::optional<bool> controlled = {};          ///< Whether a controller for its kind runs, if that is known
+  std::optional<webhook_evidence> webhook = {}; ///< That rejects its pods
+  std::vector<evidence> tainted = {};           ///< Of a pending pod: some nodes whose taints exclude it
+  std::optional<reason> outage = {};            ///< Set if no node runs the component that it waits for
+  std::vector<reference> missing = {};
+  std::vector<api::json::object> pods = {}, policies = {}; ///< Of its namespace, if a rule compares it with them
+  std::optional<std::vector<std::string>> listeners = {};  ///< Of a ready pod behind a Service, if they are known
+  std::set<std::string> unreadable = {}; ///< Resources that could not be read for it or below it, such as "nodes"
+};
 
-/// What the supervisor of the controller for a workload of that kind calls it: "controller/replicaset". Empty for kinds
-/// that nobody has to work on.
+/// Returns the object's unsupported fields, then its own problems, then those of the objects below it.
+[[nodiscard]] std::vector<reason> why(const evidence& e, api::time_point now = {});
+
+/// Returns the kind, or an empty string for a third party's kind, which may have the same name as a built-in one.
+[[nodiscard]] std::string_view known_kind(const api::json::object& object) noexcept;
+
+/// Returns the label of the controller for a workload kind, such as "controller/replicaset", or an empty string.
 [[nodiscard]] std::string controller_of(std::string_view kind);
 
 /// The only node that reaches a PersistentVolume; empty if there are several or all do.
@@ -54,7 +76,7 @@ struct evidence {
 
 /// "pod/web-1", "deployment/web"
 [[nodiscard]] std::string name_of(const api::json::object& object);
-/// True for an object that is as it is wished: nobody needs to ask what blocks it.
+/// Whether the object's own status says that it is in its desired state.
 [[nodiscard]] bool settled(const api::json::object& object);
 
 /// Whether a pod waits for a node and its scheduler blames taints. It does not tell which: not everybody may know.

@@ -1,0 +1,225 @@
+#include "policies/diagnostics/why/advice.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <array>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+struct advice_rule {
+  std::string_view code; ///< Empty matches all.
+  std::string_view text; ///< A part of the message
+  depth level;
+  std::string_view fix; ///< "OBJECT" stands for the object and its namespace flag.
+};
+
+constexpr std::string_view image_fix = "Correct the image name and tag. A private registry needs imagePullSecrets, and "
+                                       "a local image needs 'troupe image load'.";
+
+constexpr std::string_view non_root_fix =
+    "Set a numeric runAsUser other than 0, or use an image that does not run as root.";
+
+/// The first match counts.
+constexpr advice_rule advice_rules[] = {
+    // Nodes and components
+    {"NodeNotReady", "", depth::underlying,
+     "Start the node or repair its network. If it is lost, use 'troupe node remove'."},
+    {"NodeGone", "", depth::underlying,
+     "Join the node again under the same name, or delete this object so that it is created elsewhere."},
+    {"NodeStatusUnknown", "", depth::underlying,
+     "Start the node or repair its network, then run 'troupe doctor' on it."},
+    {"KubeletHasDiskPressure", "", depth::underlying, "Free disk space on the node."},
+    {"KubeletHasInsufficientMemory", "", depth::underlying,
+     "Move pods off the node, or give them memory requests that match their use."},
+    {"NoScheduler", "", depth::underlying, "Check 'troupe component list', and start a node that runs the scheduler."},
+    {"NoController", "", depth::underlying,
+     "Check 'troupe component list', and start a node that runs the controller manager."},
+    {"WebhookBlocksItself", "", depth::underlying, "Exclude the webhook's own namespace with a namespaceSelector."},
+    {"WebhookFails", "", depth::underlying,
+     "Repair the webhook's Service, or delete its configuration if the software was uninstalled."},
+    // Scheduling
+    {"Unschedulable", "cordoned", depth::underlying,
+     "Run 'kubectl uncordon' for the node when its maintenance is over."},
+    {"Unschedulable", "unbound immediate", depth::indirect, "Check its PersistentVolumeClaims."},
+    {"Unschedulable", "persistentvolumeclaim", depth::cause,
+     "Create the PersistentVolumeClaim, or correct claimName in the pod's volumes."},
+    {"Unschedulable", "Insufficient", depth::cause,
+     "Lower the pod's resource requests, or add a node that has enough of the resource."},
+    {"Unschedulable", "free ports", depth::cause, "Remove the hostPort, or run at most one replica per node."},
+    {"Unschedulable", "anti-affinity", depth::cause,
+     "Add nodes, reduce the replicas, or make the anti-affinity preferred instead of required."},
+    {"Unschedulable", "pod affinity", depth::cause,
+     "Start the pods that its affinity requires, or correct the affinity's selector."},
+    {"Unschedulable", "topology spread", depth::cause,
+     "Label the nodes with the topologyKey, or set whenUnsatisfiable to ScheduleAnyway."},
+    {"Unschedulable", "PersistentVolume's node affinity", depth::cause,
+     "Let the pod run on the node that stores its volume."},
+    {"Unschedulable", "node affinity", depth::cause,
+     "Correct the pod's nodeSelector or affinity, or label a node to match."},
+    {"Unschedulable", "were unschedulable", depth::cause, "Run 'kubectl uncordon' for a node."},
+    {"Unschedulable", "Too many pods", depth::cause, "Add a node, or raise the nodes' pod limit."},
+    {"Unschedulable", "", depth::indirect,
+     "Change the pod's constraints or add a node, so that one node satisfies all of them."},
+    {"Tainted", "", depth::cause, "Add a toleration to the pod, or remove the taint with 'kubectl taint'."},
+    {"SchedulingGated", "", depth::cause,
+     "Remove spec.schedulingGates, or repair the controller that should remove them."},
+    {"NotScheduled", "default-scheduler", depth::symptom, ""},
+    {"NotScheduled", "", depth::cause, "Install that scheduler, or remove spec.schedulerName."},
+    // Containers
+    {"ImagePullBackOff", "", depth::indirect, image_fix},
+    {"ErrImagePull", "", depth::indirect, image_fix},
+    {"Failed", "onnection refused", depth::cause, "Start the registry, or correct its address in the image name."},
+    {"Failed", "pull", depth::cause, image_fix},
+    {"ErrImageNeverPull", "", depth::cause, "Load the image with 'troupe image load', or change imagePullPolicy."},
+    {"InvalidImageName", "", depth::cause, "Correct the image name: [REGISTRY/]NAME[:TAG], in lowercase."},
+    {"FailedToRetrieveImagePullSecret", "", depth::cause,
+     "Create the Secret with 'kubectl create secret docker-registry', or correct imagePullSecrets."},
+    {"CreateContainerConfigError", "runAsNonRoot", depth::cause, non_root_fix},
+    {"CreateContainerConfigError", "non-root policy", depth::cause, non_root_fix},
+    {"CreateContainerConfigError", "", depth::cause,
+     "Create the ConfigMap, Secret or key, correct the reference, or mark it optional."},
+    {"FailedMount", "", depth::cause, "Create what the volume refers to, or correct the volume in the pod template."},
+    {"ContainerCreating", "", depth::symptom, ""},
+    {"KilledByProbe", "", depth::underlying,
+     "Correct the probe's port, path or command. If the application starts slowly, add a startupProbe."},
+    {"", "(OOMKilled)", depth::cause, "Raise the container's memory limit, or reduce its memory use."},
+    {"", "(StartError)", depth::cause,
+     "Correct the container's command: the file must exist in the image and be executable."},
+    {"", "exited with 0", depth::cause,
+     "The process ends, so the container restarts. Keep it in the foreground, or use a Job."},
+    {"", "exited with", depth::cause,
+     "Fix the error that the log shows. For the whole log, run 'kubectl logs OBJECT'."},
+    {"InitContainerRunning", "", depth::indirect, "Its log shows what it waits for."},
+    {"ContainerStillRunning", "", depth::indirect,
+     "If it is a helper, move it to initContainers with restartPolicy: Always."},
+    {"Unhealthy", "", depth::indirect,
+     "Correct the probe's port, path or command, or find out why the application fails it."},
+    {"ReadinessGatesNotReady", "", depth::cause,
+     "Remove spec.readinessGates, or repair the controller that should set the condition."},
+    {"Evicted", "", depth::cause, "Raise the limit that the pod exceeded, or free the resource on the node."},
+    // Workloads
+    {"", "exceeded quota", depth::cause, "Raise the ResourceQuota, or lower the pods' requests or number."},
+    {"", "must specify", depth::cause,
+     "Give each container the requests and limits that the ResourceQuota covers, or add a LimitRange with "
+     "defaults."},
+    {"", "violates PodSecurity", depth::cause,
+     "Set the securityContext fields that are listed, or change the namespace's pod-security label."},
+    {"FailedCreate", "failed calling webhook", depth::cause,
+     "Ask an administrator to repair the webhook or to remove it."},
+    {"FailedCreate", "serviceaccount", depth::cause, "Create the ServiceAccount, or correct serviceAccountName."},
+    {"FailedCreate", "", depth::cause, "Change the pod template so that admission accepts it."},
+    {"Paused", "", depth::cause, "Run 'kubectl rollout resume OBJECT'."},
+    {"Suspended", "", depth::cause, "Set spec.suspend to false."},
+    {"ScaledToZero", "", depth::cause, "Raise spec.replicas, for example with 'kubectl scale'."},
+    {"NoNodes", "", depth::cause,
+     "Correct the pod template's nodeSelector, affinity or tolerations, or label a node to match."},
+    {"DeadlineExceeded", "", depth::cause, "Raise activeDeadlineSeconds, or find out why the work takes longer."},
+    {"FailedGetResourceMetric", "missing request", depth::cause,
+     "Give every container of the target a request for that resource."},
+    {"FailedGetScale", "", depth::indirect, "Correct scaleTargetRef."},
+    {"TooManyReplicas", "", depth::cause, "Raise maxReplicas, or reduce the load."},
+    {"BlocksEvictions", "", depth::cause,
+     "Run more replicas, or allow at least one unavailable pod. Until then, a drain cannot finish."},
+    {"NoPods", "", depth::cause, "Correct the selector to match the labels of the pods."},
+    // Traffic
+    {"NoEndpoints", "has the labels", depth::indirect,
+     "Correct the Service's selector, or the labels in the pod template."},
+    {"NoEndpoints", "no selector", depth::cause, "Add a selector, or create an EndpointSlice for the Service."},
+    {"NotListening", "", depth::cause, "Set targetPort to a port that the pod listens on, or narrow the selector."},
+    {"ListensOnLoopback", "", depth::cause, "Make the application listen on 0.0.0.0 or [::]."},
+    {"NoTargetPort", "", depth::cause, "Set targetPort to the name or number of a container port."},
+    {"UndeclaredTargetPort", "", depth::cause,
+     "Set targetPort to the port that the application listens on. If it is correct, declare it in the pod "
+     "template."},
+    {"ServicePortNotFound", "", depth::cause, "Use one of the Service's ports."},
+    {"Isolated", "", depth::cause,
+     "Add an ingress rule for the port and its clients. 'troupe inspect why --from POD --to SERVICE' checks one "
+     "client."},
+    {"IngressDenied", "", depth::cause,
+     "Add an ingress rule that allows the client on this port. Policies use the pod's port, not the Service's."},
+    {"EgressDenied", "", depth::cause,
+     "Add an egress rule that allows the destination on this port. Policies use the pod's port, not the "
+     "Service's."},
+    {"NoClusterDNS", "", depth::cause,
+     "Set dnsPolicy to ClusterFirst, or to ClusterFirstWithHostNet with hostNetwork."},
+    {"NoAddress", "", depth::indirect, ""},
+    {"NotAttached", "", depth::indirect, "Correct parentRefs."},
+    // Storage and deletion
+    {"Pending", "no storage class", depth::cause,
+     "Set storageClassName, mark a StorageClass as the default, or create a matching PersistentVolume."},
+    {"Pending", "waits for the volume", depth::cause,
+     "Create that PersistentVolume with matching size, class and access modes, or remove volumeName."},
+    {"ExternalProvisioning", "", depth::indirect, "Install or repair the provisioner that the StorageClass names."},
+    {"Released", "", depth::cause, "To reuse the volume and its data, remove spec.claimRef. Otherwise, delete it."},
+    {"QuotaExhausted", "", depth::indirect, "Raise the quota, or delete what is not needed."},
+    {"Finalizer", "kubernetes.io/pvc-protection", depth::cause, "Delete the pods that use the claim."},
+    {"Finalizer", "", depth::cause,
+     "Repair the controller that owns the finalizer. If it was uninstalled, remove the finalizer with 'kubectl "
+     "edit OBJECT'."},
+    {"NotFound", "headless Service", depth::indirect, "Create it with clusterIP: None, or the pods get no DNS names."},
+    {"NotFound", "storageclass/", depth::underlying,
+     "Create the class, or recreate the claim with one from 'kubectl get storageclass'."},
+    {"WrongAPIGroup", "", depth::cause, "Correct apiGroups in the rule."},
+    {"NotFound", "", depth::underlying, "Create it, or correct the name in 'kubectl edit OBJECT'."},
+    {"NotSupported", "", depth::indirect, "Remove the field; the documentation lists the differences from Kubernetes."},
+};
+
+constexpr std::array notices{"Running", "SelectsNoPod", "UnusedPort", "WaitForFirstConsumer"};
+constexpr std::array symptoms{"BackOff",
+                              "BackoffLimitExceeded",
+                              "ContainersNotInitialized",
+                              "ContainersNotReady",
+                              "ContentRemaining",
+                              "Dependent",
+                              "InsufficientPods",
+                              "LastJobFailed",
+                              "MinimumReplicasUnavailable",
+                              "MissingEndpoints",
+                              "NoEndpoints",
+                              "NotAllocated",
+                              "NotObserved",
+                              "NotReady",
+                              "NotStarted",
+                              "Pending",
+                              "PodFailed",
+                              "ProgressDeadlineExceeded",
+                              "Resizing",
+                              "RollingOut",
+                              "ScalingDisabled",
+                              "SomeFinalizersRemain",
+                              "SomeResourcesRemain",
+                              "Terminating"};
+
+} // namespace
+
+advice advice_for(const reason& found) {
+  for (const auto& rule : advice_rules) {
+    if ((!rule.code.empty() && rule.code != found.code) || found.text.find(rule.text) == std::string::npos) continue;
+    const auto object = found.ns.empty() ? found.object : found.object + " -n " + found.ns;
+    return {rule.level, text::replace_all(rule.fix, "OBJECT", object)};
+  }
+  const auto is_found = [&](std::string_view code) { return code == found.code; };
+  if (std::ranges::any_of(notices, is_found)) return {depth::notice, {}};
+  return {std::ranges::any_of(symptoms, is_found) ? depth::symptom : depth::cause, {}};
+}
+
+const reason* root_cause(const std::vector<reason>& reasons) {
+  const reason* deepest = nullptr;
+  auto level = depth::notice;
+  for (const auto& each : reasons)
+    if (const auto own = advice_for(each).level; own > level) {
+      deepest = &each;
+      level = own;
+    }
+  return deepest;
+}
+
+api::json::object document(const reason& found) {
+  api::json::object out{{"object", found.object}, {"reason", found.code}, {"message", found.text}};
+  if (!found.ns.empty()) out["namespace"] = found.ns;
+  if (const auto fix = advice_for(found).fix; !fix.empty()) out["fix"] = fix;
+  return out;
+}
+
+} // namespace troupe::policies::inspection

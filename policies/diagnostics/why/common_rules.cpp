@@ -1,0 +1,97 @@
+#include "policies/diagnostics/why/rules.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+/// Suffixes of condition types.
+constexpr std::array bad_if_true{"Failed", "Failure", "Error", "Degraded", "Stalled", "Denied", "Conflicted"};
+constexpr std::array bad_if_false{"Ready",      "Available",   "Healthy",   "Synced", "Accepted",     "Programmed",
+                                  "Reconciled", "Established", "Succeeded", "Valid",  "ResolvedRefs", "Installed"};
+
+std::string_view phase_of(const api::json::object& object) {
+  return api::string_at(object, {"status", "phase"}, api::string_at(object, {"status", "state"}));
+}
+
+} // namespace
+
+void check_deletion(findings& out) {
+  auto& o = out.subject.object;
+  auto since = api::string_at(o, {"metadata", "deletionTimestamp"});
+  if (auto* finalizers = api::array_at(o, {"metadata", "finalizers"}))
+    for (auto& f : *finalizers) {
+      std::string name = f.is_string() ? std::string(f.get_string()) : api::json::serialize(f);
+      if (name == "foregroundDeletion") {
+        for (auto& child : out.subject.children)
+          out.add("Dependent", fmt::format("{} must be deleted first", name_of(child)));
+        continue;
+      }
+      out.add("Finalizer",
+              fmt::format("the finalizer {} has not been removed by its controller; deletion was requested at {}", name,
+                          since));
+    }
+  if (known_kind(o) == "Namespace") {
+    for (auto* type : {"NamespaceDeletionDiscoveryFailure", "NamespaceDeletionContentFailure",
+                       "NamespaceContentRemaining", "NamespaceFinalizersRemaining"})
+      out.add_condition(type, "True");
+    for (auto& child : out.subject.children)
+      out.add("ContentRemaining", fmt::format("{} still exists", name_of(child)));
+  }
+  const corev1::pod pod = o;
+  const auto node = pod.spec().node_name();
+  if (known_kind(o) == "Pod" && !node.empty() && !out.subject.unreadable.contains("nodes")) {
+    if (out.subject.node.empty())
+      out.add("NodeGone", fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
+    else if (!has_condition(out.subject.node, "Ready", "True"))
+      out.add("NodeNotReady", fmt::format("the node {} has not confirmed that the containers have stopped", node));
+    else if (out.count() == 0)
+      out.add("Terminating",
+              fmt::format("the kubelet of {} is stopping its containers; the grace period is {} s from {}", node,
+                          pod.metadata().deletion_grace_period_seconds().value_or(0), since));
+  }
+  out.add_warning();
+  if (out.count() == 0) out.add("Terminating", fmt::format("it has been terminating since {}", since));
+}
+
+void check_references(findings& out) {
+  const auto own_namespace = api::object_view(out.subject.object).ns();
+  for (const auto& each : out.subject.missing) {
+    const auto where = each.ns.empty() || each.ns == own_namespace ? "" : " in the namespace " + each.ns;
+    out.add("NotFound",
+            fmt::format("its {}, {}/{}, does not exist{}", each.role, text::lower(each.kind), each.name, where));
+  }
+}
+
+bool reports_failure(metav1::condition condition) {
+  const auto type = condition.type();
+  const auto ends_type = [type](std::string_view suffix) { return type.ends_with(suffix); };
+  // "NoErrors" and "NotReady" invert the meaning of their suffix.
+  if (type.size() > 2 && type.starts_with("No") && (text::is_upper(type[2]) || type[2] == 't')) return false;
+  if (condition.status() == "True") return std::ranges::any_of(bad_if_true, ends_type);
+  return condition.status() == "False" ? std::ranges::any_of(bad_if_false, ends_type) : type == "Ready";
+}
+
+bool has_failed_phase(const api::json::object& object) {
+  const auto phase = text::lower(phase_of(object));
+  return phase.starts_with("fail") || phase.starts_with("error") || phase == "degraded";
+}
+
+void check_status(findings& out) {
+  const auto& object = out.subject.object;
+  for (const auto condition : conditions_of(object))
+    if (reports_failure(condition)) out.add(condition);
+  if (has_failed_phase(object))
+    out.add(phase_of(object),
+            std::string(api::string_at(object, {"status", "message"}, "its status reports a failure")));
+  const auto generation = api::object_view(object).generation();
+  if (generation > api::int_at(object, {"status", "observedGeneration"}, generation))
+    out.add("NotObserved", "its controller has not observed its latest spec yet");
+  // A warning outlives its cause, so a condition that reports success takes precedence.
+  if (out.count() > 0 || conditions_of(object).empty()) out.add_warning();
+}
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,130 @@
+#include "policies/diagnostics/why/connection.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/diagnostics/why/gather.hpp"
+#include "policies/diagnostics/why/rules.hpp"
+#include "policies/proxy/interface/verdict.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+namespace json = api::json;
+
+std::vector<json::object> running_pods(const evidence& e) {
+  auto out = known_kind(e.object) == "Service" ? e.children : flatten(e).objects;
+  std::erase_if(out, [](const json::object& each) {
+    return known_kind(each) != "Pod" || corev1::pod(each).status().phase() != "Running" || !api::is_active(each);
+  });
+  return out;
+}
+
+bool uses_cluster_dns(corev1::pod pod) {
+  const auto policy = pod.spec().dns_policy();
+  return policy != "Default" && !(policy == "ClusterFirst" && pod.spec().host_network());
+}
+
+/// Returns a Service port. For a destination that is not a Service, it makes one from the query or the pod's ports.
+tl::expected<json::object, std::string> find_port(const connection_query& query, const json::object& destination,
+                                                  corev1::pod server) {
+  const auto number = text::parse_integer<std::uint16_t>(query.port);
+  json::array ports = corev1::service(destination).spec().ports().document();
+  if (known_kind(destination) != "Service") {
+    if (number) return json::object{{"port", *number}};
+    for (const auto container : api::init_and_regular_containers(server.spec()))
+      for (const auto port : container.ports())
+        ports.push_back(json::object{
+            {"name", port.name()}, {"port", port.container_port_()}, {"protocol", services::port_protocol(port)}});
+  }
+  std::vector<std::string> available;
+  for (const auto port : api::list_view<corev1::service_port>(ports)) {
+    const bool matches = query.port.empty() ? ports.size() == 1
+                         : number           ? port.port() == *number
+                                            : port.name() == query.port;
+    if (matches && services::port_protocol(port) == query.protocol) return port.document();
+    available.push_back(fmt::format("{}/{}", port.port(), services::port_protocol(port)));
+  }
+  return tl::make_unexpected(fmt::format("it has no {} port {}; it has {}", query.protocol,
+                                         or_default(query.port, "to use by default"),
+                                         or_default(text::join(available, ", "), "none")));
+}
+
+/// What the policies of one end's namespace need.
+struct side {
+  json::object labels;
+  std::vector<json::object> policies;
+};
+
+side read_side(const std::string& ns, notebook& notes, connection_result& result) {
+  side out{{{"kubernetes.io/metadata.name", ns}}, {}};
+  const auto* policies = notes.find({find_type("networkpolicies"), ns, {}, {}, {}});
+  if (policies && *policies)
+    out.policies = **policies;
+  else
+    result.unreadable.insert("networkpolicies");
+  const auto* object = notes.find({find_type("namespaces"), {}, ns, {}, {}});
+  if (object && *object && !(*object)->empty())
+    out.labels = api::object_view((*object)->front()).labels().document();
+  else
+    result.unreadable.insert("namespaces");
+  return out;
+}
+
+} // namespace
+
+tl::expected<connection_result, read_error> explain_connection(const connection_query& query, notebook& notes,
+                                                               api::time_point now) {
+  const auto from = gather(query.from, query.from_namespace, notes), to = gather(query.to, query.to_namespace, notes);
+  if (!from || !to) return tl::make_unexpected(from ? to.error() : from.error());
+  connection_result result{why(*to, now), {}, to->unreadable};
+  std::erase_if(result.reasons, [](const reason& each) { return each.code == "Isolated"; }); // Replaced by the details.
+  findings client_findings(*from, now, result.reasons), server_findings(*to, now, result.reasons);
+  const auto clients = running_pods(*from);
+  if (clients.empty()) {
+    client_findings.add("NotReady", "it has no running pod to connect from");
+    std::ranges::move(why(*from, now), std::back_inserter(result.reasons));
+    return result;
+  }
+  const corev1::pod client = clients.front();
+  const bool is_service = known_kind(to->object) == "Service";
+  if (is_service && !uses_cluster_dns(client))
+    client_findings.add("NoClusterDNS", "its dnsPolicy uses the node's resolver, which does not know Service names");
+  const auto servers = running_pods(*to);
+  const auto port = find_port(query, to->object, servers.empty() ? corev1::pod() : servers.front());
+  if (!port) {
+    server_findings.add(is_service ? "ServicePortNotFound" : "PortNotFound", port.error());
+    return result;
+  }
+  const auto source = read_side(query.from_namespace, notes, result),
+             destination = read_side(query.to_namespace, notes, result);
+  const network_policy::policy_peer client_peer{client, source.labels};
+  for (const corev1::pod server : servers) {
+    const auto number = target_port_of(*port, server);
+    if (!number || (is_service && !api::is_pod_ready(server))) continue;
+    const auto examined = std::ranges::find(to->below, server.document(), &evidence::object);
+    const auto refusal =
+        examined == to->below.end() || query.protocol != "TCP" ? std::nullopt : listener_problem(*examined, *number);
+    if (refusal) server_findings.add(refusal->code, refusal->text);
+    const network_policy::connection attempt{
+        client_peer, {server, network_policy::protocol_of(query.protocol), *number}, destination.labels};
+    const auto path =
+        fmt::format("pod/{} to port {}/{} of pod/{}", client.name(), *number, query.protocol, server.name());
+    const auto report = [&](findings& out, std::string_view code, const std::vector<std::string>& policies) {
+      if (!policies.empty())
+        out.add(code, fmt::format("the NetworkPolicy {} does not allow {}", text::join(policies, ", "), path));
+      return policies.empty();
+    };
+    const bool may_leave =
+        report(client_findings, "EgressDenied", policies_denying(attempt, network_policy::outbound, source.policies));
+    if (report(server_findings, "IngressDenied",
+               policies_denying(attempt, network_policy::inbound, destination.policies)) &&
+        may_leave && !refusal)
+      result.allowed.push_back(path);
+  }
+  return result;
+}
+
+} // namespace troupe::policies::inspection

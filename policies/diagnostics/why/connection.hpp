@@ -1,0 +1,24 @@
+#pragma once
+#include "policies/diagnostics/why/notebook.hpp"
+
+namespace troupe::policies::inspection {
+
+/// A connection from a pod or workload to a Service, pod or workload.
+struct connection_query {
+  target from, to;
+  std::string from_namespace, to_namespace;
+  std::string port; ///< A number or name. It may be empty if the destination has exactly one port.
+  std::string protocol = "TCP";
+};
+
+struct connection_result {
+  std::vector<reason> reasons;
+  std::vector<std::string> allowed; ///< One line for each destination pod that the client may reach
+  std::set<std::string> unreadable;
+};
+
+/// Evaluates the objects; it sends no traffic. Call it again with the gaps filled until there are none.
+[[nodiscard]] tl::expected<connection_result, read_error> explain_connection(const connection_query& query,
+                                                                             notebook& notes, api::time_point now);
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,36 @@
+#pragma once
+#include "policies/diagnostics/why/why.hpp"
+#include <span>
+
+namespace troupe::policies::inspection {
+
+/// Collects the reasons of one object, without duplicates.
+class findings {
+public:
+  findings(const evidence& of, api::time_point at, std::vector<reason>& all) : subject(of), now(at), all_(all) {}
+
+  void add(std::string_view code, std::string text, std::optional<log_source> log = {});
+  void add(metav1::condition condition, std::string_view prefix = {});
+  /// Adds the condition if it has this status.
+  bool add_condition(std::string_view type, std::string_view status);
+  /// Adds the newest warning event whose reason is not in `ignored`. A retry gives way to the failure before it.
+  void add_warning(std::span<const std::string_view> ignored = {});
+
+  /// The number of calls to `add`.
+  [[nodiscard]] std::size_t count() const noexcept { return count_; }
+
+  const evidence& subject;
+  const api::time_point now;
+
+private:
+  std::vector<reason>& all_;
+  std::size_t count_ = 0;
+};
+
+[[nodiscard]] api::time_point last_seen(corev1::event event) noexcept;
+[[nodiscard]] bool has_condition(const api::json::object& object, std::string_view type, std::string_view status);
+[[nodiscard]] inline std::string_view or_default(std::string_view value, std::string_view fallback) noexcept {
+  return value.empty() ? fallback : value;
+}
+
+} // namespace troupe::policies::inspection

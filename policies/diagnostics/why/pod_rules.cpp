@@ -1,0 +1,148 @@
+#include "policies/api/devices/claim.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/diagnostics/why/rules.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+/// The kubelet also resets its back-off after this time.
+constexpr auto restarts_matter_for = std::chrono::minutes(10);
+
+/// "3 (Error): disk full": exit code, reason, and what the container or its runtime left to say, in one line.
+std::string ending(corev1::container_state_terminated terminated) {
+  constexpr std::size_t shown_max = 300;
+  std::string text(terminated.message().substr(0, shown_max));
+  std::replace(text.begin(), text.end(), '\n', ' ');
+  text.erase(text.find_last_not_of(' ') + 1);
+  auto reason = terminated.reason();
+  return fmt::format("{}{}{}{}", terminated.exit_code(), reason.empty() ? "" : fmt::format(" ({})", reason),
+                     text.empty() ? "" : ": ", text);
+}
+
+bool waits_for_image(corev1::container_status status) {
+  return status.state().waiting().reason() == "ErrImagePull" || status.state().waiting().reason() == "ImagePullBackOff";
+}
+
+/// Reports the probe, if one made the kubelet stop the container's last run.
+void check_probe_kill(findings& out, corev1::container_status status) {
+  const auto started = status.last_state().terminated().started_at().value_or(api::time_point());
+  const auto path = fmt::format("{{{}}}", status.name());
+  const auto in_last_run = [&](std::string_view code, std::string_view part) {
+    return std::ranges::find_if(out.subject.events, [&](corev1::event event) {
+      return event.reason() == code && event.involved_object().field_path().ends_with(path) &&
+             last_seen(event) >= started && event.message().find(part) != std::string_view::npos;
+    });
+  };
+  for (const auto& [killing, failure] :
+       {std::pair{"failed liveness probe", "Liveness probe"}, std::pair{"failed startup probe", "Startup probe"}}) {
+    const auto kill = in_last_run("Killing", killing), cause = in_last_run("Unhealthy", failure);
+    if (kill == out.subject.events.end()) continue;
+    const corev1::event event = cause == out.subject.events.end() ? *kill : *cause;
+    out.add("KilledByProbe", fmt::format("container {}: {}", status.name(), event.message()),
+            log_source{std::string(status.name()), true});
+  }
+}
+
+/// Returns whether the container's state explains why the pod is not ready.
+bool check_container(findings& out, corev1::container_status status) {
+  const std::string name(status.name());
+  const auto waiting = status.state().waiting();
+  const auto current = status.state().terminated(), last = status.last_state().terminated();
+  if (waiting.reason() == "PodInitializing") return false;
+  if (!waiting.reason().empty()) {
+    out.add(waiting.reason(),
+            fmt::format("container {}: {}{}", name, or_default(waiting.message(), "waiting to start"),
+                        last ? "; it exited with " + ending(last) : ""),
+            last ? std::optional(log_source{name, true}) : std::nullopt);
+    if (last) check_probe_kill(out, status);
+    return true;
+  }
+  if (current.exit_code() != 0) {
+    out.add(or_default(current.reason(), "Error"), fmt::format("container {} exited with {}", name, ending(current)),
+            log_source{name});
+    check_probe_kill(out, status);
+    return true;
+  }
+  // One restart is what a reboot of the node leaves behind.
+  const bool repeats = status.restart_count() > 1 || last.reason() == "OOMKilled";
+  const bool completed_init = current && status.ready();
+  if (last && repeats && !completed_init && last.finished_at() >= out.now - restarts_matter_for) {
+    out.add("Restarting",
+            fmt::format("container {} has a restart count of {}; it exited with {}", name, status.restart_count(),
+                        ending(last)),
+            log_source{name, true});
+    check_probe_kill(out, status);
+  }
+  return false;
+}
+
+/// A pod that runs to completion never ends if a helper is an ordinary container.
+void check_lingering(findings& out) {
+  const corev1::pod pod = out.subject.object;
+  const auto statuses = pod.status().container_statuses();
+  const auto finished = statuses.find_if([](auto each) { return each.state().terminated().reason() == "Completed"; });
+  const auto running = statuses.find_if([](auto each) { return bool(each.state().running()); });
+  if (pod.spec().restart_policy() != "Always" && finished && running)
+    out.add("ContainerStillRunning",
+            fmt::format("container {} has completed, but {} is still running", finished.name(), running.name()));
+}
+
+void check_scheduling(findings& out) {
+  const corev1::pod pod = out.subject.object;
+  const bool attempted = out.add_condition("PodScheduled", "False");
+  bool waits_for_claim = false;
+  for (const auto& entry : dra::claims_of(pod)) {
+    if (!entry.claim.empty()) continue;
+    out.add("ClaimNotCreated", fmt::format("its ResourceClaim {} has not been created from the template {}", entry.name,
+                                           entry.from_template));
+    waits_for_claim = true;
+  }
+  if (waits_for_claim)
+    out.add_warning();
+  else if (!attempted)
+    out.add("NotScheduled", fmt::format("its scheduler, {}, has not processed it yet",
+                                        or_default(pod.spec().scheduler_name(), "default-scheduler")));
+}
+
+} // namespace
+
+void check_pod(findings& out) {
+  const corev1::pod pod = out.subject.object;
+  const auto status = pod.status();
+  if (status.phase() == "Succeeded") return;
+  const auto node = pod.spec().node_name();
+  const bool ready = api::is_pod_ready(pod);
+  if (node.empty() && !ready) return check_scheduling(out);
+  if (!node.empty() && !out.subject.unreadable.contains("nodes")) {
+    if (out.subject.node.empty())
+      out.add("NodeGone", fmt::format("the node {} does not exist", node));
+    else if (!api::is_node_ready(out.subject.node))
+      out.add("NodeNotReady", fmt::format("the node {} is not ready", node));
+  }
+  bool explained = false;
+  for (const auto list : {status.init_container_statuses(), status.container_statuses()})
+    for (const auto container : list)
+      explained = check_container(out, container) || explained;
+  if (ready) return;
+  if (status.phase() == "Failed" && (!explained || !status.reason().empty()))
+    out.add(or_default(status.reason(), "Failed"), std::string(status.message()));
+  if (!explained && !out.add_condition("Initialized", "False")) out.add_condition("ContainersReady", "False");
+  if (api::is_condition_true(status.conditions(), "ContainersReady")) out.add_condition("Ready", "False");
+  for (const auto container : status.init_container_statuses())
+    if (container.state().running() && !container.ready() &&
+        !api::is_condition_true(status.conditions(), "Initialized"))
+      out.add("InitContainerRunning", fmt::format("init container {} has not finished", container.name()),
+              log_source{std::string(container.name())});
+  check_lingering(out);
+  for (const corev1::event event : out.subject.events)
+    if (event.reason() == "FailedToRetrieveImagePullSecret" &&
+        std::ranges::any_of(status.container_statuses(), waits_for_image))
+      out.add(event.reason(), std::string(event.message()));
+  static constexpr std::array<std::string_view, 2> outdated{"FailedScheduling", "FailedToRetrieveImagePullSecret"};
+  out.add_warning(outdated);
+}
+
+} // namespace troupe::policies::inspection

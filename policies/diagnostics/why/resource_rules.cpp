@@ -1,0 +1,125 @@
+#include "policies/api/pod.hpp"
+#include "policies/api/views/rbac_v1.hpp"
+#include "policies/api/views/resource_v1.hpp"
+#include "policies/diagnostics/inspector/target.hpp"
+#include "policies/diagnostics/why/rules.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+constexpr std::array node_troubles{"MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"};
+
+void check_bound_claim(findings& out) {
+  const auto& e = out.subject;
+  const auto home =
+      e.children.empty() || e.unreadable.contains("nodes") ? std::string_view() : home_of(e.children.front());
+  if (!home.empty() && e.node.empty())
+    out.add("NodeGone", fmt::format("its data is on the node {}, which does not exist any more", home));
+  else if (!home.empty() && !api::is_node_ready(e.node))
+    out.add("NodeNotReady", fmt::format("its data is on the node {}, which is not ready", home));
+  const corev1::persistent_volume_claim claim = e.object;
+  const auto requested = claim.spec().resources().requests()["storage"],
+             capacity = claim.status().capacity()["storage"];
+  if (requested <= capacity) return;
+  out.add("Resizing", fmt::format("it requests {}, and its volume has {}", requested.text(), capacity.text()));
+  out.add_warning();
+}
+
+} // namespace
+
+void check_volume_claim(findings& out) {
+  const corev1::persistent_volume_claim claim = out.subject.object;
+  const auto phase = or_default(claim.status().phase(), "Pending");
+  if (phase == "Bound") return check_bound_claim(out);
+  const auto volume = claim.spec().volume_name();
+  const auto type = claim.spec().storage_class_name().value_or("");
+  const auto has_event = [&](std::string_view code) {
+    return std::ranges::any_of(out.subject.events, [&](corev1::event event) { return event.reason() == code; });
+  };
+  // Such a claim is pending by design until the scheduler selects a node for a pod that uses it.
+  const bool unused =
+      has_event("WaitForFirstConsumer") && !claim.annotations().contains("volume.kubernetes.io/selected-node");
+  if (!volume.empty())
+    out.add(phase, fmt::format("it waits for the volume {}", volume));
+  else if (type.empty())
+    out.add(phase, "it has no storage class, so it waits for a manually created PersistentVolume");
+  else if (!unused)
+    out.add(phase, fmt::format("no volume of the storage class {} is bound to it", type));
+  for (const corev1::event event : out.subject.events)
+    if (event.reason() == "WaitForFirstConsumer" || event.reason() == "ExternalProvisioning")
+      out.add(event.reason(), std::string(event.message()));
+  out.add_warning();
+}
+
+void check_volume(findings& out) {
+  if (settled(out.subject.object)) return;
+  const corev1::persistent_volume volume = out.subject.object;
+  const auto claim = volume.spec().claim_ref();
+  if (volume.status().phase() == "Released")
+    out.add("Released",
+            fmt::format("its claim {}/{} was deleted, and no other claim can bind to it", claim.ns(), claim.name()));
+  else if (!volume.status().message().empty())
+    out.add(volume.status().phase(), std::string(volume.status().message()));
+  out.add_warning();
+}
+
+void check_resource_claim(findings& out) {
+  if (settled(out.subject.object)) return;
+  for (const auto request : resourcev1::resource_claim(out.subject.object).spec().devices().requests()) {
+    const auto alternatives = request.first_available();
+    auto type = alternatives.empty() ? request.exactly().device_class_name() : alternatives[0].device_class_name();
+    out.add("NotAllocated",
+            fmt::format("its request {} is allocated devices of class {} when a pod that uses it is scheduled",
+                        request.name(), type));
+  }
+}
+
+void check_role(findings& out) {
+  const auto rules = rbacv1::role(out.subject.object).rules();
+  const auto is_builtin = [](std::string_view group) {
+    return group != "*" && group.find('.') == std::string_view::npos;
+  };
+  for (const auto rule : rules) {
+    if (!std::ranges::all_of(rule.api_groups(), is_builtin)) continue;
+    for (const auto resource : rule.resources()) {
+      const auto* type = find_type(resource);
+      if (!type || type->resource.resource != resource) continue;
+      // Older charts also name the group that a resource used to have.
+      const auto grants = [&](rbacv1::policy_rule other) {
+        return other.resources().contains(resource) && other.api_groups().contains(type->gvk.group);
+      };
+      if (std::ranges::none_of(rules, grants))
+        out.add("WrongAPIGroup", fmt::format(R"(its rule for {} has no effect, because they are in the API group "{}")",
+                                             resource, type->gvk.group));
+    }
+  }
+}
+
+void check_quota(findings& out) {
+  const auto status = corev1::resource_quota(out.subject.object).status();
+  for (const auto& [name, limit] : status.hard())
+    if (const auto used = status.used()[name]; used >= limit && used > api::quantity())
+      out.add("QuotaExhausted", fmt::format("{} is used up: {} of {}", name, used.text(), limit.text()));
+}
+
+bool is_node_healthy(const api::json::object& node) {
+  return api::is_node_ready(node) && !corev1::node(node).spec().unschedulable() &&
+         std::ranges::none_of(node_troubles, [&](const auto* type) { return has_condition(node, type, "True"); });
+}
+
+void check_node(findings& out) {
+  const auto& node = out.subject.object;
+  if (!out.add_condition("Ready", "False") && !out.add_condition("Ready", "Unknown") && !api::is_node_ready(node))
+    out.add("NotReady", "its kubelet has never reported");
+  bool troubled = false;
+  for (const auto* type : node_troubles)
+    troubled = out.add_condition(type, "True") || troubled;
+  if (troubled) out.add_warning();
+  if (corev1::node(node).spec().unschedulable()) out.add("Unschedulable", "it is cordoned");
+}
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,50 @@
+#pragma once
+#include "policies/diagnostics/why/findings.hpp"
+
+namespace troupe::policies::inspection {
+
+// The rules for each kind. checks.cpp tells users what they cover, and advice.cpp ranks what they find.
+
+// pod_rules.cpp
+void check_pod(findings& out);
+
+// workload_rules.cpp
+/// For Deployments, ReplicaSets, ReplicationControllers, StatefulSets and DaemonSets.
+void check_replicas(findings& out);
+void check_job(findings& out);
+void check_cron_job(findings& out);
+void check_autoscaler(findings& out);
+void check_disruption_budget(findings& out);
+[[nodiscard]] bool is_rolled_out(const api::json::object& workload);
+/// Whether a newer Job among `jobs` has finished, so that the result of this one no longer matters.
+[[nodiscard]] bool is_superseded(const api::json::object& job, const std::vector<api::json::object>& jobs);
+
+// traffic_rules.cpp
+void check_service(findings& out);
+void check_ingress(findings& out);
+void check_route(findings& out);
+void check_gateway(findings& out);
+void check_network_policy(findings& out);
+/// Returns the reason why the pod accepts no connection on the TCP port, if its listeners are known.
+[[nodiscard]] std::optional<reason> listener_problem(const evidence& pod, std::int64_t port);
+/// Returns the pod's port that receives the traffic of a Service port, if it has one.
+[[nodiscard]] std::optional<std::int64_t> target_port_of(corev1::service_port port, corev1::pod pod);
+
+// resource_rules.cpp
+void check_volume_claim(findings& out);
+void check_volume(findings& out);
+void check_resource_claim(findings& out);
+void check_role(findings& out);
+void check_quota(findings& out);
+void check_node(findings& out);
+[[nodiscard]] bool is_node_healthy(const api::json::object& node);
+
+// common_rules.cpp
+void check_deletion(findings& out);
+void check_references(findings& out);
+/// For kinds without rules of their own. It relies on the conventions that most operators follow.
+void check_status(findings& out);
+[[nodiscard]] bool reports_failure(metav1::condition condition);
+[[nodiscard]] bool has_failed_phase(const api::json::object& object);
+
+} // namespace troupe::policies::inspection

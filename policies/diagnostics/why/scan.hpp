@@ -1,0 +1,22 @@
+#pragma once
+#include "policies/diagnostics/why/notebook.hpp"
+
+namespace troupe::policies::inspection {
+
+/// A root cause, and the objects that it breaks.
+struct problem {
+  reason cause;
+  std::vector<std::string> affected; ///< With the namespace in front, if that is not the namespace of the cause
+};
+
+struct scan_result {
+  std::vector<problem> problems;
+  std::size_t examined = 0; ///< Not counting objects that were examined through their owners
+  std::set<std::string> unreadable;
+};
+
+/// Examines all objects of a namespace, or of the cluster if `ns` is empty. It lists each type once. Call it again with
+/// the gaps filled until there are none. The error is that of reading the namespace or its pods.
+[[nodiscard]] tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& notes, api::time_point now);
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,220 @@
+#include "policies/api/documents/words.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/selector.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/discovery_v1.hpp"
+#include "policies/diagnostics/why/references.hpp"
+#include "policies/diagnostics/why/rules.hpp"
+#include "policies/proxy/interface/verdict.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+std::vector<corev1::container_port> ports_of(corev1::pod pod, std::string_view protocol = {}) {
+  std::vector<corev1::container_port> out;
+  for (const auto container : api::init_and_regular_containers(pod.spec()))
+    for (const auto port : container.ports())
+      if (protocol.empty() || services::port_protocol(port) == protocol) out.push_back(port);
+  return out;
+}
+
+/// Names the pod whose labels differ least from the selector, which makes a typo visible.
+std::string closest_pod_text(api::string_map selector, const std::vector<api::json::object>& pods) {
+  std::optional<std::pair<std::size_t, std::string>> best;
+  for (const corev1::pod pod : pods) {
+    if (pod.labels().empty()) continue;
+    std::size_t distance = 0;
+    std::set<std::string> labels;
+    for (const auto& [key, value] : selector) {
+      std::set<std::pair<std::size_t, std::string>> candidates;
+      for (const auto& [own_key, own_value] : pod.labels())
+        candidates.emplace(documents::edit_distance(key, own_key) + documents::edit_distance(value, own_value),
+                           fmt::format("{}={}", own_key, own_value));
+      const auto same_key = pod.labels().find(key);
+      distance += candidates.begin()->first;
+      labels.insert(same_key ? fmt::format("{}={}", key, *same_key) : candidates.begin()->second);
+    }
+    if (!best || distance < best->first)
+      best = {distance, fmt::format("; the closest is pod/{} with {}", pod.name(), text::join(labels, ","))};
+  }
+  return best ? best->second : "";
+}
+
+/// Returns false if the listeners of all pods are unknown.
+bool check_listeners(findings& out, corev1::service_port port) {
+  const auto ports = corev1::service(out.subject.object).spec().ports();
+  bool checked = false;
+  for (const auto& pod : out.subject.below) {
+    const auto target = target_port_of(port, pod.object);
+    if (!pod.listeners || !target) continue;
+    checked = true;
+    const auto problem = listener_problem(pod, *target);
+    if (!problem) continue;
+    // Many charts publish the ports of features that are turned off.
+    const bool serves_another = std::ranges::any_of(ports, [&](corev1::service_port other) {
+      const auto number = target_port_of(other, pod.object);
+      return number && (services::port_protocol(other) != "TCP" || !listener_problem(pod, *number));
+    });
+    out.add(serves_another && problem->code == "NotListening" ? "UnusedPort" : problem->code, problem->text);
+    break;
+  }
+  return checked;
+}
+
+void check_target_port(findings& out, corev1::service_port port) {
+  const auto protocol = services::port_protocol(port);
+  if (protocol == "TCP" && check_listeners(out, port)) return;
+  std::set<std::string> declared;
+  for (const corev1::pod pod : out.subject.children) {
+    const auto target = target_port_of(port, pod);
+    for (const auto each : ports_of(pod)) {
+      if (target == each.container_port_() && services::port_protocol(each) == protocol) return;
+      declared.insert(fmt::format("{}/{}", each.container_port_(), services::port_protocol(each)));
+    }
+  }
+  if (port.target_port().is_string())
+    out.add("NoTargetPort", fmt::format("none of the pods that it selects has a {} port named {}", protocol,
+                                        port.target_port().string()));
+  else if (!declared.empty())
+    out.add("UndeclaredTargetPort",
+            fmt::format("its port {} forwards to {}/{}, but its pods declare only {}", port.port(),
+                        target_port_of(port, {}).value_or(0), protocol, text::join(declared, ", ")));
+}
+
+void check_isolation(findings& out, corev1::service_port port) {
+  const auto transport = network_policy::protocol_of(services::port_protocol(port));
+  for (const corev1::pod pod : out.subject.children) {
+    const auto target = target_port_of(port, pod);
+    if (!target || !api::is_pod_ready(pod)) continue;
+    const auto denying =
+        network_policy::policies_denying_all({pod, transport, *target}, out.subject.policies, out.subject.pods);
+    if (denying.empty()) continue;
+    return out.add("Isolated", fmt::format("no pod may connect to port {} of pod/{}, because of the NetworkPolicy {}",
+                                           *target, pod.name(), text::join(denying, ", ")));
+  }
+}
+
+void check_backend_port(findings& out, std::string_view ns, std::string_view name, std::string_view port_name,
+                        std::int64_t number) {
+  for (const auto& each : out.subject.below) {
+    const corev1::service service = each.object;
+    if (known_kind(each.object) != "Service" || service.name() != name || service.ns() != ns ||
+        service.spec().type() == "ExternalName")
+      continue;
+    std::vector<std::string> ports;
+    for (const auto port : service.spec().ports()) {
+      if (port_name.empty() ? port.port() == number : port.name() == port_name) return;
+      ports.push_back(port.name().empty() ? std::to_string(port.port())
+                                          : fmt::format("{} ({})", port.port(), port.name()));
+    }
+    out.add("ServicePortNotFound", fmt::format("service/{} has no port {}; it has {}", name,
+                                               port_name.empty() ? std::to_string(number) : std::string(port_name),
+                                               or_default(text::join(ports, ", "), "none")));
+  }
+}
+
+void check_nested_conditions(findings& out, const api::json::object& status, std::string_view part,
+                             std::string_view name) {
+  for (const auto condition : api::list_view<metav1::condition>(api::find(status, {"conditions"})))
+    if (reports_failure(condition)) out.add(condition, fmt::format("{} {}: ", part, name));
+}
+
+} // namespace
+
+std::optional<std::int64_t> target_port_of(corev1::service_port port, corev1::pod pod) {
+  const auto target = port.target_port();
+  if (!target.is_string()) return target.number() != 0 ? target.number() : port.port();
+  for (const auto each : ports_of(pod, services::port_protocol(port)))
+    if (each.name() == target.string()) return each.container_port_();
+  return std::nullopt;
+}
+
+std::optional<reason> listener_problem(const evidence& pod, std::int64_t port) {
+  if (!pod.listeners) return std::nullopt;
+  const auto name = name_of(pod.object);
+  std::optional<reason> out = reason{name, "NotListening",
+                                     fmt::format("{} does not listen on port {}; it listens on {}", name, port,
+                                                 or_default(text::join(*pod.listeners, ", "), "no TCP port"))};
+  for (const auto& address : *pod.listeners) {
+    if (!address.ends_with(fmt::format(":{}", port))) continue;
+    if (!address.starts_with("127.") && !address.starts_with("[::1]")) return std::nullopt;
+    out = reason{name, "ListensOnLoopback", fmt::format("{} listens only on {}", name, address)};
+  }
+  return out;
+}
+
+void check_service(findings& out) {
+  const corev1::service service = out.subject.object;
+  const auto spec = service.spec();
+  const auto& backends = out.subject.children;
+  if (spec.type() == "ExternalName") return;
+  if (spec.selector().empty()) {
+    if (!out.subject.unreadable.contains("endpointslices") &&
+        std::ranges::all_of(backends, [](discoveryv1::endpoint_slice slice) { return slice.endpoints().empty(); }))
+      out.add("NoEndpoints", "it has no selector, and no endpoints have been created for it");
+  } else if (backends.empty()) {
+    if (!out.subject.unreadable.contains("pods"))
+      out.add("NoEndpoints", fmt::format("no pod in its namespace has the labels {}{}", selector_text(service),
+                                         closest_pod_text(spec.selector(), out.subject.pods)));
+  } else {
+    if (!spec.publish_not_ready_addresses() && std::ranges::none_of(backends, api::is_pod_ready))
+      out.add("NoEndpoints", fmt::format("none of the {} pods that it selects is ready", backends.size()));
+    for (const auto port : spec.ports()) {
+      check_target_port(out, port);
+      check_isolation(out, port);
+    }
+  }
+  if (spec.type() == "LoadBalancer" && service.status().load_balancer().ingress().empty())
+    out.add("NoAddress", "no load balancer has assigned it an address; 'troupe component list' shows whether the "
+                         "built-in one is disabled");
+  if (out.count() > 0) out.add_warning();
+}
+
+void check_ingress(findings& out) {
+  const networkingv1::ingress ingress = out.subject.object;
+  const auto name = ingress.spec().ingress_class_name().value_or(ingress.annotations()["kubernetes.io/ingress.class"]);
+  if (ingress.status().load_balancer().ingress().empty())
+    out.add("NoAddress",
+            fmt::format("no controller for {} has given it an address; 'kubectl get ingressclass' lists the classes",
+                        name.empty() ? "the default class" : fmt::format("the class {}", name)));
+  for (const auto backend : backends_of(ingress))
+    check_backend_port(out, ingress.ns(), backend.name(), backend.port().name(), backend.port().number());
+  // The rules have checked the current state of these, and an event outlives its cause.
+  static constexpr std::array<std::string_view, 3> checked{"ServiceNotFound", "ServicePortNotFound", "SecretNotFound"};
+  out.add_warning(std::span(checked).first(out.subject.unreadable.empty() ? checked.size() : 0));
+}
+
+void check_route(findings& out) {
+  const auto& route = out.subject.object;
+  const api::list_view<api::view> parents = api::find(route, {"status", "parents"});
+  if (parents.empty()) out.add("NotAttached", "no Gateway controller has accepted it");
+  for (const auto parent : parents)
+    check_nested_conditions(out, parent.document(), "parent", api::string_at(parent.document(), {"parentRef", "name"}));
+  for (const auto* backend : backends_of_route(route))
+    if (const auto port = api::int_at(*backend, {"port"}))
+      check_backend_port(out, api::string_at(*backend, {"namespace"}, api::object_view(route).ns()),
+                         api::string_at(*backend, {"name"}), {}, port);
+}
+
+void check_gateway(findings& out) {
+  // The CRD's default status has these conditions until a controller takes the Gateway.
+  out.add_condition("Accepted", "Unknown");
+  check_status(out);
+  for (const auto listener : api::list_view<api::view>(api::find(out.subject.object, {"status", "listeners"})))
+    check_nested_conditions(out, listener.document(), "listener", api::string_at(listener.document(), {"name"}));
+}
+
+void check_network_policy(findings& out) {
+  const auto selector =
+      api::label_selector::from(networkingv1::network_policy(out.subject.object).spec().pod_selector());
+  if (!selector || selector->requirements().empty() || out.subject.unreadable.contains("pods")) return;
+  if (std::ranges::none_of(out.subject.pods, [&](corev1::pod pod) { return selector->matches(pod.labels()); }))
+    out.add("SelectsNoPod", fmt::format("its podSelector, {}, matches no pod, so it has no effect", selector->text()));
+}
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,141 @@
+#include "policies/diagnostics/why/why.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/views/resource_v1.hpp"
+#include "policies/apiserver/interface/missing.hpp"
+#include "policies/diagnostics/why/references.hpp"
+#include "policies/diagnostics/why/rules.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+namespace json = api::json;
+using rules = void (*)(findings&);
+
+constexpr std::pair<std::string_view, rules> rules_by_kind[] = {
+    {"Pod", check_pod},
+    {"Deployment", check_replicas},
+    {"ReplicaSet", check_replicas},
+    {"ReplicationController", check_replicas},
+    {"StatefulSet", check_replicas},
+    {"DaemonSet", check_replicas},
+    {"Job", check_job},
+    {"CronJob", check_cron_job},
+    {"HorizontalPodAutoscaler", check_autoscaler},
+    {"PodDisruptionBudget", check_disruption_budget},
+    {"Service", check_service},
+    {"Ingress", check_ingress},
+    {"Gateway", check_gateway},
+    {"NetworkPolicy", check_network_policy},
+    {"PersistentVolumeClaim", check_volume_claim},
+    {"PersistentVolume", check_volume},
+    {"ResourceClaim", check_resource_claim},
+    {"Role", check_role},
+    {"ClusterRole", check_role},
+    {"ResourceQuota", check_quota},
+    {"Node", check_node},
+};
+
+rules rules_for(const json::object& object) {
+  for (const auto& [kind, check] : rules_by_kind)
+    if (kind == known_kind(object)) return check;
+  return is_route(object) ? check_route : check_status;
+}
+
+/// Whether a dependent is only a record of the past, such as an evicted pod that has been replaced.
+bool is_history(const json::object& dependent, const evidence& owner, bool owner_is_healthy) {
+  if (known_kind(dependent) == "Job")
+    return known_kind(owner.object) == "CronJob" && is_superseded(dependent, owner.children);
+  return owner_is_healthy && known_kind(dependent) == "Pod" && !api::is_active(dependent);
+}
+
+void examine(const evidence& e, api::time_point now, std::vector<reason>& all) {
+  findings out(e, now, all);
+  if (api::object_view(e.object).deleting()) {
+    check_deletion(out);
+  } else {
+    rules_for(e.object)(out);
+    check_references(out);
+  }
+  const bool healthy = out.count() == 0;
+  if (e.outage && (!settled(e.object) || known_kind(e.object) == "CronJob" || !healthy))
+    out.add(e.outage->code, e.outage->text);
+  for (const auto& node : e.tainted) {
+    for (const auto& taint : taints_against(e.object, node.object))
+      findings(node, now, all).add("Tainted", fmt::format("it accepts only pods that tolerate {}", taint));
+    examine(node, now, all);
+  }
+  for (const auto& dependent : e.below)
+    if (!is_history(dependent.object, e, healthy)) examine(dependent, now, all);
+  if (!e.webhook) return;
+  const auto cause = webhook_reason(e.object, *e.webhook);
+  if (std::ranges::find(all, cause) == all.end()) all.push_back(cause);
+}
+
+} // namespace
+
+std::string_view known_kind(const json::object& object) noexcept {
+  const auto version = api::string_at(object, {"apiVersion"});
+  const auto group = version.substr(0, version.find('/'));
+  const bool third_party = group.find('.') != std::string_view::npos && !group.ends_with(".k8s.io");
+  return third_party ? std::string_view() : api::string_at(object, {"kind"});
+}
+
+std::string controller_of(std::string_view kind) {
+  if (kind == "ReplicationController") return "controller/replication";
+  for (std::string_view known : {"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob"})
+    if (kind == known) return "controller/" + text::lower(kind);
+  return {};
+}
+
+std::string_view home_of(corev1::persistent_volume volume) noexcept {
+  const auto terms = volume.spec().node_affinity().required().node_selector_terms();
+  if (terms.size() != 1) return {};
+  for (const auto rule : terms[0].match_expressions())
+    if (rule.key() == "kubernetes.io/hostname" && rule.operator_() == "In" && rule.values().size() == 1)
+      return rule.values()[0];
+  return {};
+}
+
+api::list_view<metav1::condition> conditions_of(const json::object& object) noexcept {
+  return api::find(object, {"status", "conditions"});
+}
+
+std::string selector_text(corev1::service service) {
+  std::string out;
+  for (const auto& [key, value] : service.spec().selector())
+    out += fmt::format("{}{}={}", out.empty() ? "" : ",", key, value);
+  return out;
+}
+
+std::string name_of(const json::object& object) {
+  return fmt::format("{}/{}", text::lower(api::string_at(object, {"kind"})), api::object_view(object).name());
+}
+
+bool settled(const json::object& object) {
+  if (api::object_view(object).deleting()) return false;
+  const auto kind = known_kind(object);
+  const auto phase = api::string_at(object, {"status", "phase"});
+  if (kind == "Pod") return phase == "Succeeded" || api::is_pod_ready(object);
+  if (kind == "PersistentVolumeClaim" || kind == "PersistentVolume") return phase == "Bound" || phase == "Available";
+  if (kind == "ResourceClaim") return bool(resourcev1::resource_claim(object).status().allocation());
+  if (kind == "Node") return is_node_healthy(object);
+  if (kind == "Job") return has_condition(object, "Complete", "True");
+  if (rules_for(object) == check_replicas) return is_rolled_out(object);
+  return std::ranges::none_of(conditions_of(object), reports_failure) && !has_failed_phase(object);
+}
+
+std::vector<reason> why(const evidence& e, api::time_point now) {
+  std::vector<reason> out;
+  if (!api::object_view(e.object).deleting())
+    for (const auto& field : coverage::missing_for(known_kind(e.object), e.object))
+      findings(e, now, out).add("NotSupported", field.text());
+  examine(e, now, out);
+  return out;
+}
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,149 @@
+#include "policies/api/conditions.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/autoscaling_v2.hpp"
+#include "policies/api/views/batch_v1.hpp"
+#include "policies/api/views/policy_v1.hpp"
+#include "policies/diagnostics/why/rules.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+struct pod_counts {
+  std::int64_t wanted = 0, ready = 0;
+  std::int64_t outdated = 0; ///< Those that the update strategy has yet to replace
+};
+
+pod_counts counts_of(const api::json::object& workload) {
+  const auto kind = known_kind(workload);
+  if (const appsv1::daemon_set set = workload; kind == "DaemonSet") {
+    const auto wanted = set.status().desired_number_scheduled();
+    const bool rolls = set.spec().update_strategy().type() == "RollingUpdate";
+    return {wanted, set.status().number_ready(), rolls ? wanted - set.status().updated_number_scheduled() : 0};
+  }
+  // The other kinds have these fields in the same places.
+  const appsv1::stateful_set set = workload;
+  const auto status = set.status();
+  pod_counts out{set.spec().replicas().value_or(1), status.ready_replicas()};
+  if (kind == "Deployment") out.outdated = std::max(out.wanted, status.replicas()) - status.updated_replicas();
+  if (const auto strategy = set.spec().update_strategy(); kind == "StatefulSet" && strategy.type() == "RollingUpdate")
+    out.outdated = out.wanted - strategy.rolling_update().partition().value_or(0) - status.updated_replicas();
+  return out;
+}
+
+bool is_observed(const api::json::object& object) {
+  return api::object_view(object).generation() <= api::int_at(object, {"status", "observedGeneration"});
+}
+
+bool is_finished(const api::json::object& job) {
+  return has_condition(job, "Complete", "True") || has_condition(job, "Failed", "True");
+}
+
+/// Returns false if no controller runs for the kind.
+bool check_controller(findings& out) {
+  if (out.subject.controlled != false) return true;
+  if (!out.subject.outage)
+    out.add("NoController",
+            fmt::format("no controller for the kind {} is running in this cluster", known_kind(out.subject.object)));
+  return false;
+}
+
+} // namespace
+
+bool is_rolled_out(const api::json::object& workload) {
+  const auto counts = counts_of(workload);
+  return is_observed(workload) && counts.ready >= counts.wanted && counts.outdated <= 0 &&
+         !has_condition(workload, "ReplicaFailure", "True");
+}
+
+void check_replicas(findings& out) {
+  const auto& workload = out.subject.object;
+  const auto counts = counts_of(workload);
+  if (is_rolled_out(workload)) {
+    // A Deployment keeps its old ReplicaSets at zero.
+    const bool owned = api::array_at(workload, {"metadata", "ownerReferences"}) != nullptr;
+    if (counts.wanted > 0 || (owned && known_kind(workload) == "ReplicaSet")) return;
+    if (known_kind(workload) == "DaemonSet")
+      out.add("NoNodes", "no node matches its nodeSelector, its affinity and its tolerations");
+    else
+      out.add("ScaledToZero", "it is scaled to 0 replicas");
+    return;
+  }
+  const bool controlled = check_controller(out);
+  if (api::bool_at(workload, {"spec", "paused"})) out.add("Paused", "its rollout is paused");
+  if (controlled && !is_observed(workload))
+    out.add("NotObserved", "its controller has not observed its latest spec yet");
+  out.add_condition("ReplicaFailure", "True");
+  out.add_condition("Progressing", "False");
+  out.add_condition("Available", "False");
+  if (counts.ready < counts.wanted)
+    out.add("NotReady", fmt::format("{} of {} pods are ready", counts.ready, counts.wanted));
+  else if (counts.outdated > 0)
+    out.add("RollingOut", fmt::format("{} pods are not updated yet", counts.outdated));
+  out.add_warning();
+}
+
+void check_job(findings& out) {
+  const batchv1::job job = out.subject.object;
+  if (settled(out.subject.object)) return;
+  const bool controlled = check_controller(out);
+  if (job.spec().suspend().value_or(false)) return out.add("Suspended", "it is suspended");
+  if (out.add_condition("Failed", "True") || out.add_condition("FailureTarget", "True")) return;
+  if (controlled && !job.status().start_time())
+    out.add("NotStarted", "its controller has not processed it yet");
+  else if (controlled)
+    out.add("Running", fmt::format("{} of {} pods have succeeded, {} are running", job.status().succeeded(),
+                                   job.spec().completions().value_or(1), job.status().active()));
+  if (job.status().active() == 0) out.add_warning();
+}
+
+bool is_superseded(const api::json::object& job, const std::vector<api::json::object>& jobs) {
+  const auto created = [](batchv1::job each) { return each.metadata().creation_timestamp(); };
+  return is_finished(job) && std::ranges::any_of(jobs, [&](const auto& other) {
+           return is_finished(other) && created(other) > created(job);
+         });
+}
+
+void check_cron_job(findings& out) {
+  const batchv1::cron_job cron_job = out.subject.object;
+  const auto& jobs = out.subject.children;
+  check_controller(out);
+  if (cron_job.spec().suspend().value_or(false)) out.add("Suspended", "it is suspended");
+  for (const auto& job : jobs)
+    if (has_condition(job, "Failed", "True") && !is_superseded(job, jobs))
+      out.add("LastJobFailed", fmt::format("its last finished Job, {}, failed", api::object_view(job).name()));
+  const auto succeeded = cron_job.status().last_successful_time();
+  const auto is_current = [&](corev1::event event) {
+    return event.type() == "Warning" && last_seen(event) > succeeded;
+  };
+  static constexpr std::array<std::string_view, 1> of_manual_jobs{"UnexpectedJob"};
+  if (std::ranges::any_of(out.subject.events, is_current)) out.add_warning(of_manual_jobs);
+}
+
+void check_autoscaler(findings& out) {
+  out.add_condition("AbleToScale", "False");
+  out.add_condition("ScalingActive", "False");
+  const auto conditions = conditions_of(out.subject.object);
+  if (const auto limited = api::find_condition(conditions, "ScalingLimited"); limited.reason() == "TooManyReplicas")
+    out.add(limited);
+  if (conditions.empty()) out.add("NotObserved", "its controller has not processed it yet");
+}
+
+void check_disruption_budget(findings& out) {
+  if (!is_observed(out.subject.object)) return out.add("NotObserved", "its controller has not processed it yet");
+  const auto status = policyv1::pod_disruption_budget(out.subject.object).status();
+  const auto allowed = api::find_condition(status.conditions(), "DisruptionAllowed");
+  if (allowed.reason() == "SyncFailed")
+    out.add(allowed);
+  else if (status.expected_pods() == 0)
+    out.add("NoPods", "its selector matches no pod");
+  else if (status.disruptions_allowed() == 0)
+    out.add(status.current_healthy() < status.expected_pods() ? "InsufficientPods" : "BlocksEvictions",
+            fmt::format("it allows no eviction: {} of {} pods are healthy, and it requires {}",
+                        status.current_healthy(), status.expected_pods(), status.desired_healthy()));
+}
+
+} // namespace troupe::policies::inspection

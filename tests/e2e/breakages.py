@@ -1,0 +1,185 @@
+"""Common ways to break an application, and what `troupe inspect why` must name as the cause of each."""
+
+import dataclasses
+
+from extensions import backup
+from harness import IDLE, IMAGE, config_map, container, deployment, service
+
+NETWORKING = "networking.k8s.io/v1"
+SERVES = "httpd -p 8080 -h /tmp; " + IDLE
+
+
+@dataclasses.dataclass
+class Breakage:
+    """Each gets a namespace of its own. The first object is the one to ask about."""
+
+    expected: str  # A regular expression for "REASON: MESSAGE LOG"
+    objects: list
+    then: tuple = ()  # kubectl commands that follow
+    namespace_labels: dict = dataclasses.field(default_factory=dict)
+
+
+def named(api_version, kind, name, **fields):
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, **fields}
+
+
+def app(script=SERVES, pod_spec=None, **options):
+    return deployment("app", template=pod_spec, **{"command": ["sh", "-c", script], **options})
+
+
+def broken_app(expected, *others, **options):
+    return Breakage(expected, [app(**options), *others])
+
+
+def with_volume(**source):
+    return {"volumes": [{"name": "data", **source}]}
+
+
+def uses_claim(expected, *claims):
+    mounts = [{"name": "data", "mountPath": "/data"}]
+    return broken_app(expected, *claims, pod_spec=with_volume(persistentVolumeClaim={"claimName": "data"}), volumeMounts=mounts)
+
+
+def claim(**spec):
+    size = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+    return named("v1", "PersistentVolumeClaim", "data", spec={**size, **spec})
+
+
+def ingress(host, name="app", port=80, **spec):
+    path = {"path": "/", "pathType": "Prefix", "backend": {"service": {"name": name, "port": {"number": port}}}}
+    return named(NETWORKING, "Ingress", "app", spec={"rules": [{"host": f"{host}.test", "http": {"paths": [path]}}], **spec})
+
+
+def job_spec(script, **more):
+    pod = {"restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "containers": [container(script)]}
+    return {"backoffLimit": 0, "template": {"spec": pod}, **more}
+
+
+def with_helper(job):
+    job["template"]["spec"]["containers"].append(container(name="proxy"))
+    return job
+
+
+def wrong_role():
+    version, rule = "rbac.authorization.k8s.io/v1", {"apiGroups": [""], "resources": ["deployments"], "verbs": ["get"]}
+    return [
+        named(version, "RoleBinding", "app", roleRef={"kind": "Role", "name": "app"}),
+        named(version, "Role", "app", rules=[rule]),
+    ]
+
+
+def cron_job(script, **more):
+    spec = {"schedule": "0 3 29 2 *", "jobTemplate": {"spec": job_spec(script)}, **more}
+    return named("batch/v1", "CronJob", "app", spec=spec)
+
+
+def autoscaler(target):
+    spec = {"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": target}, "maxReplicas": 2}
+    return named("autoscaling/v2", "HorizontalPodAutoscaler", "app", spec=spec)
+
+
+def policy(**spec):
+    return named(NETWORKING, "NetworkPolicy", "only", spec={"podSelector": {}, **spec})
+
+
+def as_kind(kind, workload, **spec):
+    shared = {key: workload["spec"][key] for key in ("selector", "template")}
+    return {**workload, "kind": kind, "spec": {**shared, **spec}}
+
+
+def probe(port):
+    return {"tcpSocket": {"port": port}, "periodSeconds": 1, "failureThreshold": 1}
+
+
+def from_key(kind, name, key):
+    return [{"name": "VALUE", "valueFrom": {kind: {"name": name, "key": key}}}]
+
+
+def quota(**hard):
+    return named("v1", "ResourceQuota", "limits", spec={"hard": hard})
+
+
+SERVICE = service("app", "app")
+APART = {"labelSelector": {"matchLabels": {"app": "app"}}, "topologyKey": "kubernetes.io/hostname"}
+SCALE = ("scale", "deployment/app", "--replicas=2")
+FAILED_BACKUP = {"conditions": [{"type": "Ready", "status": "False", "reason": "BackupFailed", "message": "no such bucket"}]}
+
+CONTAINERS = {
+    "unreachable-registry": broken_app("Failed: Failed to pull image", image="127.0.0.1:1/app:1"),
+    "image-not-loaded": broken_app("ErrImageNeverPull", image="app:1", imagePullPolicy="Never"),
+    "invalid-image-name": broken_app("InvalidImageName", image="App:1"),
+    "crash": broken_app("exited with 2 .* DATABASE_URL is not set", script="echo DATABASE_URL is not set; exit 2"),
+    "process-ends": broken_app("exited with 0", script="true"),
+    "wrong-command": broken_app(r"\(StartError\).*/bin/absent|StartError.*/bin/absent", command=["/bin/absent"]),
+    "out-of-memory": broken_app("OOMKilled", script="exec tail /dev/zero", resources={"limits": {"memory": "32Mi"}}),
+    "missing-config-map": broken_app('CreateContainerConfigError.*"absent"', env=from_key("configMapKeyRef", "absent", "a")),
+    "missing-key": broken_app("find key b", config_map("settings", a="1"), env=from_key("configMapKeyRef", "settings", "b")),
+    "missing-secret-volume": broken_app(
+        'FailedMount.*"absent"',
+        pod_spec=with_volume(secret={"secretName": "absent"}),
+        volumeMounts=[{"name": "data", "mountPath": "/data"}],
+    ),
+    "root-image": broken_app("non-root policy", securityContext={"runAsNonRoot": True, "runAsUser": 0}),
+    "readiness-port": broken_app("Unhealthy: Readiness probe failed", script=SERVES, readinessProbe=probe(81)),
+    "liveness-port": broken_app("KilledByProbe.*Liveness probe failed", script=SERVES, livenessProbe=probe(81)),
+    "init-fails": broken_app(
+        "container init.* migration failed", pod_spec={"initContainers": [container("echo migration failed; exit 1", "init")]}
+    ),
+    "init-waits": broken_app(
+        "InitContainerRunning.* waiting for db", pod_spec={"initContainers": [container(f"echo waiting for db; {IDLE}", "init")]}
+    ),
+}
+SCHEDULING = {
+    "too-much-cpu": broken_app("Unschedulable.*Insufficient cpu", resources={"requests": {"cpu": "4000"}}),
+    "node-selector": broken_app("Unschedulable.*affinity/selector", pod_spec={"nodeSelector": {"disk": "ssd"}}),
+    "host-port": broken_app("Unschedulable.*free ports", replicas=2, ports=[{"containerPort": 8080, "hostPort": 18080}]),
+    "anti-affinity": broken_app(
+        "Unschedulable.*anti-affinity",
+        replicas=2,
+        pod_spec={"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [APART]}}},
+    ),
+    "other-scheduler": broken_app("NotScheduled.*volcano", pod_spec={"schedulerName": "volcano"}),
+    "missing-claim": uses_claim('persistentvolumeclaim "data" not found'),
+    "missing-storage-class": uses_claim("NotFound.*storageclass/gp3", claim(storageClassName="gp3")),
+    "no-storage-class": uses_claim("it has no storage class", claim(storageClassName="")),
+}
+WORKLOADS = {
+    "quota": Breakage("exceeded quota", [app(), quota(pods="1")], [("rollout", "status", "deployment/app"), SCALE]),
+    "pod-security": Breakage(
+        "violates PodSecurity", [app()], namespace_labels={"pod-security.kubernetes.io/enforce": "restricted"}
+    ),
+    "missing-service-account": broken_app('serviceaccount "absent" not found', pod_spec={"serviceAccountName": "absent"}),
+    "bad-update": Breakage(
+        "InvalidImageName",
+        [app()],
+        [("rollout", "status", "deployment/app"), ("set", "image", "deployment/app", f"main={IMAGE.upper()}")],
+    ),
+    "paused": broken_app("Paused", spec={"paused": True}),
+    "daemon-set-without-nodes": Breakage("NoNodes", [as_kind("DaemonSet", app(pod_spec={"nodeSelector": {"gpu": "yes"}}))]),
+    "missing-headless-service": Breakage("NotFound.*service/peers", [as_kind("StatefulSet", app(), serviceName="peers")]),
+    "job-fails": Breakage("exited with 1 .* no input", [named("batch/v1", "Job", "app", spec=job_spec("echo no input; exit 1"))]),
+    "cron-job-fails": Breakage("exited with 1", [cron_job("exit 1")], [("create", "job", "once", "--from=cronjob/app")]),
+    "cron-job-suspended": Breakage("Suspended", [cron_job("true", suspend=True)]),
+    "autoscaler-without-requests": Breakage("FailedGetResourceMetric", [autoscaler("app"), app()]),
+    "autoscaler-target": Breakage("NotFound.*deployment/absent", [autoscaler("absent")]),
+    "budget-blocks-drain": Breakage(
+        "BlocksEvictions",
+        [named("policy/v1", "PodDisruptionBudget", "app", spec={"minAvailable": 1, "selector": APART["labelSelector"]}), app()],
+    ),
+    "job-with-helper": Breakage("ContainerStillRunning", [named("batch/v1", "Job", "app", spec=with_helper(job_spec("true")))]),
+    "role-api-group": Breakage("WrongAPIGroup", wrong_role()),
+    "operator-fails": Breakage("BackupFailed: no such bucket", [{**backup("example.com/v1", "app"), "status": FAILED_BACKUP}]),
+}
+TRAFFIC = {
+    "selector-typo": Breakage("NoEndpoints.*app=apq; the closest is .* app=app", [service("app", "apq"), app()]),
+    "named-target-port": Breakage("NoTargetPort.*web", [service("app", "app", target="web"), app()]),
+    "numeric-target-port": Breakage("NotListening.*port 80; it listens on .*:8080", [service("app", "app", target=80), app()]),
+    "listens-on-loopback": Breakage("ListensOnLoopback", [SERVICE, app(SERVES.replace("8080", "127.0.0.1:8080"))]),
+    "scaled-to-zero": Breakage("ScaledToZero", [ingress("zero"), SERVICE, app(replicas=0)]),
+    "default-deny": Breakage("Isolated.*NetworkPolicy only", [SERVICE, app(), policy()]),
+    "missing-backend": Breakage("NotFound.*service/absent", [ingress("absent", name="absent")]),
+    "backend-port": Breakage("ServicePortNotFound.*no port 8080; it has 80", [ingress("port", port=8080), SERVICE, app()]),
+    "ingress-class": Breakage("NotFound.*ingressclass/alb", [ingress("class", ingressClassName="alb"), SERVICE, app()]),
+    "missing-certificate": Breakage("NotFound.*secret/tls", [ingress("tls", tls=[{"secretName": "tls"}]), SERVICE, app()]),
+}
+BREAKAGES = CONTAINERS | SCHEDULING | WORKLOADS | TRAFFIC

@@ -1,0 +1,97 @@
+#pragma once
+#include "policies/diagnostics/why/advice.hpp"
+#include "policies/diagnostics/why/gather.hpp"
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+namespace troupe::policies::inspection {
+
+/// Answers the notebook's reads from a list of objects.
+class fake_api {
+public:
+  std::set<std::string> forbidden; ///< Resources
+  api::json::object listeners;     ///< By pod name
+  std::size_t reads = 0;
+  const api::time_point now = api::parse_time("2026-01-01T12:00:00Z").value_or(api::time_point());
+
+  /// Adds an object with the UID `name`. `fields` are JSON members. `name` may start with a namespace and a slash.
+  fake_api& add(std::string_view kind, std::string_view name, std::string_view fields = {}) {
+    auto object = api::json::parse(fmt::format("{{{}}}", fields)).as_object();
+    const auto slash = name.find('/');
+    const auto* type = find_type(kind);
+    object["kind"] = kind;
+    api::set_at(object, {"metadata", "name"}, api::json::string(name.substr(slash + 1)));
+    api::set_at(object, {"metadata", "uid"}, api::json::string(name));
+    if (!type || type->namespaced)
+      api::set_at(object, {"metadata", "namespace"},
+                  api::json::string(slash == std::string_view::npos ? "shop" : name.substr(0, slash)));
+    objects_.push_back(std::move(object));
+    return *this;
+  }
+
+  fake_api& ready_pod(std::string_view name, std::string_view app, std::string_view spec = "{}") {
+    return add("Pod", name,
+               fmt::format(R"("metadata": {{"labels": {{"app": "{}"}}}}, "spec": {}, "status": {{"phase": "Running",
+      "podIPs": [{{"ip": "10.0.0.1"}}], "conditions": [{{"type": "Ready", "status": "True"}}]}})",
+                           app, spec));
+  }
+
+  fake_api& define(std::string_view kind, std::string_view plural, std::string_view group) {
+    return add("CustomResourceDefinition", plural,
+               fmt::format(R"("spec": {{"group": "{}", "scope": "Namespaced",
+      "names": {{"kind": "{}", "plural": "{}"}}, "versions": [{{"name": "v1", "served": true}}]}})",
+                           group, kind, plural));
+  }
+
+  template <class Function> auto complete(Function function) {
+    for (;;) {
+      auto result = function(notes_);
+      const auto gaps = notes_.take_gaps();
+      if (gaps.empty()) return result;
+      for (const auto& each : gaps.reads)
+        notes_.learn(each, answer(each));
+      for (const auto& node : gaps.listeners)
+        notes_.learn_listeners(node, listeners);
+      if (gaps.actors) notes_.learn(std::nullopt);
+    }
+  }
+
+  target find(std::string_view text) {
+    return complete([&](auto& notes) { return resolve_target(text, notes); }).value();
+  }
+
+  evidence evidence_of(std::string_view text) {
+    const auto wanted = find(text);
+    return complete([&](auto& notes) { return gather(wanted, "shop", notes); }).value();
+  }
+
+  /// Returns the root cause as "OBJECT CODE: TEXT", or "none".
+  std::string cause(std::string_view text) { return describe(why(evidence_of(text), now)); }
+
+  static std::string describe(const std::vector<reason>& reasons) {
+    const auto* found = root_cause(reasons);
+    return found ? fmt::format("{} {}: {}", found->object, found->code, found->text) : "none";
+  }
+
+private:
+  read_answer answer(const reading& r) {
+    ++reads;
+    if (forbidden.contains(r.type->resource.resource)) return tl::make_unexpected(read_error{403, "forbidden"});
+    std::vector<api::json::object> out;
+    const auto selector = api::label_selector::parse(r.labels).value();
+    for (const auto& each : objects_) {
+      const api::object_view view = each;
+      if (api::string_at(each, {"kind"}) == r.type->gvk.kind && (r.ns.empty() || view.ns() == r.ns) &&
+          (r.name.empty() || view.name() == r.name) && selector.matches(view.labels()) &&
+          (r.fields.empty() || r.fields == events_about({}, corev1::event(each).involved_object().uid()).fields))
+        out.push_back(each);
+    }
+    if (out.empty() && !r.name.empty()) return tl::make_unexpected(read_error{404, r.name + " not found"});
+    return out;
+  }
+
+  std::vector<api::json::object> objects_;
+  notebook notes_{true};
+};
+
+} // namespace troupe::policies::inspection

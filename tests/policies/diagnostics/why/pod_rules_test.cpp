@@ -1,0 +1,51 @@
+#include "tests/policies/diagnostics/why/fake_api.hpp"
+
+namespace troupe::policies::inspection {
+namespace {
+
+std::string restarted(int count, std::string_view finished, std::string_view why = "Error") {
+  return fmt::format(R"("status": {{"conditions": [{{"type": "Ready", "status": "True"}}], "containerStatuses": [
+    {{"name": "app", "ready": true, "restartCount": {}, "state": {{"running": {{}}}}, "lastState": {{"terminated":
+    {{"exitCode": 137, "reason": "{}", "startedAt": "2026-01-01T11:50:00Z", "finishedAt": "2026-01-01T{}:00Z"}}}}}}]}})",
+                     count, why, finished);
+}
+
+std::string probe_event(std::string_view code, std::string_view message, std::string_view time) {
+  return fmt::format(R"("reason": "{}", "message": "{}", "lastTimestamp": "2026-01-01T{}:00Z",
+    "involvedObject": {{"uid": "p", "fieldPath": "spec.containers{{app}}"}})",
+                     code, message, time);
+}
+
+TEST(pod_rules, recent_restarts_of_a_ready_pod_are_a_problem) {
+  fake_api api;
+  api.add("Pod", "flaps", restarted(3, "11:58")).add("Pod", "recovered", restarted(3, "11:40"));
+  api.add("Pod", "rebooted", restarted(1, "11:58")).add("Pod", "oom", restarted(1, "11:58", "OOMKilled"));
+  EXPECT_EQ(api.cause("pod/flaps"),
+            "pod/flaps Restarting: container app has a restart count of 3; it exited with 137 (Error)");
+  EXPECT_EQ(why(api.evidence_of("pod/flaps"), api.now).at(0).log, (log_source{"app", true}));
+  EXPECT_EQ(api.cause("pod/recovered"), "none");
+  EXPECT_EQ(api.cause("pod/rebooted"), "none");
+  EXPECT_THAT(api.cause("pod/oom"), testing::HasSubstr("OOMKilled"));
+}
+
+TEST(pod_rules, a_probe_is_the_cause_only_if_it_ended_the_last_run) {
+  for (const auto& [time, code] : {std::pair{"11:57", "KilledByProbe: container app: Liveness probe failed: 500"},
+                                   std::pair{"11:30", "Restarting"}}) {
+    fake_api api;
+    api.add("Pod", "p", restarted(2, "11:58"));
+    api.add("Event", "a", probe_event("Unhealthy", "Liveness probe failed: 500", time));
+    api.add("Event", "b", probe_event("Killing", "Container app failed liveness probe, will be restarted", time));
+    EXPECT_THAT(api.cause("pod/p"), testing::HasSubstr(code));
+  }
+}
+
+TEST(pod_rules, a_node_that_may_not_be_read_is_not_reported_as_gone) {
+  fake_api api;
+  api.forbidden = {"nodes"};
+  api.ready_pod("p", "web", R"({"nodeName": "n"})");
+  EXPECT_EQ(api.cause("pod/p"), "none");
+  EXPECT_THAT(api.evidence_of("pod/p").unreadable, testing::ElementsAre("nodes"));
+}
+
+} // namespace
+} // namespace troupe::policies::inspection

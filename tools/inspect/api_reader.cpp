@@ -1,0 +1,60 @@
+#include "tools/inspect/api_reader.hpp"
+#include "net/http/target.hpp"
+#include "policies/diagnostics/why/gather.hpp"
+#include "tools/inspect/reach.hpp"
+#include "tools/troupe/master.hpp"
+
+namespace troupe::tools::inspect {
+
+namespace {
+
+namespace inspection = policies::inspection;
+namespace json = api::json;
+
+inspection::read_answer ask(api_client& cluster, const inspection::reading& r) {
+  auto path = inspection::path_of(*r.type, r.ns, r.name);
+  char before = '?';
+  for (auto& [name, value] : inspection::query_of(r)) {
+    path += before + name + "=" + net::http::percent_encode(value);
+    before = '&';
+  }
+  auto found = cluster.get(path);
+  if (!found) return tl::make_unexpected(inspection::read_error{found.error().code, found.error().message});
+  if (!r.name.empty()) return std::vector<json::object>{std::move(*found)};
+  return objects_at(*found, "items");
+}
+
+std::optional<std::vector<inspection::node_sample>> actors(api_client& cluster) {
+  auto found = cluster.get("/troupe/v1/inspect/actors");
+  // Who may see objects need not be allowed to look inside.
+  return found ? std::optional(inspection::read_nodes(*found)) : std::nullopt;
+}
+
+} // namespace
+
+api_reader::api_reader(const inspect_settings& settings) : settings_(settings), client_(unwrap(open_api(settings))) {}
+
+bool api_reader::fill_gaps() {
+  const auto gaps = notes_.take_gaps();
+  for (const auto& each : gaps.reads) {
+    auto answer = ask(*client_, each);
+    if (!answer && answer.error().code == 0) fail(answer.error()); // The other reads would each wait for the timeout.
+    notes_.learn(each, std::move(answer));
+  }
+  if (gaps.actors) notes_.learn(actors(*client_));
+  for (const auto& node : gaps.listeners)
+    notes_.learn_listeners(node, client_->get("/api/v1/nodes/" + node + "/proxy/listeners").value_or(json::object()));
+  return !gaps.empty();
+}
+
+inspection::target api_reader::find_target(std::string_view text) {
+  return require([&](auto& notes) { return inspection::resolve_target(text, notes); });
+}
+
+void api_reader::fail(const inspection::read_error& error) const {
+  throw command_error(in_words({error.code, error.message}, settings_));
+}
+
+const std::string& api_reader::ns() const { return settings_.ns.empty() ? client_->to().ns : settings_.ns; }
+
+} // namespace troupe::tools::inspect
