@@ -17,7 +17,7 @@ struct passed {
 };
 
 struct launch {
-  std::vector<std::string> argv; ///< argv[0] is looked up in PATH where it has no slash
+  std::vector<std::string> argv; ///< argv[0] goes through `find_program` if it has no slash
   std::vector<std::string> env;  ///< the whole environment, "NAME=value"; empty: PATH only
   std::vector<passed> files;     ///< standard streams that are not named are /dev/null; all other files are closed
   bool new_session = false;
@@ -56,7 +56,7 @@ struct outcome {
 /// "NAME=value" of those of these variables that this process has.
 [[nodiscard]] std::vector<std::string> inherited(const std::vector<std::string>& names);
 
-/// Full path of a program in PATH or the usual system directories; empty if it is not installed.
+/// Full path of a program in the usual system directories; empty if it is not installed.
 /// An absolute path is only checked.
 [[nodiscard]] std::string find_program(std::string_view name);
 

@@ -1,17 +1,19 @@
 #include "policies/api/documents/encoding.hpp"
 #include "tools/image/image.hpp"
+#include "tools/local_cluster/spec.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
+#include <unistd.h>
 
 namespace troupe::tools::image {
 
 namespace {
 
 struct options {
-  std::string data_dir, user, password, format = "table";
+  std::string data_dir, cluster, user, password, format = "table";
   bool password_on_input = false;
   std::vector<std::string> names;
 };
@@ -22,6 +24,15 @@ std::string line_of_input() {
   std::getline(std::cin, line);
   if (line.ends_with('\r')) line.pop_back();
   return policies::documents::to_utf8(line).value_or(line);
+}
+
+std::vector<std::string> data_dirs_of(const options& o) {
+  if (o.cluster.empty() || ::geteuid() != 0) return {o.data_dir};
+  const auto spec = local_cluster::load_spec(o.cluster);
+  std::vector<std::string> out;
+  for (std::int64_t node = 1; node <= spec.nodes; ++node)
+    out.push_back(spec.data_dir(node));
+  return out;
 }
 
 CLI::App* with_dir(CLI::App* command, options& o) {
@@ -41,10 +52,12 @@ command_runner declare(CLI::App& app, const std::string& default_data_dir) {
   image->footer("Examples:\n  troupe image load web.tar\n  troupe image ls\n  troupe image pull 127.0.0.1:5000/web:1");
 
   auto* load_it =
-      with_dir(image->add_subcommand("load", "Load images from OCI layouts, OCI archives or Docker archives"), *o);
-  load_it->add_option("path", o->names, "Files and directories; - reads an archive from standard input")->required();
+      with_dir(image->add_subcommand("load", "Load images from files, or from Docker or Podman"), *o);
+  load_it->add_option("path", o->names, "Archives, OCI layouts or image names; - reads an archive from standard input")
+      ->required();
+  load_it->add_option("--cluster", o->cluster, "Load into all nodes of this local cluster");
   load_it->footer("Examples:\n  troupe image load web.tar\n  troupe image load ./oci-layout\n"
-                  "  docker save web:1 | troupe image load -");
+                  "  docker save web:1 | troupe image load -\n  troupe image load web:1 --cluster dev");
 
   auto* list_them = with_dir(image->add_subcommand("ls", "List images"), *o);
   declare_output(*list_them, o->format);
@@ -65,7 +78,7 @@ command_runner declare(CLI::App& app, const std::string& default_data_dir) {
   remove_it->footer("Examples:\n  troupe image rm docker.io/library/web:1");
 
   return [=]() -> std::optional<int> {
-    if (*load_it) return load(o->data_dir, o->names, std::cout, std::cerr);
+    if (*load_it) return load(data_dirs_of(*o), o->names, std::cout, std::cerr);
     if (*list_them)
       return list(o->data_dir, o->format, std::cout, std::cerr);
     if (*pull_it && o->password_on_input) o->password = line_of_input();

@@ -6,7 +6,9 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/messages.hpp"
 #include "net/certificates/files.hpp"
+#include "net/process/process.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/options/output.hpp"
 #include <fcntl.h>
 #include <filesystem>
@@ -109,16 +111,13 @@ std::string human_size(std::uint64_t bytes) {
   return fmt::format("{:.3g}GB", n);
 }
 
-/// Loads an archive from standard input ("-") or a pipe. It goes to a file first, because containerd's `ctr` runs as
-/// another process and cannot read this one's descriptors.
-place::outcome<std::vector<std::string>> load_stream(place& to, const std::string& data_dir, const std::string& path) {
+/// Copies standard input ("-") or a pipe to a file, which can be read several times and by containerd's `ctr`.
+place::outcome<std::string> save_stream(const std::string& path, const std::string& file) {
   namespace files = actors::runtime::files;
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) return files::failure("open");
   if (::isatty(from.number()))
     return tl::unexpected<std::string>("the input is a terminal; try: docker save IMAGE | troupe image load -");
-  const actors::runtime::work_directory work(data_dir + "/images");
-  const auto file = work.path() + "/input";
   std::ofstream copy(file, std::ios::binary);
   std::vector<char> buffer(256 * 1024);
   ssize_t size = 0;
@@ -126,7 +125,32 @@ place::outcome<std::vector<std::string>> load_stream(place& to, const std::strin
   if (size < 0) return files::failure("read");
   if (!copy.flush()) return files::failure("write " + file);
   if (copy.tellp() == 0) return tl::unexpected<std::string>("the input is empty");
-  return to.load(file);
+  return file;
+}
+
+/// Exports an image from Docker, or else from Podman.
+place::outcome<std::string> save_from_engine(const std::string& name, const std::string& file) {
+  std::string error = "there is no such file";
+  for (const auto* engine : {"docker", "podman"}) {
+    // `env` searches the PATH, and exits with 127 if the engine is not installed.
+    const auto saved =
+        net::process::run({.argv = {"env", engine, "save", "--output", file, "--", name},
+                           .env = net::process::inherited({"PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST",
+                                                           "DOCKER_CONTEXT", "DOCKER_CONFIG", "CONTAINER_HOST"}),
+                           .limit = std::chrono::hours(1)});
+    if (saved.ok()) return file;
+    if (saved.code != 127) error += fmt::format("; {}: {}", engine, text::trim(saved.err));
+  }
+  return tl::unexpected(error);
+}
+
+/// Returns the path of an archive or layout for the source. It creates `scratch_file` if the source has none.
+place::outcome<std::string> file_for(const std::string& source, const std::string& scratch_file) {
+  std::error_code ignored;
+  if (source == "-" || source == "/dev/stdin") return save_stream("-", scratch_file);
+  if (std::filesystem::is_other(source, ignored)) return save_stream(source, scratch_file);
+  const bool is_path = source.starts_with('/') || source.starts_with('.') || std::filesystem::exists(source, ignored);
+  return is_path ? source : save_from_engine(source, scratch_file);
 }
 
 /// Returns a record of the archive's version and images. `last` is the record from the previous start, or null.
@@ -172,15 +196,17 @@ std::vector<std::string> import_archives(const std::string& data_dir) {
   return errors;
 }
 
-int load(const std::string& data_dir, const std::vector<std::string>& paths, std::ostream& out, std::ostream& err) {
+int load(const std::vector<std::string>& data_dirs, const std::vector<std::string>& sources, std::ostream& out,
+         std::ostream& err) {
   if (::geteuid() != 0) return report_error(err, needs_root);
-  auto there = images_of(data_dir);
   int code = 0;
-  for (auto& path : paths) {
-    std::error_code ignored;
-    const bool stream = path == "-" || path == "/dev/stdin" || std::filesystem::is_other(path, ignored);
-    auto names = stream ? load_stream(*there, data_dir, path == "/dev/stdin" ? "-" : path) : there->load(path);
-    if (!names) code = report_error(err, path + ": " + names.error());
+  for (const auto& source : sources) {
+    const actors::runtime::work_directory work(data_dirs.at(0) + "/images");
+    const auto file = file_for(source, work.path() + "/input");
+    place::outcome<std::vector<std::string>> names;
+    for (const auto& data_dir : data_dirs)
+      if (names) names = file.and_then([&](const std::string& path) { return images_of(data_dir)->load(path); });
+    if (!names) code = report_error(err, source + ": " + names.error());
     for (auto& n : names.value_or(std::vector<std::string>())) out << "loaded " << n << "\n";
   }
   return code;

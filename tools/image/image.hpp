@@ -8,8 +8,9 @@ namespace troupe::tools::image {
 
 /// Each writes what it did to `out` and what went wrong to `err`, and answers the program's exit code.
 
-/// Loads OCI layouts, OCI archives and docker archives; prints the names.
-int load(const std::string& data_dir, const std::vector<std::string>& paths, std::ostream& out, std::ostream& err);
+/// Loads OCI layouts, OCI archives, Docker archives, and images of Docker or Podman into each node. Prints the names.
+int load(const std::vector<std::string>& data_dirs, const std::vector<std::string>& sources, std::ostream& out,
+         std::ostream& err);
 /// Loads the archives in `<data-dir>/import`, except for unchanged ones whose images are still present. Logs its
 /// progress, and returns the errors.
 std::vector<std::string> import_archives(const std::string& data_dir);

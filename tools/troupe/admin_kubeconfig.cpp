@@ -66,8 +66,9 @@ void remove_server(json::object& kubeconfig, const std::string& name, const std:
 }
 
 /// The name that the cluster has in this kubeconfig, or would get.
-std::string entry_name(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem) {
-  std::string plain = "troupe", unique = "troupe-" + cluster_id.substr(0, 8);
+std::string entry_name(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem,
+                       const std::string& plain) {
+  std::string unique = plain + "-" + cluster_id.substr(0, 8);
   if (find_entry(kubeconfig, "clusters", unique) != nullptr) return unique;
   if (find_entry(kubeconfig, "clusters", plain))
     return has_authority(kubeconfig, plain, authority_pem) ? plain : unique;
@@ -141,9 +142,18 @@ tl::expected<void, std::string> replace_kubeconfig_file(const std::string& file,
   return {};
 }
 
-tl::expected<void, std::string> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& edit) {
+/// A new ~/.kube belongs to the user who ran sudo.
+void create_kubeconfig_directory(const fs::path& directory) {
+  const auto owner = owner_to_keep(directory);
   std::error_code error;
-  fs::create_directories(fs::path(path).parent_path(), error);
+  if (!fs::create_directories(directory, error) || !owner) return;
+  const net::process::fd created(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  [[maybe_unused]] const auto changed = ::fchown(created.number(), owner->st_uid, owner->st_gid);
+}
+
+tl::expected<void, std::string> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& edit) {
+  create_kubeconfig_directory(fs::path(path).parent_path());
+  std::error_code error;
   const kubeconfig_lock lock(path);
   const auto file = fs::weakly_canonical(path, error).string(); // A symbolic link stays a link.
   if (error) return tl::make_unexpected(fmt::format("{}: {}", path, error.message()));
@@ -158,7 +168,8 @@ tl::expected<void, std::string> edit_kubeconfig_file(const std::string& path, co
 } // namespace
 
 merged_context merge_admin(json::object& kubeconfig, const admin_access& admin) {
-  const auto name = entry_name(kubeconfig, admin.cluster_id, admin.authority_pem), user = name + "-admin";
+  const auto name = entry_name(kubeconfig, admin.cluster_id, admin.authority_pem, admin.preferred_name),
+             user = name + "-admin";
   const bool is_new = find_entry(kubeconfig, "contexts", name) == nullptr;
   kubeconfig["apiVersion"] = "v1";
   kubeconfig["kind"] = "Config";
@@ -182,8 +193,9 @@ merged_context merge_admin(json::object& kubeconfig, const admin_access& admin) 
   return {name, api::string_at(kubeconfig, {"current-context"}) == name};
 }
 
-void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem) {
-  const auto name = entry_name(kubeconfig, cluster_id, authority_pem);
+void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem,
+                  const std::string& preferred_name) {
+  const auto name = entry_name(kubeconfig, cluster_id, authority_pem, preferred_name);
   remove_server(kubeconfig, name + "-vip", authority_pem);
   erase_entry(kubeconfig, "clusters", name);
   erase_entry(kubeconfig, "contexts", name);
@@ -209,12 +221,17 @@ tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& d
 }
 
 tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id) {
+  return remove_from_kubeconfig(data_dir,
+                                {.cluster_id = cluster_id, .authority_pem = read_or_empty(data_dir + "/pki/ca.crt")});
+}
+
+tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir, const admin_access& admin) {
   const auto path = read_bytes(data_dir + std::string(merged_path_file));
-  const auto authority = read_bytes(data_dir + "/pki/ca.crt");
   std::error_code error;
-  if (!path || !authority || !fs::exists(*path, error)) return {};
-  return edit_kubeconfig_file(*path,
-                              [&](json::object& kubeconfig) { remove_admin(kubeconfig, cluster_id, *authority); });
+  if (!path || admin.authority_pem.empty() || !fs::exists(*path, error)) return {};
+  return edit_kubeconfig_file(*path, [&](json::object& kubeconfig) {
+    remove_admin(kubeconfig, admin.cluster_id, admin.authority_pem, admin.preferred_name);
+  });
 }
 
 } // namespace troupe::tools

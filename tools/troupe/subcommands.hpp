@@ -34,6 +34,9 @@ namespace image {
 namespace inspect {
 [[nodiscard]] command_runner declare(CLI::App& app);
 }
+namespace local_cluster {
+[[nodiscard]] command_runner declare(CLI::App& app);
+}
 namespace upgrade {
 [[nodiscard]] command_runner declare(CLI::App& app);
 }

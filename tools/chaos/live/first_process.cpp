@@ -30,6 +30,8 @@ mount --rbind /sys/fs/cgroup /run/groups
 mount -t sysfs -o nosuid,nodev,noexec sysfs /sys
 mount --move /run/groups /sys/fs/cgroup
 rmdir /run/groups
+resolver=$(readlink -m /etc/resolv.conf)
+case $resolver in /run/*) mkdir -p "${resolver%/*}" && touch "$resolver" ;; esac
 for f in hosts machine-id resolv.conf; do
   [ ! -e "$2/etc/$f" ] || [ ! -e "/etc/$f" ] || mount --bind "$2/etc/$f" "/etc/$f"
 done

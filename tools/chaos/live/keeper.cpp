@@ -44,8 +44,10 @@ bool end_processes(const std::string& name, std::size_t& ended) {
   return net::owned::kill_all(list, std::chrono::seconds(20));
 }
 
-/// Control groups are the machine's: those of containers outlive the hosts.
-void remove_groups(const std::string& folder, std::vector<std::string>& wrong) {
+} // namespace
+
+std::vector<std::string> remove_cgroups(const std::string& folder) {
+  std::vector<std::string> errors;
   std::error_code error;
   actors::runtime::cgroups groups;
   for (auto& host : files::directory_iterator(folder, error)) {
@@ -57,11 +59,10 @@ void remove_groups(const std::string& folder, std::vector<std::string>& wrong) {
       std::this_thread::sleep_for(look_again);
       stay = groups.remove(root);
     }
-    for (auto& group : stay) wrong.push_back(fmt::format("the cgroup {} could not be removed", group));
+    for (auto& group : stay) errors.push_back(fmt::format("the cgroup {} could not be removed", group));
   }
+  return errors;
 }
-
-} // namespace
 
 std::string instance_in(const std::string& data_dir) {
   boost::system::error_code error;
@@ -97,7 +98,7 @@ tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
     if (files::exists("/run/netns/" + name) && !end_processes(name, ended))
       wrong.push_back(fmt::format("processes in {} did not exit", name));
   if (ended > 0) done.push_back(fmt::format("{} processes", ended));
-  remove_groups(s.folder, wrong);
+  std::ranges::move(remove_cgroups(s.folder), std::back_inserter(wrong));
   for (auto& mount : s.mounts) {
     std::error_code missing;
     const auto real = files::canonical(mount, missing);

@@ -16,6 +16,10 @@ inline constexpr const char* state_folder = "/run/troupe-chaos";
 /// The name that a data directory's node has in the kernel; empty if there is none yet.
 [[nodiscard]] std::string instance_in(const std::string& data_dir);
 
+/// Removes the cgroups of the nodes in the subdirectories of `folder`, which outlive their namespaces. Returns the
+/// errors.
+[[nodiscard]] std::vector<std::string> remove_cgroups(const std::string& folder);
+
 [[nodiscard]] process_mark own_mark();
 [[nodiscard]] bool runs(const process_mark& p);
 

@@ -1,0 +1,140 @@
+"""`troupe cluster`, on a host that stands for a developer's machine."""
+
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import socket
+import threading
+
+from harness import IDLE, IMAGE, deployment, expect, expect_equal, expect_in, manifest, service, wait_for
+from hosts import Hosts
+
+RUNS = "hosts"
+NEEDS = ("node", "token")
+SERVER = "echo hello >/tmp/index.html; httpd -p 8080 -h /tmp; " + IDLE
+MACHINE_ADDRESS = "198.51.100.7"  # The cluster has the same subnet as the hosts of the tests.
+OTHER_CONTEXT = {"apiVersion": "v1", "kind": "Config", "contexts": [{"name": "work", "context": {"cluster": "work"}}]}
+# Stands for `docker save --output FILE -- NAME`.
+DOCKER = '#!/bin/sh\n[ "$5" = {image} ] || {{ echo "No such image: $5" >&2; exit 1; }}\ncp {archive} "$3"\n'
+
+
+class Machine:
+    def __init__(self, bench, hosts):
+        self.host, self.troupe, self.home = hosts[0], bench.troupe, pathlib.Path(hosts.home)
+        self.kubeconfig, self.clusters = self.home / "config", self.home / "c"
+        self.kubeconfig.write_text(json.dumps(OTHER_CONTEXT))
+        for engine in ("docker", "podman"):
+            (self.home / engine).write_text(DOCKER.format(image=IMAGE, archive=bench.image()))
+            (self.home / engine).chmod(0o755)
+        path = f"PATH={self.home}:{os.environ['PATH']}"
+        self.command = ["env", path, f"KUBECONFIG={self.kubeconfig}", f"TROUPE_CLUSTERS_DIR={self.clusters}", self.troupe]
+
+    def run(self, *args):
+        return self.host.run(*self.command, *args)
+
+    def fails(self, *args):
+        done = self.host.call(*self.command, *args)
+        expect(done.returncode != 0, done.stdout)
+        return done.stderr
+
+    def apply(self, *objects):
+        (self.home / "objects.json").write_text(manifest(list(objects)))
+        self.run("kubectl", "apply", "-f", str(self.home / "objects.json"))
+
+    def statuses(self):
+        return {each["name"]: each["status"] for each in json.loads(self.run("cluster", "list", "-o", "json"))}
+
+    def state(self):
+        script = "ip -o link; ip route; nft list ruleset; ls /run/netns; findmnt -ln -o TARGET; pgrep -c 'troupe|slirp4netns'"
+        return self.host.call("sh", "-c", script).stdout
+
+    def page(self):
+        return self.host.call("curl", "-s", "-m", "2", "http://127.0.0.1:8080/").stdout.strip()
+
+
+@contextlib.contextmanager
+def greeter(host):
+    """Responds to the first client."""
+
+    def greet():
+        with contextlib.suppress(OSError), server.accept()[0] as client:
+            client.recv(4096)
+            client.sendall(b"HTTP/1.0 200 OK\r\n\r\nwelcome")
+
+    with host.network(), socket.create_server((MACHINE_ADDRESS, 9000)) as server:
+        threading.Thread(target=greet, daemon=True).start()
+        yield
+
+
+def test_a_cluster_is_created_stopped_started_and_deleted(c):
+    with Hosts(1) as hosts:
+        m = Machine(c, hosts)
+        m.host.run("ip", "address", "add", MACHINE_ADDRESS, "dev", "lo")
+        before = m.state()
+        m.run("cluster", "create", "dev", "--nodes", "3", "--control-planes", "3", "--publish", "8080:30080")
+        try:
+            expect_equal(m.run("kubectl", "config", "current-context").strip(), "troupe-dev")
+            expect_in("already exists", m.fails("cluster", "create", "dev"))
+            expect_in("the port is in use", m.fails("cluster", "create", "other", "-p", "8080:80"))
+            expect_equal(m.statuses(), {"dev": "Running"})
+
+            expect_in("docker: No such image: absent:1", m.fails("image", "load", "absent:1", "--cluster", "dev"))
+            m.run("image", "load", IMAGE, "--cluster", "dev")
+            web = service("web", "web", type="NodePort", ports=[{"port": 80, "targetPort": 8080, "nodePort": 30080}])
+            client = deployment("client", template={"nodeName": "dev-2"}, command=["sh", "-c", IDLE])
+            m.apply(deployment("web", template={"nodeName": "dev-3"}, command=["sh", "-c", SERVER]), web, client)
+            m.run("kubectl", "rollout", "status", "deploy/client", "--timeout=90s")
+            wait_for("the published port", lambda: m.page() == "hello")
+            in_client = ("kubectl", "exec", "deploy/client", "--")
+            wait_for(
+                "the Service's name", lambda: m.run(*in_client, "timeout", "5", "wget", "-qO-", "http://web").strip() == "hello"
+            )
+            with greeter(m.host):
+                expect_in("welcome", m.run(*in_client, "timeout", "30", "wget", "-qO-", f"http://{MACHINE_ADDRESS}:9000"))
+
+            # The node's lock has a PID of its own namespace.
+            expect_in("did not exit", m.fails("down", "--data-dir", str(m.clusters / "dev/2/data")))
+            m.run("cluster", "stop", "dev")
+            expect_equal((m.statuses(), m.state()), ({"dev": "Stopped"}, before))
+            m.run("cluster", "start", "dev")
+            wait_for("the pods after the start", lambda: m.page() == "hello")
+            instance = json.loads((m.clusters / "dev/3/data/cluster.json").read_text())["instance"]
+        finally:
+            m.run("cluster", "delete", "dev")
+        expect_equal((m.state(), list(m.clusters.iterdir())), (before, []))
+        expect_equal(m.run("kubectl", "config", "get-contexts", "-o", "name").split(), ["work"])
+        expect_equal(
+            [str(path) for depth in ("", "*/") for path in pathlib.Path("/sys/fs/cgroup").glob(f"{depth}*{instance}*")], []
+        )
+
+
+def test_concurrent_commands_take_turns_and_a_new_kubeconfig_belongs_to_the_user(c):
+    with Hosts(1) as hosts:
+        m = Machine(c, hosts)
+        before, user_home = m.state(), m.home / "user"
+        user_home.mkdir()
+        os.chown(user_home, 1234, 1234)
+        m.command.insert(1, "SUDO_UID=1234")
+        m.run("cluster", "create", "x", "--kubeconfig", str(user_home / ".kube/config"))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda verb: m.host.call(*m.command, "cluster", verb, "x"), ("stop", "start", "delete")))
+        expect_equal((m.state(), list(m.clusters.iterdir())), (before, []))
+        expect_equal({(user_home / name).stat().st_uid for name in (".kube", ".kube/config")}, {1234})
+
+
+def test_invalid_requests_create_nothing(c):
+    with Hosts(1) as hosts:
+        m = Machine(c, hosts)
+        for args, error in (
+            (["create", "../x"], "invalid cluster name"),
+            (["delete", "."], "invalid cluster name"),
+            (["stop", "absent"], "there is no cluster absent"),
+            (["create", "a", "-p", "8080"], "invalid port"),
+            (["create", "a", "-p", "8080:70000"], "invalid port"),
+            (["create", "a", "--control-planes", "3"], "must not be greater"),
+            (["create", "a", "--up-flag=--no-such-flag"], "--no-such-flag"),
+        ):
+            expect_in(error, m.fails("cluster", *args))
+        expect_equal(m.statuses(), {})

@@ -1,0 +1,130 @@
+#include "policies/diagnostics/inspector/table.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/local_cluster/lifecycle.hpp"
+#include "tools/local_cluster/supervisor.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/options/output.hpp"
+#include "tools/troupe/flag_group.hpp"
+#include "tools/troupe/subcommands.hpp"
+#include <csignal>
+#include <fmt/format.h>
+#include <unistd.h>
+
+namespace troupe::tools::local_cluster {
+
+namespace {
+
+constexpr int nodes_max = 50;
+
+struct options {
+  cluster_spec spec;
+  std::vector<std::string> ports;
+  std::string format = "table";
+};
+
+CLI::App* add_named(CLI::App& cluster, options& o, const std::string& verb, const std::string& help) {
+  auto* command = cluster.add_subcommand(verb, help);
+  command->add_option("name", o.spec.name, "Name of the cluster")->required();
+  return command->footer(fmt::format("Examples:\n  troupe cluster {} dev", verb));
+}
+
+CLI::App* add_create(CLI::App& cluster, options& o) {
+  auto* create = add_named(cluster, o, "create", "Create and start a local cluster");
+  add_with_default(*create, "--nodes", o.spec.nodes, "Number of nodes", CLI::Range(1, nodes_max));
+  add_with_default(*create, "--control-planes", o.spec.control_planes, "How many of the nodes run the control plane",
+                   CLI::Range(1, 7));
+  create->add_option("-p,--publish", o.ports, "Forward [ADDRESS:]HOST_PORT:NODE_PORT[/udp] to the first node")
+      ->type_name("PORTS")
+      ->allow_extra_args(false);
+  create->add_option("--api-port", o.spec.api_port, "Port of the Kubernetes API on 127.0.0.1 (default: a free port)")
+      ->type_name("PORT");
+  create->add_option("--kubeconfig", o.spec.kubeconfig,
+                     "File to add the cluster's context to (default: $KUBECONFIG, or ~/.kube/config)");
+  create->add_option("--up-flag", o.spec.up_flags, "Flag for 'troupe up' on the first node")->allow_extra_args(false);
+  return create->footer(
+      "Examples:\n  troupe cluster create dev\n  troupe cluster create dev --nodes 3 --publish 8080:80\n"
+      "  troupe cluster create ha --nodes 5 --control-planes 3");
+}
+
+void explain_interruption(int signal) {
+  constexpr std::string_view text =
+      "\nInterrupted. Finish with 'troupe cluster start', or undo with 'troupe cluster delete'.\n";
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
+  ::_exit(128 + signal);
+}
+
+int create_and_report(options o) {
+  std::ranges::transform(o.ports, std::back_inserter(o.spec.ports), parse_port);
+  const auto began = std::chrono::steady_clock::now();
+  fmt::print(stderr, "Creating the cluster {}\n", o.spec.name);
+  std::signal(SIGINT, explain_interruption);
+  const auto context = create_cluster(o.spec);
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
+  fmt::print("The cluster {} is ready after {:.1f} s. The current context in {} is {}.\n", o.spec.name, took.count(),
+             load_spec(o.spec.name).kubeconfig, context);
+  return 0;
+}
+
+int list_clusters(const std::string& format) {
+  policies::inspection::cells rows{{"NAME", "STATUS", "NODES", "API", "PORTS"}};
+  std::vector<api::json::object> documents;
+  for (const auto& name : cluster_names()) {
+    const auto spec = load_spec(name);
+    const auto* status = find_supervisor(spec) ? "Running" : "Stopped";
+    const auto server = fmt::format("https://127.0.0.1:{}", spec.api_port);
+    std::vector<std::string> ports;
+    std::ranges::transform(spec.ports, std::back_inserter(ports), &published_port::text);
+    rows.push_back({name, status, std::to_string(spec.nodes), server, text::join(ports, ",")});
+    documents.push_back({{"name", name},
+                         {"status", status},
+                         {"nodes", spec.nodes},
+                         {"controlPlanes", spec.control_planes},
+                         {"server", server},
+                         {"ports", api::json::value_from(ports)},
+                         {"kubeconfig", spec.directory() + "/kubeconfig"}});
+  }
+  if (format == "table")
+    fmt::print("{}", policies::inspection::rendered(rows));
+  else
+    print_documents(documents, format);
+  return 0;
+}
+
+} // namespace
+
+command_runner declare(CLI::App& app) {
+  const auto o = std::make_shared<options>();
+  auto* cluster = app.add_subcommand("cluster", "Manage local clusters whose nodes run on this machine");
+  cluster->require_subcommand(1);
+  cluster->footer(
+      "These commands need root. Clusters are stored in $TROUPE_CLUSTERS_DIR, or in /var/lib/troupe-clusters.\n\n"
+      "Examples:\n  troupe cluster create dev --nodes 3\n  troupe cluster list\n  troupe cluster delete dev");
+  auto* create = add_create(*cluster, *o);
+  auto* list = cluster->add_subcommand("list", "List the local clusters");
+  declare_output(*list, o->format);
+  list->footer("Examples:\n  troupe cluster list\n  troupe cluster list -o json");
+  auto* stop = add_named(*cluster, *o, "stop", "Stop a local cluster and keep its data");
+  auto* start = add_named(*cluster, *o, "start", "Start a stopped local cluster");
+  auto* remove =
+      add_named(*cluster, *o, "delete", "Delete a local cluster with its volumes and its kubeconfig context");
+  auto* supervisor = add_named(*cluster, *o, "supervise", "Run the nodes of a local cluster")->group("");
+  return [=]() -> std::optional<int> {
+    if (!*cluster) return std::nullopt;
+    if (::geteuid() != 0) throw command_error("local clusters need root: run this command with sudo");
+    if (*list) return list_clusters(o->format);
+    if (*create) return create_and_report(*o);
+    if (*supervisor) return supervise(load_spec(o->spec.name));
+    const auto lock = lock_cluster(o->spec.name);
+    const auto spec = load_spec(o->spec.name);
+    if (*start) fmt::print("The cluster {} is running. Its context is {}.\n", spec.name, start_cluster(spec));
+    if (*stop) {
+      fmt::print(stderr, "Stopping the pods and nodes of {}\n", spec.name);
+      stop_cluster(spec);
+    }
+    if (*remove) delete_cluster(spec);
+    if (*stop || *remove) fmt::print("The cluster {} is {}.\n", spec.name, *stop ? "stopped" : "deleted");
+    return 0;
+  };
+}
+
+} // namespace troupe::tools::local_cluster

@@ -1,0 +1,141 @@
+#include "tools/local_cluster/lifecycle.hpp"
+#include "net/owned/directory.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/chaos/live/keeper.hpp"
+#include "tools/client/api_client.hpp"
+#include "tools/local_cluster/supervisor.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/options/text_file.hpp"
+#include "tools/troupe/admin_kubeconfig.hpp"
+#include "tools/troupe/master.hpp"
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <thread>
+
+namespace troupe::tools::local_cluster {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+std::string context_name(const cluster_spec& spec) { return "troupe-" + spec.name; }
+std::string cluster_id(const cluster_spec& spec) { return chaos::live::instance_in(spec.data_dir(1)); }
+
+void check_programs() {
+  for (const auto& [program, package] : {std::pair{"slirp4netns", "slirp4netns"}, std::pair{"ip", "iproute2"}})
+    if (net::process::find_program(program).empty())
+      throw command_error(fmt::format("{} is not installed; on Debian, run: apt install {}", program, package));
+}
+
+/// The file to which kubectl writes.
+std::string default_kubeconfig() {
+  const char *list = std::getenv("KUBECONFIG"), *home = std::getenv("HOME");
+  for (const auto file : text::split(list ? list : "", ':'))
+    if (!file.empty()) return std::string(file);
+  return fmt::format("{}/.kube/config", home ? home : "/root");
+}
+
+std::uint16_t unused_port() {
+  const net::process::fd probe(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof address;
+  if (::bind(probe.number(), generic, size) != 0 || ::getsockname(probe.number(), generic, &size) != 0)
+    throw command_error(fmt::format("cannot find a free port: {}", std::strerror(errno)));
+  return ntohs(address.sin_port);
+}
+
+void await_ready_nodes(const endpoint& server, std::int64_t count) {
+  const auto client = unwrap(api_client::open(server, 5s));
+  std::string state;
+  for (const auto deadline = std::chrono::steady_clock::now() + 2min; std::chrono::steady_clock::now() < deadline;) {
+    const auto nodes = client->get("/api/v1/nodes");
+    const auto ready = nodes ? std::ranges::count_if(objects_at(*nodes, "items"), api::is_node_ready) : 0;
+    if (ready >= count) return;
+    state = nodes ? fmt::format("{} of {} are", ready, count) : nodes.error().message;
+    std::this_thread::sleep_for(50ms);
+  }
+  throw command_error("the nodes did not become Ready: " + state);
+}
+
+/// Cgroups belong to the machine, so they outlive the cluster's namespaces.
+void remove_cgroups(const cluster_spec& spec) {
+  if (const auto errors = chaos::live::remove_cgroups(spec.directory()); !errors.empty())
+    throw command_error(text::join(errors, "; "));
+}
+
+void terminate(const cluster_spec& spec, int signal) {
+  if (const auto supervisor = find_supervisor(spec)) {
+    supervisor->signal(signal);
+    if (!supervisor->wait(1min) && supervisor->signal(SIGKILL) && !supervisor->wait(1min))
+      throw command_error(fmt::format("the cluster's supervisor, process {}, does not exit", supervisor->pid()));
+  }
+  remove_cgroups(spec);
+}
+
+/// The nodes go first, so that the command can be repeated after a failure.
+void remove_files(const cluster_spec& spec) {
+  const net::owned::directory all(clusters_directory());
+  const auto remove = [&](const std::string& path) {
+    if (const auto removed = all.remove(path); !removed) throw command_error(removed.error());
+  };
+  for (std::int64_t node = 1; node <= spec.nodes; ++node)
+    remove(fmt::format("{}/{}", spec.name, node));
+  remove(spec.name);
+}
+
+} // namespace
+
+std::string create_cluster(cluster_spec spec) {
+  check_programs();
+  if (spec.control_planes > spec.nodes) throw command_error("--control-planes must not be greater than --nodes");
+  if (spec.api_port == 0) spec.api_port = unused_port();
+  spec.kubeconfig =
+      std::filesystem::absolute(spec.kubeconfig.empty() ? default_kubeconfig() : spec.kubeconfig).string();
+  save_new(spec);
+  const auto lock = lock_cluster(spec.name);
+  try {
+    return start_cluster(load_spec(spec.name));
+  } catch (const command_error&) {
+    terminate(spec, SIGKILL);
+    remove_files(spec);
+    throw;
+  }
+}
+
+std::string start_cluster(const cluster_spec& spec) {
+  check_programs();
+  if (!find_supervisor(spec)) {
+    remove_cgroups(spec);
+    start_supervisor(spec);
+  }
+  auto server = unwrap(resolve({.kubeconfig = spec.data_dir(1) + "/kubeconfig"}));
+  server.host = "127.0.0.1";
+  server.port = spec.api_port;
+  await_ready_nodes(server, spec.nodes);
+  const admin_access admin{.cluster_id = cluster_id(spec),
+                           .server_url = server.url(),
+                           .authority_pem = server.ca_pem,
+                           .certificate_pem = server.certificate_pem,
+                           .key_pem = server.key_pem,
+                           .preferred_name = context_name(spec)};
+  return unwrap(write_kubeconfigs(spec.directory(), spec.kubeconfig, admin)).name;
+}
+
+void stop_cluster(const cluster_spec& spec) { terminate(spec, SIGTERM); }
+
+void delete_cluster(const cluster_spec& spec) {
+  terminate(spec, SIGKILL);
+  const auto removed =
+      remove_from_kubeconfig(spec.directory(), {.cluster_id = cluster_id(spec),
+                                                .authority_pem = read_or_empty(spec.data_dir(1) + "/pki/ca.crt"),
+                                                .preferred_name = context_name(spec)});
+  if (!removed) fmt::print(stderr, "troupe: the cluster's context was not removed: {}\n", removed.error());
+  remove_files(spec);
+}
+
+} // namespace troupe::tools::local_cluster

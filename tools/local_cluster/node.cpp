@@ -1,0 +1,133 @@
+#include "tools/local_cluster/node.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/process.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/chaos/live/layout.hpp"
+#include "tools/local_cluster/uplink.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/options/text_file.hpp"
+#include "tools/troupe/background.hpp"
+#include <csignal>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <poll.h>
+
+namespace troupe::tools::local_cluster {
+
+namespace {
+
+namespace process = net::process;
+
+/// The path at the supervisor's start, so that a restarted node finds a binary that has been replaced.
+const std::string& program() {
+  static const auto path = std::filesystem::read_symlink("/proc/self/exe").string();
+  return path;
+}
+
+} // namespace
+
+std::vector<std::string> node_environment() {
+  auto out =
+      process::inherited({"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"});
+  // The machine's disk and memory are not the node's to manage, and a loaded image cannot be pulled again.
+  out.insert(out.end(), {"TROUPE_CLUSTERS_DIR=" + clusters_directory(), "TROUPE_EVICTION_HARD=none",
+                         "TROUPE_IMAGE_GC_HIGH_THRESHOLD=100"});
+  return out;
+}
+
+process::fd open_log(const std::string& directory) {
+  const auto file = directory + "/log";
+  process::fd log(::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  if (!log) throw command_error(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
+  return log;
+}
+
+node::node(const cluster_spec& spec, std::int64_t number) : spec_(spec), number_(number) {
+  const auto directory = spec.node_directory(number);
+  for (const auto* part : {"/etc", "/var-log"})
+    if (const auto made = net::owned::make_directories(directory + part, 0755); !made)
+      throw command_error(made.error());
+  write_etc_files();
+  const auto index = static_cast<std::uint64_t>(number);
+  const auto network = chaos::live::namespace_of(spec.name, index);
+  for (const auto& command : chaos::live::plug_commands(spec.name, index))
+    run_or_throw(command);
+  run_or_throw({"ip", "-n", network, "route", "replace", "default", "via", gateway_address});
+  host_ = unwrap(chaos::live::first_process::boot(network, spec.node_name(number), directory));
+  if (const auto bound = host_.run({.argv = {"mount", "--bind", directory + "/var-log", "/var/log"}}); !bound.ok())
+    throw command_error(bound.err);
+}
+
+node::~node() {
+  // The namespace cannot end while this child is not reaped.
+  if (net::owned::signal_child(process_, SIGKILL)) static_cast<void>(process::reap(process_));
+}
+
+void node::write_etc_files() const {
+  const auto etc = spec_.node_directory(number_) + "/etc/";
+  std::ofstream hosts(etc + "hosts");
+  hosts << "127.0.0.1 localhost\n";
+  for (std::int64_t each = 1; each <= spec_.nodes; ++each)
+    hosts << chaos::live::address_of(static_cast<std::uint64_t>(each)) << ' ' << spec_.node_name(each) << '\n';
+  hosts << read_or_empty("/etc/hosts");
+  std::ofstream(etc + "resolv.conf") << "nameserver " << resolver_address << '\n';
+  if (!std::filesystem::exists(etc + "machine-id"))
+    std::ofstream(etc + "machine-id") << text::replace_all(read_or_empty("/proc/sys/kernel/random/uuid"), "-", "");
+}
+
+bool node::has_joined() const { return std::filesystem::exists(spec_.data_dir(number_) + "/cluster.json"); }
+
+void node::start(const std::vector<std::string>& join_flags) {
+  std::vector<std::string> argv{
+      program(), number_ == 1 ? "up" : "node", "--data-dir", spec_.data_dir(number_), "--ready-fd", "3"};
+  const auto& flags = number_ == 1 ? spec_.up_flags : join_flags;
+  argv.insert(argv.end(), flags.begin(), flags.end());
+  const auto log = open_log(spec_.node_directory(number_));
+  auto ready = make_pipe();
+  process_ = unwrap(host_.start({.argv = std::move(argv),
+                                 .env = node_environment(),
+                                 .files = {{log.number(), 1}, {log.number(), 2}, {ready.writing.number(), 3}},
+                                 .new_session = true}));
+  ready_ = std::move(ready.reading);
+}
+
+void node::join(const node& first) {
+  const bool is_control_plane = number_ <= spec_.control_planes;
+  const std::string roles = is_control_plane ? "control-plane,worker" : "worker";
+  const auto token = first.run({"token", "create", "--roles", roles});
+  if (!token.ok()) throw command_error(fmt::format("cannot create a join token: {}", text::trim(token.err)));
+  const auto output = text::trim(token.out);
+  start({"--roles", roles, "--join", std::string(output.substr(output.find_last_of(" \n") + 1))});
+  if (is_control_plane) await_ready(); // The store adds one member at a time.
+}
+
+void node::await_ready() {
+  if (!ready_) return;
+  const auto result = read_to_end(ready_);
+  ready_.reset();
+  const auto lines = text::split(result, '\n');
+  if (std::ranges::find(lines, "ok") != lines.end()) return;
+  constexpr std::size_t log_tail = 1000;
+  throw command_error(
+      fmt::format("the node {} did not start: {}", spec_.node_name(number_),
+                  result.empty() ? read_or_empty(spec_.node_directory(number_) + "/log", log_tail) : result));
+}
+
+void node::restart_if_exited() {
+  pollfd ended{process_.handle.number(), POLLIN, 0};
+  if (process_.pid <= 0 || ::poll(&ended, 1, 0) <= 0) return;
+  if (process::reap(std::exchange(process_, {})) != status_removed) start();
+}
+
+void node::shut_down() const { fmt::print(stderr, "{}", run({"down"}).err); }
+
+process::outcome node::run(std::vector<std::string> arguments) const {
+  arguments.insert(arguments.begin(), program());
+  arguments.insert(arguments.end(), {"--data-dir", spec_.data_dir(number_)});
+  return host_.run({.argv = std::move(arguments), .env = node_environment()});
+}
+
+} // namespace troupe::tools::local_cluster

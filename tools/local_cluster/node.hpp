@@ -1,0 +1,42 @@
+#pragma once
+#include "tools/chaos/live/first_process.hpp"
+#include "tools/local_cluster/spec.hpp"
+
+namespace troupe::tools::local_cluster {
+
+/// One node: its namespaces, and the Troupe process in them.
+class node {
+public:
+  /// Creates the namespaces and connects them to the bridge.
+  node(const cluster_spec& spec, std::int64_t number);
+  node(const node&) = delete;
+  node& operator=(const node&) = delete;
+  ~node();
+
+  [[nodiscard]] bool has_joined() const;
+  void start(const std::vector<std::string>& join_flags = {});
+  void join(const node& first);
+  /// Returns at once if the node has been awaited since its start.
+  void await_ready();
+  void restart_if_exited();
+  /// Stops the pods gracefully, and then the node.
+  void shut_down() const;
+
+private:
+  /// Runs a subcommand for the node's data directory.
+  [[nodiscard]] net::process::outcome run(std::vector<std::string> arguments) const;
+  void write_etc_files() const;
+
+  const cluster_spec& spec_;
+  std::int64_t number_;
+  chaos::live::first_process host_;
+  net::process::child process_;
+  net::process::fd ready_;
+};
+
+/// PATH, proxies, and the settings that suit a node on a developer's machine.
+[[nodiscard]] std::vector<std::string> node_environment();
+/// Opens `directory`/log for appending.
+[[nodiscard]] net::process::fd open_log(const std::string& directory);
+
+} // namespace troupe::tools::local_cluster

@@ -1,0 +1,126 @@
+#include "tools/local_cluster/spec.hpp"
+#include "net/certificates/files.hpp"
+#include "net/owned/directory.hpp"
+#include "policies/api/view.hpp"
+#include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/options/text_file.hpp"
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+namespace troupe::tools::local_cluster {
+
+namespace {
+
+namespace json = api::json;
+
+constexpr const char* spec_file = "/local-cluster.json";
+constexpr int spec_format = 1;
+constexpr std::size_t name_max = 20; ///< The paths of the nodes' Unix sockets contain the name.
+
+std::string directory_of(const std::string& name) {
+  if (name.size() > name_max || !policies::validation::is_dns_label(name).empty())
+    throw command_error(fmt::format(
+        "invalid cluster name \"{}\": use up to {} lowercase letters, digits and inner hyphens", name, name_max));
+  return clusters_directory() + "/" + name;
+}
+
+} // namespace
+
+std::string published_port::text() const { return fmt::format("{}:{}:{}/{}", address, host_port, node_port, protocol); }
+
+published_port parse_port(std::string_view text) {
+  published_port out;
+  const auto slash = text.find('/');
+  if (slash != std::string_view::npos) out.protocol = text::lower(text.substr(slash + 1));
+  const auto parts = text::split(text.substr(0, slash), ':');
+  if (parts.size() == 3) out.address = parts[0];
+  if (parts.size() == 2 || parts.size() == 3) {
+    out.host_port = text::parse_integer<std::uint16_t>(parts[parts.size() - 2]).value_or(0);
+    out.node_port = text::parse_integer<std::uint16_t>(parts.back()).value_or(0);
+  }
+  if (out.host_port == 0 || out.node_port == 0 || !text::parse_ip(out.address) ||
+      (out.protocol != "tcp" && out.protocol != "udp"))
+    throw command_error(
+        fmt::format("invalid port \"{}\": use [IPV4_ADDRESS:]HOST_PORT:NODE_PORT[/udp], such as 8080:80", text));
+  return out;
+}
+
+std::string cluster_spec::directory() const { return directory_of(name); }
+std::string cluster_spec::node_name(std::int64_t node) const { return fmt::format("{}-{}", name, node); }
+std::string cluster_spec::node_directory(std::int64_t node) const { return fmt::format("{}/{}", directory(), node); }
+
+std::string clusters_directory() {
+  const char* chosen = std::getenv("TROUPE_CLUSTERS_DIR");
+  return chosen && *chosen ? std::filesystem::absolute(chosen).string() : "/var/lib/troupe-clusters";
+}
+
+std::vector<std::string> cluster_names() {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(clusters_directory(), error))
+    if (std::filesystem::exists(entry.path().string() + spec_file, error)) names.push_back(entry.path().filename());
+  std::ranges::sort(names);
+  return names;
+}
+
+void save_new(const cluster_spec& spec) {
+  const auto directory = spec.directory();
+  if (const auto made = net::owned::make_directories(clusters_directory(), 0700); !made)
+    throw command_error(made.error());
+  if (::mkdir(directory.c_str(), 0700) != 0)
+    throw command_error(errno == EEXIST ? fmt::format("the cluster {} already exists in {}", spec.name, directory)
+                                        : fmt::format("cannot create {}: {}", directory, std::strerror(errno)));
+  json::array ports;
+  for (const auto& port : spec.ports)
+    ports.emplace_back(port.text());
+  const json::object document{{"format", spec_format},
+                              {"nodes", spec.nodes},
+                              {"controlPlanes", spec.control_planes},
+                              {"apiPort", spec.api_port},
+                              {"ports", std::move(ports)},
+                              {"kubeconfig", spec.kubeconfig},
+                              {"upFlags", json::value_from(spec.up_flags)}};
+  if (const auto saved = net::certificates::save_private(directory + spec_file, json::serialize(document)); !saved) {
+    ::rmdir(directory.c_str());
+    throw command_error(saved.error().message);
+  }
+}
+
+net::process::fd lock_cluster(const std::string& name) {
+  for (;;) {
+    net::process::fd directory(::open(directory_of(name).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    struct stat status{};
+    // If it is missing, `load_spec` reports that. If it was deleted during the wait, it may exist again.
+    if (!directory || ::flock(directory.number(), LOCK_EX) != 0 || ::fstat(directory.number(), &status) != 0 ||
+        status.st_nlink > 0)
+      return directory;
+  }
+}
+
+cluster_spec load_spec(const std::string& name) {
+  const auto file = directory_of(name) + spec_file;
+  if (::access(file.c_str(), F_OK) != 0 && errno != EACCES)
+    throw command_error(fmt::format("there is no cluster {} in {}", name, clusters_directory()));
+  boost::system::error_code invalid;
+  const auto document = json::parse(unwrap(read_bytes(file)), invalid);
+  if (api::int_at(document, {"format"}) != spec_format)
+    throw command_error(fmt::format("{} is damaged, or was written by a newer version", file));
+  cluster_spec out{.name = name,
+                   .nodes = api::int_at(document, {"nodes"}),
+                   .control_planes = api::int_at(document, {"controlPlanes"}),
+                   .api_port = static_cast<std::uint16_t>(api::int_at(document, {"apiPort"})),
+                   .kubeconfig = std::string(api::string_at(document, {"kubeconfig"}))};
+  for (const auto port : api::string_list(api::find(document, {"ports"})))
+    out.ports.push_back(parse_port(port));
+  for (const auto flag : api::string_list(api::find(document, {"upFlags"})))
+    out.up_flags.emplace_back(flag);
+  return out;
+}
+
+} // namespace troupe::tools::local_cluster

@@ -1,0 +1,49 @@
+#pragma once
+#include "net/process/fd.hpp"
+#include "policies/api/json.hpp"
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// `troupe cluster`: clusters whose nodes are namespaces of this machine. Errors are thrown as `command_error`.
+namespace troupe::tools::local_cluster {
+
+/// A port of this machine that leads to a port of the first node.
+struct published_port {
+  std::string address = "127.0.0.1";
+  std::uint16_t host_port = 0, node_port = 0;
+  std::string protocol = "tcp";
+
+  [[nodiscard]] std::string text() const;
+};
+
+/// Parses [ADDRESS:]HOST_PORT:NODE_PORT[/tcp|/udp].
+[[nodiscard]] published_port parse_port(std::string_view text);
+
+/// What `troupe cluster create` was asked for. It is stored in the cluster's directory.
+struct cluster_spec {
+  std::string name;
+  std::int64_t nodes = 1, control_planes = 1;
+  std::uint16_t api_port = 0;
+  std::vector<published_port> ports;
+  std::string kubeconfig; ///< The file that has the cluster's context
+  std::vector<std::string> up_flags;
+
+  [[nodiscard]] std::string directory() const;
+  /// Nodes are numbered from 1.
+  [[nodiscard]] std::string node_name(std::int64_t node) const;
+  [[nodiscard]] std::string node_directory(std::int64_t node) const;
+  [[nodiscard]] std::string data_dir(std::int64_t node) const { return node_directory(node) + "/data"; }
+};
+
+/// The directory that has one directory for each cluster.
+[[nodiscard]] std::string clusters_directory();
+[[nodiscard]] std::vector<std::string> cluster_names();
+
+/// Also creates the cluster's directory, which must not exist.
+void save_new(const cluster_spec& spec);
+/// Waits for other commands that change the cluster, and excludes them while the result lives.
+[[nodiscard]] net::process::fd lock_cluster(const std::string& name);
+[[nodiscard]] cluster_spec load_spec(const std::string& name);
+
+} // namespace troupe::tools::local_cluster

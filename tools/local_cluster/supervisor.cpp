@@ -1,0 +1,136 @@
+#include "tools/local_cluster/supervisor.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/chaos/live/layout.hpp"
+#include "tools/local_cluster/node.hpp"
+#include "tools/local_cluster/uplink.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/troupe/background.hpp"
+#include <csignal>
+#include <cstring>
+#include <deque>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <future>
+#include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+namespace troupe::tools::local_cluster {
+
+namespace {
+
+namespace process = net::process;
+
+constexpr int ready_fd = 3;
+constexpr int restart_delay_ms = 1000;
+constexpr std::uint16_t node_api_port = 6443;
+volatile std::sig_atomic_t stop_requested = 0;
+
+std::string lock_file(const cluster_spec& spec) { return spec.directory() + "/supervisor.lock"; }
+
+void check(int result, std::string_view action) {
+  if (result != 0) throw command_error(fmt::format("cannot {}: {}", action, std::strerror(errno)));
+}
+
+/// Afterwards, the names of network namespaces are invisible to the machine, and vanish with this process.
+void isolate_mounts() {
+  check(::unshare(CLONE_NEWNS), "create a mount namespace");
+  check(::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr), "stop the propagation of mounts");
+  check(::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr), "mount /proc");
+  ::mkdir("/run/netns", 0755); // If it cannot be created, the mount fails.
+  check(::mount("tmpfs", "/run/netns", "tmpfs", MS_NOSUID | MS_NODEV, "mode=700"), "mount /run/netns");
+}
+
+process::child start_network(const cluster_spec& spec) {
+  for (const auto& command : chaos::live::bridge_commands(spec.name))
+    run_or_throw(command);
+  auto ports = spec.ports;
+  ports.push_back({.host_port = spec.api_port, .node_port = node_api_port});
+  return start_uplink(chaos::live::namespace_of(spec.name, 0), ports);
+}
+
+void start_nodes(std::deque<node>& nodes) {
+  // The members of the store need each other, so all start before any is awaited.
+  std::vector<node*> joining;
+  for (auto& each : nodes) {
+    if (&each == &nodes.front() || each.has_joined())
+      each.start();
+    else
+      joining.push_back(&each);
+  }
+  nodes.front().await_ready();
+  for (auto* each : joining)
+    each->join(nodes.front());
+  for (auto& each : nodes)
+    each.await_ready();
+}
+
+} // namespace
+
+void start_supervisor(const cluster_spec& spec) {
+  const auto log = open_log(spec.directory());
+  auto ready = make_pipe();
+  // Only this thread's children get the new namespace.
+  unwrap(std::async(std::launch::async, [&] {
+           check(::unshare(CLONE_NEWPID), "create a PID namespace");
+           return process::start({.argv = {"/proc/self/exe", "cluster", "supervise", spec.name},
+                                  .env = node_environment(),
+                                  .files = {{log.number(), 1}, {log.number(), 2}, {ready.writing.number(), ready_fd}},
+                                  .new_session = true,
+                                  .directory = "/"});
+         }).get());
+  ready.writing.reset();
+  const auto result = read_to_end(ready.reading);
+  if (result.empty())
+    throw command_error(fmt::format("the cluster stopped during startup; see {}/log", spec.directory()));
+  if (!result.starts_with("ok\n")) throw command_error(std::string(text::trim(result)));
+}
+
+int supervise(const cluster_spec& spec) {
+  if (::getpid() != 1) throw command_error("this command is internal; use 'troupe cluster start'");
+  starter caller(ready_fd);
+  std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGTERM, [](int) { stop_requested = 1; });
+  try {
+    const process::fd lock(::open(lock_file(spec).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    if (struct flock whole{.l_type = F_WRLCK}; ::fcntl(lock.number(), F_SETLK, &whole) != 0)
+      throw command_error(fmt::format("the cluster {} is already running", spec.name));
+    isolate_mounts();
+    const auto uplink = start_network(spec);
+    std::deque<node> nodes;
+    for (std::int64_t number = 1; number <= spec.nodes; ++number)
+      nodes.emplace_back(spec, number);
+    start_nodes(nodes);
+    caller.ready("");
+    // The signal interrupts the wait. A cluster without its uplink is unreachable, so it stops too.
+    for (pollfd ended{uplink.handle.number(), POLLIN, 0};
+         stop_requested == 0 && ::poll(&ended, 1, restart_delay_ms) <= 0;)
+      for (auto& each : nodes)
+        each.restart_if_exited();
+    fmt::print(stderr, "Stopping, because {}\n", stop_requested != 0 ? "of SIGTERM" : "slirp4netns has exited");
+    std::vector<std::future<void>> stopping;
+    for (auto& each : nodes)
+      stopping.push_back(std::async(std::launch::async, [&each] { each.shut_down(); }));
+    return 0;
+  } catch (const std::exception& error) {
+    fmt::print(stderr, "Stopping, because of an error: {}\n", error.what());
+    caller.failed(error.what());
+    return 1;
+  }
+}
+
+std::optional<net::owned::process> find_supervisor(const cluster_spec& spec) {
+  // The kernel translates the holder's PID into the caller's namespace.
+  const auto holder = [&] {
+    const process::fd lock(::open(lock_file(spec).c_str(), O_RDONLY | O_CLOEXEC));
+    struct flock whole{.l_type = F_WRLCK};
+    if (!lock || ::fcntl(lock.number(), F_GETLK, &whole) != 0 || whole.l_type == F_UNLCK) return 0;
+    if (whole.l_pid <= 0) throw command_error(fmt::format("the cluster {} runs in another PID namespace", spec.name));
+    return whole.l_pid;
+  };
+  const auto pid = holder();
+  return net::owned::process::verified(pid, [&] { return holder() == pid; });
+}
+
+} // namespace troupe::tools::local_cluster
