@@ -124,8 +124,9 @@ int list_problems(api_reader& cluster, const inspect_settings& s) {
   if (s.where.format != "table")
     print_documents(documents, s.where.format);
   else
-    fmt::print("Problems found: {}. Objects examined in {}: {}.\n", found.problems.size(),
-               ns.empty() ? "the cluster" : "the namespace " + ns, found.examined);
+    fmt::print("Problems found: {}. Objects examined in {}: {}.\n"
+               "Not checked: the responses of applications, specific connections (see --from and --to).\n",
+               found.problems.size(), ns.empty() ? "the cluster" : "the namespace " + ns, found.examined);
   return !found.problems.empty() && s.exit_code ? problem_found : 0;
 }
 

@@ -53,9 +53,12 @@ bool check_container(findings& out, corev1::container_status status) {
   const auto current = status.state().terminated(), last = status.last_state().terminated();
   if (waiting.reason() == "PodInitializing") return false;
   if (!waiting.reason().empty()) {
+    // The kubelet's message about a crash loop only repeats the names.
+    const auto state = waiting.reason() == "CrashLoopBackOff" && last
+                           ? "waiting to restart"
+                           : or_default(waiting.message(), "waiting to start");
     out.add(waiting.reason(),
-            fmt::format("container {}: {}{}", name, or_default(waiting.message(), "waiting to start"),
-                        last ? "; it exited with " + ending(last) : ""),
+            fmt::format("container {}: {}{}", name, state, last ? "; it exited with " + ending(last) : ""),
             last ? std::optional(log_source{name, true}) : std::nullopt);
     if (last) check_probe_kill(out, status);
     return true;

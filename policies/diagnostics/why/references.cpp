@@ -1,15 +1,22 @@
 #include "policies/diagnostics/why/references.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/views/admissionregistration_v1.hpp"
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/api/views/autoscaling_v2.hpp"
 #include "policies/api/views/rbac_v1.hpp"
+#include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
+#include <array>
+#include <fmt/format.h>
 
 namespace troupe::policies::inspection {
 
 namespace {
 
 constexpr std::string_view gateway_group = "gateway.networking.k8s.io";
+constexpr std::array<std::string_view, 11> network_schemes{"http",       "https", "ws",    "grpc", "tcp",    "postgres",
+                                                           "postgresql", "mysql", "redis", "amqp", "mongodb"};
 using object_list = api::list_view<api::view>;
 
 struct reference_list {
@@ -49,6 +56,25 @@ void add_of_route(reference_list& out, const api::json::object& route) {
     add("parent", parent.document(), gateway_group, "Gateway");
   for (const auto* backend : backends_of_route(route))
     add("backend", *backend, "", "Service");
+}
+
+/// Adds the Services that URLs in the environment name, as in http://db:80 or http://db.shop.svc.
+void add_of_pod(reference_list& out, corev1::pod pod) {
+  if (!pod.spec().host_aliases().empty() || pod.spec().dns_config()) return;
+  for (const auto container : pod.spec().containers())
+    for (const auto variable : container.env()) {
+      auto rest = variable.value();
+      if (const auto scheme = text::take_while(rest, text::is_lower);
+          !rest.starts_with("://") || std::ranges::count(network_schemes, scheme) == 0)
+        continue;
+      const auto authority = text::split(rest.substr(3), '/').front();
+      const auto labels = text::split(text::split(text::split(authority, '@').back(), ':').front(), '.');
+      const auto name = labels.front();
+      const bool is_local = labels.size() == 1 && name != "localhost" && name != pod.name();
+      if ((is_local || (labels.size() > 2 && labels[2] == "svc")) && validation::is_dns_label(name).empty())
+        out.require(fmt::format("backend in the environment variable {}", variable.name()), {}, "Service",
+                    is_local ? pod.ns() : labels[1], name);
+    }
 }
 
 /// A ClusterRoleBinding has the same fields.
@@ -97,6 +123,8 @@ std::vector<reference> references_of(const api::json::object& object) {
     out.follow("class", gateway_group, "GatewayClass", {}, api::string_at(object, {"spec", "gatewayClassName"}));
   else if (kind.ends_with("RoleBinding"))
     add_of_binding(out, object);
+  else if (kind == "Pod" && api::is_active(object))
+    add_of_pod(out, object);
   else if (kind == "StatefulSet")
     out.require("headless Service", {}, "Service", ns, appsv1::stateful_set(object).spec().service_name());
   else if (kind == "HorizontalPodAutoscaler") {

@@ -4,8 +4,8 @@
 
 namespace troupe::policies::inspection {
 
-/// Returns the objects that must exist for this one to work. Pods have none, because the scheduler and the kubelet
-/// report what they lack.
+/// Returns the objects that must exist for this one to work. It omits those of a pod that the scheduler or the
+/// kubelet reports.
 [[nodiscard]] std::vector<reference> references_of(const api::json::object& object);
 
 [[nodiscard]] std::vector<networkingv1::ingress_service_backend> backends_of(networkingv1::ingress ingress);

@@ -83,7 +83,8 @@ tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& note
     out.unreadable.insert(e.unreadable.begin(), e.unreadable.end());
     const auto reasons = why(e, now);
     const auto* cause = root_cause(reasons);
-    if (!cause) continue;
+    // A workload without replicas is a problem only for the objects that lead to it.
+    if (!cause || (cause->code == "ScaledToZero" && cause->object == name_of(*object))) continue;
     const std::string own_ns(api::object_view(*object).ns());
     auto& found = by_cause.try_emplace({cause->ns, cause->object, cause->code}, problem{*cause, {}}).first->second;
     found.affected.push_back((own_ns == cause->ns || own_ns == ns || own_ns.empty() ? "" : own_ns + "/") +

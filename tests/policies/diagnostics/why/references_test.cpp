@@ -11,6 +11,20 @@ TEST(references, a_binding_needs_its_role_and_its_service_accounts) {
             "rolebinding/b NotFound: its subject, serviceaccount/robot, does not exist in the namespace ci");
 }
 
+TEST(references, a_url_in_the_environment_must_name_a_service_that_exists) {
+  for (const auto& [url, is_missing] :
+       {std::pair{"http://web-svc/api", true}, std::pair{"postgres://u:p@db.data.svc.cluster.local:5432/x", true},
+        std::pair{"redis://db:6379", false}, std::pair{"http://localhost:80", false},
+        std::pair{"https://example.com", false}, std::pair{"http://$(HOST)", false}, std::pair{"gs://bucket/x", false},
+        std::pair{"http://", false}}) {
+    fake_api api;
+    api.add("Service", "db")
+        .ready_pod("p", "web",
+                   fmt::format(R"({{"containers": [{{"env": [{{"name": "URL", "value": "{}"}}]}}]}})", url));
+    EXPECT_EQ(api.cause("pod/p") != "none", is_missing) << url;
+  }
+}
+
 TEST(references, an_autoscaler_that_targets_itself_is_followed_only_to_the_limit) {
   fake_api api;
   api.add("HorizontalPodAutoscaler", "h", R"("spec": {"scaleTargetRef": {"apiVersion": "autoscaling/v2",

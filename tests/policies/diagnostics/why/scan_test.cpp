@@ -22,7 +22,7 @@ TEST(scan, groups_objects_by_their_cause) {
   const auto found = scan_of(api, "shop").value();
   ASSERT_EQ(found.problems.size(), 1U);
   EXPECT_EQ(found.problems[0].cause.code, "ScaledToZero");
-  EXPECT_THAT(found.problems[0].affected, testing::ElementsAre("deployment/db", "service/db"));
+  EXPECT_THAT(found.problems[0].affected, testing::ElementsAre("service/db"));
   EXPECT_EQ(found.examined, 3U);
 }
 
