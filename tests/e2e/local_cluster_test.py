@@ -47,7 +47,9 @@ class Machine:
         return {each["name"]: each["status"] for each in json.loads(self.run("cluster", "list", "-o", "json"))}
 
     def state(self):
-        script = "ip -o link; ip route; nft list ruleset; ls /run/netns; findmnt -ln -o TARGET; pgrep -c 'troupe|slirp4netns'"
+        script = (
+            f"ip -o link; ip route; nft list ruleset; ls /run/netns; findmnt -ln -o TARGET; pgrep -fa '{self.clusters}/[a-z]'"
+        )
         return self.host.call("sh", "-c", script).stdout
 
     def page(self):
