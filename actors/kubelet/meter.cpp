@@ -79,8 +79,8 @@ task<> meter_state::add_images(measures::node_stats& result) {
                                             .inodes = d.capacity_inodes,
                                             .inodes_free = d.available_inodes,
                                             .inodes_used = d.used_inodes};
-  } catch (const request_error&) {
-    // The result then has no image file system.
+  } catch (const request_error& error) {
+    spdlog::debug("kubelet: images_not_measured node={} why=\"{}\"", config.node, error.what());
   }
 }
 
@@ -179,13 +179,14 @@ std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inven
   } else {
     // The sum of counters falls when a container ends; the sum of rates is right at once.
     m.memory_capacity = static_cast<std::uint64_t>(config.memory_bytes);
-    out->cpu = measures::cpu_rates::rate{0, 1'000'000};
+    measures::cpu_rates::rate sum{0, 1'000'000};
     for (auto& p : out->pods)
       for (auto& c : p.containers)
         if (c.cpu) {
-          out->cpu->nano_cores += c.cpu->nano_cores;
-          out->cpu->window_us = std::max(out->cpu->window_us, c.cpu->window_us);
+          sum.nano_cores += c.cpu->nano_cores;
+          sum.window_us = std::max(sum.window_us, c.cpu->window_us);
         }
+    out->cpu = sum;
   }
   rates.forget_before(steady_us() - remembered_us);
   return out;
