@@ -26,6 +26,8 @@ namespace json = api::json;
 constexpr auto call_timeout = caf::timespan{std::chrono::seconds(5)};
 constexpr auto retry_delay = caf::timespan{std::chrono::milliseconds(50)};
 
+bool is_temporary(const apiserver::reply& reply) { return reply.code == 429 || reply.code >= 500; }
+
 json::object meta(std::string_view name, std::string_view ns = {}) {
   json::object out{{"name", name}};
   if (!ns.empty()) out["namespace"] = ns;
@@ -153,13 +155,13 @@ task<bool> bootstrap_state::ensure_first() {
     const auto update = apiserver::update(apiserver::admin(), config_maps, calls.front()->object->body());
     const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
     if (!updated->ok()) spdlog::error("bootstrap: authorities_not_published message=\"{}\"", updated->message());
-    co_return updated->code < 500;
+    co_return !is_temporary(*updated);
   }
   if (const auto grown = existing->ok() ? with_second_cidr(*existing->object, *calls.front()->object) : std::nullopt) {
     const auto update = apiserver::update(apiserver::admin(), service_ranges, *grown);
     const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
     if (!updated->ok()) spdlog::error("bootstrap: service_cidr_not_updated message=\"{}\"", updated->message());
-    co_return updated->code < 500 && updated->code != 409;
+    co_return !is_temporary(*updated) && updated->code != 409;
   }
   if (existing->code != 404) co_return existing->ok();
 
@@ -184,7 +186,7 @@ task<bool> bootstrap_state::ensure_first() {
   if (created->ok() || created->reason() == "AlreadyExists") co_return true;
   spdlog::debug("bootstrap: call_failed code={} message=\"{}\"", created->code, created->message());
   // Caches start in any order, so these errors are temporary.
-  if (created->code >= 500 || created->code == 403 || created->code == 404) co_return false;
+  if (is_temporary(*created) || created->code == 403 || created->code == 404) co_return false;
   spdlog::error("bootstrap: object_refused message=\"{}\"", created->message());
   co_return true;
 }

@@ -1,0 +1,37 @@
+#include "actors/apiserver/operation.hpp"
+#include "actors/cluster/assembly/bootstrap.hpp"
+#include "tests/support/api_fixture.hpp"
+
+namespace troupe::actors::cluster {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct busy_api_state {
+  static inline const char* name = "busy_api";
+};
+
+using bootstrap_test = api_fixture;
+
+TEST_F(bootstrap_test, a_create_that_is_rejected_with_429_is_retried) {
+  start_api();
+  int rejections = 3;
+  const auto busy = own(sys.spawn([&](stateful<busy_api_state, apiserver::apiserver_actor::base>* me) {
+    return apiserver::apiserver_actor::behavior_type{
+        [&, me](call_atom, const shared<apiserver::call>& c) -> caf::result<shared<apiserver::reply>> {
+          if (c->what == apiserver::verb::create && rejections-- > 0)
+            return share(apiserver::failed(api::too_many_requests("too many requests")));
+          return me->delegate(api, call_atom::value, c);
+        }};
+  }));
+  const auto other_directory = own(sys.spawn(directory::directory));
+  actors::notify(other_directory, offer_atom::value, std::string("apiserver"),
+                 caf::actor_cast<caf::strong_actor_ptr>(busy));
+  own(sys.spawn(bootstrap, cluster_config{}, other_directory, [] {}, env, nullptr, trusted_authorities{}));
+  pass(1s);
+  EXPECT_LT(rejections, 0);
+  EXPECT_EQ(call(apiserver::get(apiserver::admin(), namespaces, {"", "kube-system"})).code, 200);
+}
+
+} // namespace
+} // namespace troupe::actors::cluster
