@@ -2,6 +2,7 @@
 #include "actors/apiserver/pool.hpp"
 #include "policies/apiserver/managed_fields/manager_name.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
+#include <algorithm>
 
 namespace troupe::actors::apiserver {
 
@@ -37,6 +38,12 @@ policies::schema::verb schema_verb(verb v) {
     break;
   }
   return policies::schema::verb::get;
+}
+
+/// Nodes are the only clients whose number has no limit. They are rejected first, so that thousands of them cannot keep
+/// the control plane from renewing its Leases.
+std::size_t in_progress_max(const user& who, std::size_t waiting_max) {
+  return std::ranges::find(who.groups, "system:nodes") == who.groups.end() ? waiting_max : waiting_max * 3 / 4;
 }
 
 /// One queue per object, or per type.
@@ -110,7 +117,7 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
     if (!op->sub) return op->done(failed(api::unknown_resource()));
   }
   if (auto ok = check_verb(*op); !ok) return op->done(failed(ok.error()));
-  if (operations_.in_progress() >= env_.config().waiting_max)
+  if (operations_.in_progress() >= in_progress_max(c.who, env_.config().waiting_max))
     return op->done(failed(api::too_many_requests("too many requests, please try again later")));
   op->dry_run = query(c, "dryRun") == "All";
   op->manager = query(c, "fieldManager");

@@ -63,6 +63,23 @@ TEST_F(pool_test, writes_of_one_object_queue_up_instead_of_colliding) {
       << "no update was lost";
 }
 
+TEST_F(pool_test, a_flood_from_nodes_leaves_room_for_the_control_plane) {
+  start_api();
+  // All of these requests are about one object, so they reach one worker before the first of them ends.
+  const auto send = [&](const user& who) {
+    self->send(caf::actor_cast<caf::actor>(api), call_atom::value,
+               merge_patch(who, {"", "v1", "nodes"}, {"", "n1"}, object(R"({"status":{}})"), "status"));
+  };
+  for (std::size_t i = 0; i < context->waiting_max; ++i)
+    send(node("n1"));
+  send(admin());
+  run();
+  std::size_t rejected = 0;
+  for (std::size_t i = 0; i <= context->waiting_max; ++i)
+    self->receive([&](shared<reply>& r) { rejected += r->code == 429; });
+  EXPECT_EQ(rejected, context->waiting_max / 4);
+}
+
 TEST_F(pool_test, pages_of_a_list_show_one_revision) {
   start_api();
   for (int i = 0; i < 5; ++i) make(R"("name":"x)" + std::to_string(i) + "\"");
