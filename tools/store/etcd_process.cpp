@@ -42,11 +42,7 @@ constexpr std::uint64_t flush_entries = 50'000, flush_bytes = 64 << 20;
 unsigned worker_count() { return std::max(1u, std::thread::hardware_concurrency() / 2); }
 
 struct system_config : caf::actor_system_config {
-  system_config() {
-    load<actors::handover_scheduler>();
-    set("scheduler.max-threads", std::size_t{worker_count()});
-    set("scheduler.max-throughput", 300);
-  }
+  system_config() { actors::use_handover_scheduler(*this, worker_count()); }
 };
 
 /// etcd compacts only when it is told to, and never gives a slow watcher up.

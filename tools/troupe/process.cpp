@@ -54,9 +54,7 @@ using policies::inspection::sync_metrics;
 
 struct system_config : caf::actor_system_config {
   system_config() {
-    load<actors::handover_scheduler>();
-    set("scheduler.max-threads", std::max<std::size_t>(2, std::thread::hardware_concurrency()));
-    set("scheduler.max-throughput", std::size_t{300});
+    actors::use_handover_scheduler(*this, std::max(2U, std::thread::hardware_concurrency()));
     actors::link::configure(*this);
   }
 };

@@ -1,11 +1,14 @@
 #pragma once
 #include "actors/framework/base/gradual_start.hpp"
 #include "actors/framework/base/successor.hpp"
+#include <caf/actor_system_config.hpp>
 #include <caf/policy/unprofiled.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/scheduler/coordinator.hpp>
+#include <chrono>
 #include <condition_variable>
 #include <deque>
+#include <memory>
 #include <mutex>
 #include <utility>
 
@@ -18,6 +21,14 @@ namespace troupe::actors {
 /// Who blocks its worker in a handler holds up whom it has woken in the same one.
 class handover final : public caf::policy::unprofiled {
 public:
+  /// An actor with more messages gives up its worker after `rounds_per_turn` rounds or after `turn_length`.
+  static constexpr std::size_t messages_per_round = 3, rounds_per_turn = 100;
+  static constexpr std::chrono::milliseconds turn_length{10};
+
+  static constexpr std::size_t few_jobs = 64, turns_between_starts = 64;
+  /// An actor that has more messages left at the end of its turn is overloaded.
+  static constexpr std::size_t mailbox_max = 256;
+
   struct coordinator_data {
     explicit coordinator_data(caf::scheduler::abstract_coordinator*) {}
     std::mutex mutex;
@@ -25,12 +36,15 @@ public:
     std::deque<caf::resumable*> jobs;      ///< guarded by `mutex`, like the following
     std::deque<caf::resumable*> unstarted; ///< See `start_gradually`.
     std::size_t turns = 0;
+    std::size_t congested_until = 0; ///< The turn until which an actor counts as overloaded.
 
     void push(caf::resumable* job) { (starts_gradually(job) ? unstarted : jobs).push_back(job); }
-    /// Moves one actor from `unstarted` if few others wait. It also does so now and then, so that none starves.
+    /// Moves one actor from `unstarted` if few others wait and none is overloaded. It also does so now and then, so
+    /// that none starves.
     void admit() {
-      constexpr std::size_t few_jobs = 256, turns_between_starts = 64;
-      if (unstarted.empty() || (jobs.size() >= few_jobs && ++turns % turns_between_starts != 0)) return;
+      ++turns;
+      const bool has_room = jobs.empty() || (jobs.size() < few_jobs && turns >= congested_until);
+      if (unstarted.empty() || (!has_room && turns % turns_between_starts != 0)) return;
       jobs.push_back(unstarted.front());
       unstarted.pop_front();
     }
@@ -38,6 +52,9 @@ public:
   struct worker_data {
     explicit worker_data(caf::scheduler::abstract_coordinator*) {}
     caf::resumable* running = nullptr;
+    caf::resumable* unfinished = nullptr; ///< Its turn continues with another round.
+    std::size_t rounds = 0;
+    std::chrono::steady_clock::time_point turn_start;
   };
 
   template <class Coordinator> void central_enqueue(Coordinator* all, caf::resumable* job) {
@@ -49,7 +66,21 @@ public:
     shared.filled.notify_one();
   }
   template <class Worker> void external_enqueue(Worker* to, caf::resumable* job) { central_enqueue(to->parent(), job); }
-  template <class Worker> void resume_job_later(Worker* w, caf::resumable* job) { central_enqueue(w->parent(), job); }
+  template <class Worker> void resume_job_later(Worker* w, caf::resumable* job) {
+    auto& turn = w->data();
+    const bool is_over =
+        ++turn.rounds == rounds_per_turn || std::chrono::steady_clock::now() - turn.turn_start >= turn_length;
+    if (!is_over) {
+      turn.unfinished = job;
+      return;
+    }
+    if (is_overloaded(job)) {
+      auto& shared = w->parent()->data();
+      const std::lock_guard guard(shared.mutex);
+      shared.congested_until = shared.turns + shared.jobs.size() + few_jobs;
+    }
+    central_enqueue(w->parent(), job);
+  }
 
   template <class Worker> void internal_enqueue(Worker* w, caf::resumable* job) {
     if (successor || has_mail(w->data().running) || starts_gradually(job)) return central_enqueue(w->parent(), job);
@@ -57,17 +88,11 @@ public:
   }
 
   template <class Worker> caf::resumable* dequeue(Worker* w) {
-    auto& shared = w->parent()->data();
-    std::unique_lock lock(shared.mutex);
-    shared.admit();
-    if (successor) {
-      if (shared.jobs.empty()) return std::exchange(successor, nullptr);
-      shared.jobs.push_back(std::exchange(successor, nullptr)); // In the place of the one that is taken.
-    }
-    shared.filled.wait(lock, [&] { return !shared.jobs.empty() || !shared.unstarted.empty(); });
-    if (shared.jobs.empty()) shared.admit();
-    auto* job = shared.jobs.front();
-    shared.jobs.pop_front();
+    auto& turn = w->data();
+    if (turn.unfinished) return std::exchange(turn.unfinished, nullptr);
+    auto* job = next_job(w->parent()->data());
+    turn.rounds = 0;
+    turn.turn_start = std::chrono::steady_clock::now();
     return job;
   }
   template <class Worker> void before_resume(Worker* w, caf::resumable* job) { w->data().running = job; }
@@ -88,10 +113,27 @@ public:
   }
 
 private:
+  static caf::resumable* next_job(coordinator_data& shared) {
+    std::unique_lock lock(shared.mutex);
+    shared.admit();
+    if (successor) {
+      if (shared.jobs.empty()) return std::exchange(successor, nullptr);
+      shared.jobs.push_back(std::exchange(successor, nullptr)); // In the place of the one that is taken.
+    }
+    shared.filled.wait(lock, [&] { return !shared.jobs.empty() || !shared.unstarted.empty(); });
+    if (shared.jobs.empty()) shared.admit();
+    auto* job = shared.jobs.front();
+    shared.jobs.pop_front();
+    return job;
+  }
   static bool starts_gradually(caf::resumable* job) {
     if (job->subtype() != caf::resumable::scheduled_actor) return false;
     const auto& actor = *static_cast<caf::scheduled_actor*>(job);
     return actor.getf(gradual_start_flag) && !actor.getf(caf::abstract_actor::is_initialized_flag);
+  }
+  static bool is_overloaded(caf::resumable* job) {
+    return job->subtype() == caf::resumable::scheduled_actor &&
+           static_cast<caf::scheduled_actor*>(job)->mailbox().size() > mailbox_max;
   }
   /// It goes on with that, and would keep waiting whom it wakes.
   static bool has_mail(caf::resumable* job) {
@@ -100,6 +142,24 @@ private:
   }
 };
 
-using handover_scheduler = caf::scheduler::coordinator<handover>;
+/// Gives its workers one round at a time. The setting for that would also slow down CAF's network brokers.
+class handover_scheduler final : public caf::scheduler::coordinator<handover> {
+public:
+  using coordinator::coordinator;
+
+  static caf::actor_system::module* make(caf::actor_system& system, caf::detail::type_list<>) {
+    return std::make_unique<handover_scheduler>(system).release();
+  }
+  void init(caf::actor_system_config& config) override {
+    coordinator::init(config);
+    max_throughput_ = handover::messages_per_round;
+  }
+};
+
+inline void use_handover_scheduler(caf::actor_system_config& config, std::size_t threads) {
+  config.load<handover_scheduler>();
+  config.set("scheduler.max-threads", threads);
+  config.set("scheduler.max-throughput", handover::messages_per_round * handover::rounds_per_turn);
+}
 
 } // namespace troupe::actors

@@ -14,10 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 
 struct settings : caf::actor_system_config {
-  explicit settings(std::size_t threads) {
-    load<handover_scheduler>();
-    set("scheduler.max-threads", threads);
-  }
+  explicit settings(std::size_t threads) { use_handover_scheduler(*this, threads); }
 };
 
 struct player_state { static inline const char* name = "player"; };
@@ -90,6 +87,30 @@ TEST(scheduling, chains_on_several_workers_all_come_to_their_end) {
   for (auto& each : all) caf::anon_send_exit(each, caf::exit_reason::kill);
 }
 
+TEST(scheduling, an_actor_with_slow_handlers_gives_up_the_only_worker) {
+  settings cfg(1);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor self{sys};
+  std::atomic<int> handled = 0;
+  const auto observer = sys.spawn([&](stateful<player_state>* me) {
+    return caf::behavior{[&, me](run_atom) { me->send(caf::actor(self), handled.load()); }};
+  });
+  const auto slow = sys.spawn([&](stateful<player_state>* me) {
+    return caf::behavior{[&, me](run_atom) {
+      if (++handled == 1) me->send(observer, run_atom::value);
+      const auto end = std::chrono::steady_clock::now() + handover::turn_length;
+      while (std::chrono::steady_clock::now() < end)
+        continue;
+      if (handled < 30) me->send(me, run_atom::value);
+    }};
+  });
+  actors::notify(slow, run_atom::value);
+  self->receive([](int before) { EXPECT_LE(before, 2 * handover::messages_per_round); });
+  for (auto& each : {observer, slow})
+    caf::anon_send_exit(each, caf::exit_reason::kill);
+  self->wait_for(slow);
+}
+
 struct gradual_state {
   static inline const char* name = "gradual";
   explicit gradual_state(stateful<gradual_state>* self) { start_gradually(*self); }
@@ -111,6 +132,18 @@ TEST(scheduling, a_request_overtakes_thousands_of_gradual_starts_and_all_of_them
   spawned.set_value();
   self->receive([&](int before) { EXPECT_LT(before, 300); });
   EXPECT_EQ(all_started.get_future().wait_for(60s), std::future_status::ready);
+}
+
+TEST(scheduling, few_actors_start_while_another_is_overloaded) {
+  handover::coordinator_data queue(nullptr);
+  queue.jobs.push_back(nullptr);
+  queue.unstarted.resize(100);
+  queue.congested_until = 2 * handover::turns_between_starts;
+  while (queue.turns < queue.congested_until)
+    queue.admit();
+  EXPECT_EQ(queue.unstarted.size(), 98U);
+  queue.admit();
+  EXPECT_EQ(queue.unstarted.size(), 97U);
 }
 
 } // namespace
