@@ -209,7 +209,7 @@ void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<
 void autoscaler_state::write_scale(const look_ptr& l, const std::shared_ptr<controllers::autoscaler_plan>& plan) {
   const auto replicas = plan->replicas;
   if (!replicas) return write_status(l, *plan);
-  // The write must not undo somebody else's scaling. The resource version would also guard the target's status, which
+  // The write must not undo another client's scaling. The resource version would also guard the target's status, which
   // changes often under load, so the precondition is the old number of replicas.
   const api::json::array patch{{{"op", "test"}, {"path", "/spec"}, {"value", l->scale->spec()}},
                                {{"op", "add"}, {"path", "/spec/replicas"}, {"value", *replicas}}};

@@ -45,6 +45,11 @@ void garbage_state::types_changed(const policies::schema::registry& types) {
   pump();
 }
 
+void garbage_state::process_backlog() {
+  backlog.process([this](const informer::update& u) { changed(u); });
+  backlog.empty() ? pump() : self->send(self, load_atom::value);
+}
+
 void garbage_state::changed(const informer::update& u) {
   auto add_all = [this](const std::vector<std::string>& uids) {
     for (auto& uid : uids) queue.add(uid);
@@ -60,13 +65,12 @@ void garbage_state::changed(const informer::update& u) {
     }
   }
   if (expected.contains(u.type)) seen.insert(u.type);
-  pump();
 }
 
 void garbage_state::pump() {
   // With a type missing, owners would look gone that are only not known yet. Where nothing is to be done, `work` ends
   // at once and comes back here: the loop below takes the next one.
-  if (pumping || !types_known || seen.size() < expected.size() || !api) return;
+  if (pumping || !types_known || seen.size() < expected.size() || !backlog.empty() || !api) return;
   pumping = true;
   auto now = self->clock().now();
   std::size_t begun = 0;
@@ -188,7 +192,10 @@ caf::behavior garbage_collector(garbage_state::self_pointer self, environment_pt
   needs.subscribe(types::types_role);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [=](changed_atom, const shared<informer::update>& u) {
+        if (self->state.backlog.add(u)) self->state.process_backlog();
+      },
+      [=](load_atom) { self->state.process_backlog(); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
       [=](tick_atom) {
         self->state.armed = false;

@@ -11,6 +11,7 @@ struct garbage_state {
   using self_pointer = stateful<garbage_state>*;
   explicit garbage_state(self_pointer s) : self(s) {}
 
+  void process_backlog();
   void changed(const informer::update& u);
   void types_changed(const policies::schema::registry& types);
   void pump();
@@ -24,6 +25,7 @@ struct garbage_state {
   controller_config config;
   directory::directory_actor directory;
   apiserver::apiserver_actor api;
+  informer::update_backlog backlog;
   controllers::owner_graph graph;
   controllers::absent_owners absent;
   std::set<api::group_resource> seen, expected;

@@ -147,6 +147,44 @@ struct node_controller {
   }
 };
 
+/// The pod garbage collector's memory.
+struct pod_collector {
+  /// The pods that a pass reads. After a node is deleted, the next pass selects them from all pods again.
+  std::optional<api::object_table> candidates;
+  controllers::missing_nodes missing;
+  api::time_point last;
+
+  void changed(const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+    if (type == nodes) {
+      if (!c.after) candidates.reset();
+      if (!c.before || !c.after) add(whole_cluster);
+      return;
+    }
+    if (candidates && c.before) candidates->erase(c.before->key());
+    if (!c.after || !controllers::is_gc_candidate(*c.after, view.of(nodes))) return;
+    // The same update may have removed the pod, and removals are passed first.
+    if (const auto latest = view.of(pods).find(c.after->key()); candidates && latest) candidates->put(latest);
+    if (stays_in_place(c) && !c.after->deleting()) return;
+    // A pod that was deleted before it was bound has no kubelet that would finish it, nor has one whose node is gone.
+    const auto node = node_of(*c.after);
+    if (node.empty() ? c.after->deleting() : !view.of(nodes).find({"", std::string(node)})) add(whole_cluster);
+  }
+
+  controllers::plan plan(const tables& view, api::time_point now) {
+    if (!candidates) {
+      candidates.emplace();
+      for (const auto& pod : view.of(pods))
+        if (controllers::is_gc_candidate(*pod, view.of(nodes))) candidates->put(pod);
+    }
+    const controllers::pod_gc_view v{*candidates, view.of(nodes)};
+    // After a pause, a missing node may have returned in the meantime.
+    if (now < last || now - last > 2 * v.config.period) missing.clear();
+    last = now;
+    missing = controllers::observe_missing(v, missing, now);
+    return controllers::plan_pod_gc(v, missing, now);
+  }
+};
+
 } // namespace
 
 binding node_lifecycle(const node_control& config) {
@@ -157,7 +195,9 @@ binding node_lifecycle(const node_control& config) {
           .keys = [self](const api::group_resource& type, const informer::change& c, const tables&,
                          const enqueue& add) { self->changed(type, c, add); },
           .plan = [self](const tables& view, const api::object_key& key,
-                         api::time_point now) { return self->plan(view, key, now); }};
+                         api::time_point now) { return self->plan(view, key, now); },
+          // Each new node needs one write before it can take pods, and thousands of nodes may join at once.
+          .in_work_max = 128};
 }
 
 binding taint_eviction(const controllers::node_lifecycle_config& config) {
@@ -198,33 +238,14 @@ binding taint_eviction(const controllers::node_lifecycle_config& config) {
 }
 
 binding pod_gc() {
-  struct memory {
-    controllers::missing_nodes missing;
-    api::time_point last;
-  };
-  auto known = std::make_shared<memory>();
+  const auto self = std::make_shared<pod_collector>();
   return {.name = "pod-garbage-collector",
           .types = {pods, nodes},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                // What else happens to a node is no reason to walk over all pods.
-                if (type == nodes && (!c.before || !c.after)) return add(whole_cluster);
-                if (type != pods || !c.after || (stays_in_place(c) && !c.after->deleting())) return;
-                // A pod that was deleted before it was bound has no kubelet that would finish it, nor has one whose
-                // node is gone.
-                auto node = node_of(*c.after);
-                if (node.empty() ? c.after->deleting() : !view.of(nodes).find({"", std::string(node)}))
-                  add(whole_cluster);
-              },
-          .plan =
-              [known](const tables& view, const api::object_key&, api::time_point now) {
-                controllers::pod_gc_view v{view.of(pods), view.of(nodes)};
-                // Who stood still does not know what came back since.
-                if (now < known->last || now - known->last > 2 * v.config.period) known->missing.clear();
-                known->last = now;
-                known->missing = controllers::observe_missing(v, known->missing, now);
-                return controllers::plan_pod_gc(v, known->missing, now);
-              }};
+          .keys = [self](const api::group_resource& type, const informer::change& c, const tables& view,
+                         const enqueue& add) { self->changed(type, c, view, add); },
+          .plan = [self](const tables& view, const api::object_key&,
+                         api::time_point now) { return self->plan(view, now); },
+          .on_replace = [self] { self->candidates.reset(); }};
 }
 
 } // namespace troupe::actors::controller

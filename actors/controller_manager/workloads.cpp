@@ -61,6 +61,25 @@ std::vector<api::group_resource> scalable_types(const policies::schema::registry
   return {out.begin(), out.end()};
 }
 
+binding replicated(std::string name, const api::group_resource& owners, std::string_view kind,
+                   decltype(&controllers::plan_replica_set) plan) {
+  const auto tally = std::make_shared<controllers::replica_tally>();
+  return {.name = std::move(name),
+          .types = {owners, pods},
+          .keys =
+              [=](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+                if (type == pods) {
+                  tally->pod_changed(c.before.pointer().get(), c.after.pointer().get());
+                  return owners_of_change(c, kind, view.of(owners), add);
+                }
+                if (c.before && (!c.after || c.after->uid() != c.before->uid())) tally->forget(*c.before);
+                own_key(c, add);
+              },
+          .plan = [=](const tables& view, const api::object_key& key,
+                      api::time_point now) { return plan({view.of(owners), view.of(pods), tally.get()}, key, now); },
+          .on_replace = [tally] { *tally = {}; }};
+}
+
 } // namespace
 
 void owners_of_change(const informer::change& c, std::string_view kind, const api::object_table& owners,
@@ -93,33 +112,11 @@ binding deployment() {
           }};
 }
 
-binding replica_set() {
-  return {.name = "replicaset",
-          .types = {replica_sets, pods},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                if (type == replica_sets) return own_key(c, add);
-                owners_of_change(c, "ReplicaSet", view.of(replica_sets), add);
-              },
-          .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
-                return controllers::plan_replica_set({view.of(replica_sets), view.of(pods)}, key, now);
-              }};
-}
+binding replica_set() { return replicated("replicaset", replica_sets, "ReplicaSet", controllers::plan_replica_set); }
 
 binding replication_controller() {
-  return {.name = "replication",
-          .types = {replication_controllers, pods},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                if (type == replication_controllers) return own_key(c, add);
-                owners_of_change(c, "ReplicationController", view.of(replication_controllers), add);
-              },
-          .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
-                return controllers::plan_replication_controller({view.of(replication_controllers), view.of(pods)}, key,
-                                                                now);
-              }};
+  return replicated("replication", replication_controllers, "ReplicationController",
+                    controllers::plan_replication_controller);
 }
 
 binding disruption(environment_ptr env) {

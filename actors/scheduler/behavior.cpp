@@ -95,7 +95,12 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
     needs.follow(type);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](changed_atom, const shared<informer::update>& u) {
+        // The handlers of other types expect complete lists.
+        if (u->type.resource != "pods") return self->state.changed(*u);
+        if (self->state.backlog.add(u)) self->state.process_backlog();
+      },
+      [self](load_atom) { self->state.process_backlog(); },
       [self](run_atom) { self->state.run(); },
       [self](tick_atom, std::uint64_t timer) {
         if (timer != self->state.timer) return;

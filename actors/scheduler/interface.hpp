@@ -13,6 +13,8 @@ using scheduler_actor = caf::typed_actor<
     caf::reacts_to<changed_atom, shared<informer::update>>,
     /// Its own: places the next pods.
     caf::reacts_to<run_atom>,
+    /// The scheduler sends this to itself to handle the next slice of a list of pods.
+    caf::reacts_to<load_atom>,
     /// Its own timer: a back-off ends.
     caf::reacts_to<tick_atom, std::uint64_t>,
     /// Its own timer: the claims of a pod (namespace, name, uid) have had their time to be bound.

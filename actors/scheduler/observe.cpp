@@ -2,17 +2,21 @@
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
-#include <set>
 
 namespace troupe::actors::scheduler {
 
 namespace scheduling = policies::scheduling;
 
+void scheduler_state::process_backlog() {
+  backlog.process([this](const informer::update& u) { pods_changed(u); });
+  if (!backlog.empty()) return self->send(self, load_atom::value);
+  wake();
+  arm();
+}
+
 void scheduler_state::changed(const informer::update& u) {
   if (u.type.resource == "poddisruptionbudgets")
     budgets_changed(u);
-  else if (u.type.resource == "pods")
-    pods_changed(u);
   else if (u.type.resource == "nodes")
     nodes_changed(u);
   else if (u.type.resource == "namespaces")
@@ -41,14 +45,13 @@ void scheduler_state::budgets_changed(const informer::update& u) {
 void scheduler_state::pods_changed(const informer::update& u) {
   if (u.replace) {
     pods_known = true;
-    std::set<api::object_key> there;
-    for (auto& c : u.changes)
-      if (c.after) there.insert(c.after->key());
+    api::object_table there;
+    informer::apply(there, u);
     auto known = queue.keys();
     for (auto& [key, pod] : all.pods())
       known.push_back(key);
     for (auto& key : known)
-      if (!there.contains(key)) pod_gone(key);
+      if (!there.find(key)) pod_gone(key);
   }
   for (auto& c : u.changes) {
     if (c.after)
@@ -142,12 +145,11 @@ void scheduler_state::pod_gone(const api::object_key& key) {
 void scheduler_state::nodes_changed(const informer::update& u) {
   if (u.replace) {
     nodes_known = true;
-    std::set<std::string_view> there;
-    for (auto& c : u.changes)
-      if (c.after) there.insert(c.after->name());
+    api::object_table there;
+    informer::apply(there, u);
     std::vector<std::string> gone;
     for (auto* node : all.order())
-      if (!there.contains(node->name())) gone.push_back(node->name());
+      if (!there.find({"", node->name()})) gone.push_back(node->name());
     for (auto& node : gone)
       node_gone(node);
   }

@@ -4,6 +4,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/framework/informer/backlog.hpp"
 #include "actors/scheduler/interface.hpp"
 #include "actors/scheduler/meter.hpp"
 #include "policies/scheduler/algorithm.hpp"
@@ -21,8 +22,8 @@ inline const apiserver::resource_path pods_path{"", "v1", "pods"};
 
 struct scheduler_config {
   std::string scheduler_name = "default-scheduler";
-  std::size_t writes_max = 64; ///< calls that wait for the API server; no pod is tried while there are so many
-  std::size_t batch_max = 16;  ///< pods tried in one turn
+  std::size_t writes_max = 128; ///< calls that wait for the API server; no pod is tried while there are so many
+  std::size_t batch_max = 16;   ///< pods tried in one turn
   caf::timespan call_timeout = std::chrono::seconds(5);
   caf::timespan claims_timeout = std::chrono::minutes(10); ///< for the volumes of a pod whose node is chosen
   policies::scheduling::queue_config queue;
@@ -36,6 +37,7 @@ struct scheduler_state {
   explicit scheduler_state(self_pointer s) : self(s) {}
 
   // What happens around it (observe.cpp).
+  void process_backlog();
   void changed(const informer::update& u);
   void budgets_changed(const informer::update& u);
   void pods_changed(const informer::update& u);
@@ -107,6 +109,7 @@ struct scheduler_state {
   random_source chance;
   apiserver::apiserver_actor api; ///< null while there is no API server
   events::recorder_actor recorder;
+  informer::update_backlog backlog; ///< Holds only updates of pods.
   policies::scheduling::cluster all;
   policies::scheduling::algorithm how{policies::scheduling::default_plugins()};
   policies::scheduling::scheduling_queue queue;
@@ -119,7 +122,7 @@ struct scheduler_state {
   std::size_t writes = 0;
   scheduler_meter meter;
   bool pods_known = false, nodes_known = false, budgets_known = false; ///< nothing is placed before all are
-  [[nodiscard]] bool synced() const noexcept { return pods_known && nodes_known && budgets_known; }
+  [[nodiscard]] bool synced() const noexcept { return pods_known && nodes_known && budgets_known && backlog.empty(); }
   bool run_sent = false;
   std::uint64_t timer = 0; ///< of the newest timer; older ones do nothing
   std::optional<policies::queueing::instant> timer_due;

@@ -58,9 +58,15 @@ void controller_state::members_changed(const node_list& members) {
   pump();
 }
 
+void controller_state::process_backlog() {
+  backlog.process([this](const informer::update& u) { changed(u); });
+  backlog.empty() ? pump() : self->send(self, load_atom::value);
+}
+
 void controller_state::changed(const informer::update& u) {
   if (std::ranges::find(what.types, u.type) == what.types.end()) return; // The type was deleted.
   auto& table = view.of(u.type);
+  if (u.replace && what.on_replace) what.on_replace();
   // What goes is told before the table forgets it, what comes after the table knows it: plans look things up.
   for (auto& c : u.changes)
     if (!c.after) add_keys(u.type, c);
@@ -69,7 +75,6 @@ void controller_state::changed(const informer::update& u) {
     if (c.after) add_keys(u.type, c);
   seen[u.type] = u.revision;
   check_echoes();
-  pump();
 }
 
 /// An object that a rule cannot take must not keep the controller from all others.
@@ -190,7 +195,10 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
   if (s.what.member_keys) needs.subscribe("membership");
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [=](changed_atom, const shared<informer::update>& u) {
+        if (self->state.backlog.add(u)) self->state.process_backlog();
+      },
+      [=](load_atom) { self->state.process_backlog(); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
       [=](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
       [=](tick_atom) {

@@ -5,7 +5,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/interface.hpp"
-#include "actors/framework/informer/interface.hpp"
+#include "actors/framework/informer/backlog.hpp"
 #include "actors/framework/metrics/queue_meter.hpp"
 #include "actors/framework/types/interface.hpp"
 #include "policies/api/object_table.hpp"
@@ -50,6 +50,8 @@ struct binding {
   api::group_resource keys_of{};          ///< type whose keys they are; unnamed: the first of `types`
   /// If set, the controller also follows the node records. It names the keys that a change of them concerns.
   std::function<void(const tables&, const enqueue&)> member_keys = nullptr;
+  /// Called when a complete list replaces a type's objects. `keys` then sees no removals, and every object as new.
+  std::function<void()> on_replace = nullptr;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
 };
 
@@ -58,6 +60,9 @@ struct controller_config {
   /// How long a key waits for the informers to show its own writes before it is planned all the same.
   caf::timespan echo_timeout{std::chrono::seconds(5)};
   policies::queueing::retry_config retry{};
+  /// The keys in work share this number of requests in flight. Without a limit, a few large ReplicaSets would fill the
+  /// API server's queues, and all other clients would wait behind them.
+  std::size_t calls_max = 128;
 };
 
 struct controller_state {
@@ -82,6 +87,7 @@ struct controller_state {
   struct job {
     controllers::plan plan;
     std::size_t next_batch = 0;
+    controllers::batch unsent;   ///< The rest of the current batch, in reverse order.
     std::size_t open = 0;        ///< steps under way
     std::string error;           ///< of the first failed step
     bool cleaning_up = false;    ///< the steps after a failure are under way
@@ -91,6 +97,7 @@ struct controller_state {
   };
 
   // controller.cpp
+  void process_backlog();
   void changed(const informer::update& u);
   void types_changed(const policies::schema::registry& types);
   void members_changed(const node_list& members);
@@ -100,11 +107,14 @@ struct controller_state {
   void arm_timer();
   void begin(const api::object_key& key);
   [[nodiscard]] bool synced() const noexcept {
-    return types_known && seen.size() == what.types.size() && !(what.member_keys && view.members.empty());
+    return types_known && backlog.empty() && seen.size() == what.types.size() &&
+           !(what.member_keys && view.members.empty());
   }
 
   // steps.cpp
   void run_next_batch(const api::object_key& key);
+  void run_batch(const api::object_key& key, controllers::batch steps);
+  void send_steps(const api::object_key& key);
   void run(const api::object_key& key, controllers::step s);
   void ask_node(const api::object_key& key, controllers::step s);
   void step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r);
@@ -125,6 +135,7 @@ struct controller_state {
   directory::directory_actor directory;
   apiserver::apiserver_actor api;
   events::recorder_actor recorder;
+  informer::update_backlog backlog;
   tables view;
   bool types_known = true; ///< false: `more_types` may name more when the server has read all of its types
   std::map<api::group_resource, std::int64_t> seen; ///< revision that each type's informer has told everything up to

@@ -161,16 +161,33 @@ void controller_state::run_next_batch(const api::object_key& key) {
   auto& batches = j.plan.batches;
   while (j.next_batch < batches.size() && batches[j.next_batch].empty()) ++j.next_batch;
   if (!j.error.empty() || j.next_batch >= batches.size()) return finish(key);
-  // Answers may come while this loop runs, and change the job.
-  auto batch = std::move(batches[j.next_batch++]);
-  j.open = batch.size();
-  for (auto& s : batch) run(key, std::move(s));
+  run_batch(key, std::move(batches[j.next_batch++]));
+}
+
+void controller_state::run_batch(const api::object_key& key, controllers::batch steps) {
+  std::ranges::reverse(steps);
+  jobs.at(key).unsent = std::move(steps);
+  send_steps(key);
+}
+
+void controller_state::send_steps(const api::object_key& key) {
+  auto& j = jobs.at(key);
+  const auto calls_of_key = std::max<std::size_t>(1, config.calls_max / jobs.size());
+  // A step can fail at once and end the job, so the steps leave the job before the first one runs.
+  controllers::batch now;
+  for (; !j.unsent.empty() && j.open < calls_of_key; j.unsent.pop_back(), ++j.open)
+    now.push_back(std::move(j.unsent.back()));
+  for (auto& s : now)
+    run(key, std::move(s));
 }
 
 void controller_state::run(const api::object_key& key, controllers::step s) {
   if (s.what == controllers::action::make_volume || s.what == controllers::action::remove_volume)
     return ask_node(key, std::move(s));
-  if (!api) return step_failed(key, s, "the API server is not available");
+  if (!api) {
+    jobs.at(key).unsent.clear();
+    return step_failed(key, s, "the API server is not available");
+  }
   // The handlers are moved around: one copy that they share costs less than the step's document in each.
   auto wanted = std::make_shared<const controllers::step>(std::move(s));
   auto call = call_of(*env->types(), *wanted);
@@ -184,6 +201,7 @@ void controller_state::run(const api::object_key& key, controllers::step s) {
       },
       [=, this](caf::error& e) {
         timer.finish(0);
+        jobs.at(key).unsent.clear(); // Each of them would probably wait for its timeout, too.
         step_failed(key, *wanted, text_of(e));
       });
 }
@@ -250,12 +268,12 @@ void controller_state::step_failed(const api::object_key& key, const controllers
 void controller_state::batch_done(const api::object_key& key) {
   auto& j = jobs.at(key);
   if (--j.open > 0) return;
+  // Steps that are sent together are also committed together, and cause fewer passes of other controllers.
+  if (!j.unsent.empty()) return send_steps(key);
   if (j.error.empty() || j.cleaning_up || !j.plan.after_failure) return run_next_batch(key);
   j.cleaning_up = true;
   auto steps = j.plan.after_failure(j.error);
-  if (steps.empty()) return finish(key);
-  j.open = steps.size();
-  for (auto& s : steps) run(key, s);
+  steps.empty() ? finish(key) : run_batch(key, std::move(steps));
 }
 
 bool controller_state::shown(const echo& e) const {

@@ -147,12 +147,12 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
   plan out;
   auto node = view.nodes.find(key);
   if (!node || node->deleting()) return out;
-  json::object status(node->status(), json::storage_ptr());
-  auto grace = ready_condition(status) ? view.config.grace : view.config.startup_grace;
-  bool silent = health.seen + grace <= now;
-  if (silent) make_unknown(*node, status, now);
+  auto grace = ready_condition(node->status()) ? view.config.grace : view.config.startup_grace;
+  std::optional<json::object> unknown;
+  if (health.seen + grace <= now) make_unknown(*node, unknown.emplace(node->status(), json::storage_ptr()), now);
   else out.look_again_after(health.seen + grace - now);
-  if (!same_status(status, node->status())) {
+  const auto& status = unknown ? *unknown : node->status();
+  if (unknown && !same_status(status, node->status())) {
     out.then(update_status(nodes_type, *node, status));
     if (api::is_node_ready(*node))
       out.events.push_back({node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)});

@@ -53,6 +53,11 @@ batch surplus(const pod_gc_view& view) {
 
 } // namespace
 
+bool is_gc_candidate(const api::object& pod, const api::object_table& nodes) {
+  const auto node = node_of(pod);
+  return pod.deleting() || api::is_terminal(pod) || (!node.empty() && !nodes.find({"", std::string(node)}));
+}
+
 missing_nodes observe_missing(const pod_gc_view& view, const missing_nodes& before, api::time_point now) {
   missing_nodes out;
   for (auto& pod : view.pods) {

@@ -21,6 +21,9 @@ struct pod_gc_view {
   pod_gc_config config{};
 };
 
+/// Returns true if the pod may need garbage collection. A view with only these pods gives the same results.
+[[nodiscard]] bool is_gc_candidate(const api::object& pod, const api::object_table& nodes);
+
 /// The missing nodes now. Keep them and give them back the next time.
 [[nodiscard]] missing_nodes observe_missing(const pod_gc_view& view, const missing_nodes& before, api::time_point now);
 

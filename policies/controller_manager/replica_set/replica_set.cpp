@@ -28,23 +28,36 @@ const flavor controller_flavor{"v1", "ReplicationController", {"", "replicationc
 /// One turn of work on one ReplicaSet or ReplicationController.
 class turn {
 public:
-  turn(const flavor& f, const api::object_table& owners, const api::object_table& pods, api::object_ptr owner,
-       api::time_point now)
-      : flavor_(f), owners_(owners), pods_(pods), owner_(std::move(owner)), spec_(owner_->spec()), now_(now),
-        wanted_(spec_.replicas().value_or(1)), min_ready_seconds_(spec_.min_ready_seconds()) {}
+  turn(const flavor& f, const api::object_table& owners, const api::object_table& pods, replica_tally* tally,
+       api::object_ptr owner, api::time_point now)
+      : flavor_(f), owners_(owners), pods_(pods), tally_(tally), owner_(std::move(owner)), spec_(owner_->spec()),
+        now_(now), wanted_(spec_.replicas().value_or(1)), min_ready_seconds_(spec_.min_ready_seconds()) {}
 
   plan run(const api::label_selector& selector) {
-    auto claimed = claim({*owner_, flavor_.api_version, flavor_.kind}, pods_type, selector, candidates());
-    active_ = std::move(claimed.owned);
-    out_.then(std::move(claimed.changes));
-    if (!owner_->deleting()) manage();
+    // Pods are created and deleted only after they have been read.
+    if (const auto known = tally_ ? tally_->find(*owner_) : std::nullopt; known && known->active == wanted_)
+      totals_ = *known;
+    else
+      reconcile_pods(selector);
     write_status();
-    for (auto& pod : active_) requeue_when_available(out_, *pod, min_ready_seconds_, now_);
-    out_.cool_down(active_.size());
+    out_.cool_down(static_cast<std::size_t>(totals_.active));
     return std::move(out_);
   }
 
 private:
+  void reconcile_pods(const api::label_selector& selector) {
+    auto claimed = claim({*owner_, flavor_.api_version, flavor_.kind}, pods_type, selector, candidates());
+    active_ = std::move(claimed.owned);
+    const auto template_labels = api::label_selector::from_labels(spec_.template_().metadata().labels());
+    totals_ = count(template_labels);
+    if (tally_ && claimed.changes.empty() && min_ready_seconds_ == 0 && !owner_->deleting())
+      tally_->remember(*owner_, selector, template_labels, totals_);
+    out_.then(std::move(claimed.changes));
+    if (!owner_->deleting()) manage();
+    for (auto& pod : active_)
+      requeue_when_available(out_, *pod, min_ready_seconds_, now_);
+  }
+
   /// The active pods that the owner controls or might adopt.
   std::vector<api::object_ptr> candidates() const {
     auto out = owned_and_orphans(pods_, *owner_);
@@ -92,21 +105,24 @@ private:
     return out;
   }
 
-  json::object counted() const {
-    auto full = api::label_selector::from_labels(spec_.template_().metadata().labels());
-    std::int64_t labeled = 0, ready = 0, available = 0;
+  replica_totals count(const api::label_selector& template_labels) const {
+    replica_totals out{.active = std::ssize(active_), .terminating = terminating()};
     for (auto& pod : active_) {
-      labeled += full.matches(pod->labels());
-      ready += api::is_pod_ready(*pod);
-      available += is_available(*pod, min_ready_seconds_, now_);
+      out.fully_labeled += template_labels.matches(pod->labels());
+      out.ready += api::is_pod_ready(*pod);
+      out.available += is_available(*pod, min_ready_seconds_, now_);
     }
+    return out;
+  }
+
+  json::object counted() const {
     json::object status(owner_->status(), json::storage_ptr());
     const appsv1::replica_set_status_editor editor(status);
-    editor.set_replicas(std::ssize(active_))
-        .set_fully_labeled_replicas(labeled)
-        .set_ready_replicas(ready)
-        .set_available_replicas(available);
-    if (&flavor_ == &replica_set_flavor) editor.set_terminating_replicas(terminating());
+    editor.set_replicas(totals_.active)
+        .set_fully_labeled_replicas(totals_.fully_labeled)
+        .set_ready_replicas(totals_.ready)
+        .set_available_replicas(totals_.available);
+    if (&flavor_ == &replica_set_flavor) editor.set_terminating_replicas(totals_.terminating);
     editor.set_observed_generation(owner_->generation());
     return status;
   }
@@ -135,32 +151,34 @@ private:
   const flavor& flavor_;
   const api::object_table& owners_;
   const api::object_table& pods_;
+  replica_tally* tally_;
   api::object_ptr owner_;
   appsv1::replica_set_spec spec_; ///< A ReplicationController's spec differs only in its selector.
   api::time_point now_;
   std::int64_t wanted_;
   std::int64_t min_ready_seconds_;
   std::vector<api::object_ptr> active_;
+  replica_totals totals_;
   plan out_;
 };
 
 } // namespace
 
 plan plan_replica_set(const replica_set_view& view, const api::object_key& key, api::time_point now) {
-  auto owner = view.replica_sets.find(key);
+  auto owner = view.owners.find(key);
   if (!owner) return {};
   auto selector = api::label_selector::from(appsv1::replica_set(*owner).spec().selector());
   if (!selector) return {};
-  return turn(replica_set_flavor, view.replica_sets, view.pods, owner, now).run(*selector);
+  return turn(replica_set_flavor, view.owners, view.pods, view.tally, owner, now).run(*selector);
 }
 
-plan plan_replication_controller(const replication_controller_view& view, const api::object_key& key,
+plan plan_replication_controller(const replica_set_view& view, const api::object_key& key,
                                  api::time_point now) {
-  auto owner = view.controllers.find(key);
+  auto owner = view.owners.find(key);
   if (!owner) return {};
   const auto labels = corev1::replication_controller(*owner).spec().selector();
   auto selector = labels ? api::label_selector::from_labels(labels) : api::label_selector::nothing();
-  return turn(controller_flavor, view.controllers, view.pods, owner, now).run(selector);
+  return turn(controller_flavor, view.owners, view.pods, view.tally, owner, now).run(selector);
 }
 
 } // namespace troupe::policies::controllers

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/controller_manager/replica_set/replica_tally.hpp"
 #include "policies/framework/controller/plan.hpp"
 
 namespace troupe::policies::controllers {
@@ -8,8 +9,9 @@ namespace troupe::policies::controllers {
 inline constexpr std::size_t burst_replicas_max = 500;
 
 struct replica_set_view {
-  const api::object_table& replica_sets;
+  const api::object_table& owners; ///< ReplicaSets or ReplicationControllers
   const api::object_table& pods;
+  replica_tally* tally = nullptr; ///< If set, it must have seen every change of `pods`.
 };
 
 /// Makes the number of pods of an apps/v1 ReplicaSet what it should be: adopts and releases, creates in growing batches
@@ -17,13 +19,8 @@ struct replica_set_view {
 /// FailedCreate, FailedDelete.
 [[nodiscard]] plan plan_replica_set(const replica_set_view& view, const api::object_key& key, api::time_point now);
 
-struct replication_controller_view {
-  const api::object_table& controllers;
-  const api::object_table& pods;
-};
-
 /// The same for a v1 ReplicationController.
-[[nodiscard]] plan plan_replication_controller(const replication_controller_view& view, const api::object_key& key,
+[[nodiscard]] plan plan_replication_controller(const replica_set_view& view, const api::object_key& key,
                                                api::time_point now);
 
 } // namespace troupe::policies::controllers

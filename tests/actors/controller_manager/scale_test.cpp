@@ -1,7 +1,9 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/controller_manager/garbage.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "tests/support/api_fixture.hpp"
+#include <deque>
 #include <stdexcept>
 
 /// A loop looks at every object when it starts, and mostly has nothing to do.
@@ -23,9 +25,9 @@ struct controller_scale_test : api_fixture {
     return {{}, api::object::make({{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"metadata", std::move(metadata)}})};
   }
   static shared<informer::update> all_appeared(const std::string& owner = {}) {
-    informer::update first{watched, true, 7, {}};
+    informer::update first{watched, true, 7, {}, api::object_table()};
     for (int i = 0; i < many; ++i)
-      first.changes.push_back(appeared(i, i > 0 ? owner : std::string{}));
+      first.all->put(first.changes.emplace_back(appeared(i, i > 0 ? owner : std::string{})).after);
     return share(std::move(first));
   }
   /// A controller of its own that notes which keys it has planned.
@@ -33,7 +35,8 @@ struct controller_scale_test : api_fixture {
     binding b;
     b.name = "test";
     b.types = {watched};
-    b.keys = [](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
+    b.keys = [this](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
+      ++changes_seen;
       add((c.after ? c.after : c.before)->key());
     };
     b.plan = [plan = std::move(plan)](const tables&, const api::object_key& key, api::time_point) { return plan(key); };
@@ -41,6 +44,8 @@ struct controller_scale_test : api_fixture {
     pass(100ms);
     return made;
   }
+
+  std::size_t changes_seen = 0;
 };
 
 TEST_F(controller_scale_test, any_number_of_objects_without_work_is_planned) {
@@ -53,6 +58,89 @@ TEST_F(controller_scale_test, any_number_of_objects_without_work_is_planned) {
   self->send(loop, changed_atom::value, all_appeared());
   pass(100ms);
   EXPECT_EQ(planned.size(), std::size_t{many});
+}
+
+TEST_F(controller_scale_test, a_long_list_takes_many_messages_and_nothing_is_planned_before_its_end) {
+  start_api();
+  auto loop = start([&](const api::object_key&) {
+    EXPECT_EQ(changes_seen, many);
+    return controllers::plan{};
+  });
+  self->send(loop, changed_atom::value, all_appeared());
+  for (auto before = changes_seen; sched.try_run_once(); before = changes_seen)
+    ASSERT_LE(changes_seen - before, informer::update_backlog::slice_size);
+  EXPECT_EQ(changes_seen, many);
+}
+
+struct slow_api_state {
+  static inline const char* name = "slow_api";
+};
+
+/// Each key's first plan is one large batch, and the API server responds only when the test says so.
+struct large_batch_test : controller_scale_test {
+  static constexpr std::size_t steps = 300;
+
+  void start_keys(int keys) {
+    server = own(sys.spawn([this](stateful<slow_api_state>* me) {
+      const auto hold = [this, me](call_atom, const shared<apiserver::call>&) -> caf::result<shared<apiserver::reply>> {
+        return waiting.emplace_back(me->make_promise<shared<apiserver::reply>>());
+      };
+      const auto respond = [this](tick_atom, int code) {
+        waiting.front().deliver(share(apiserver::reply{.code = code}));
+        waiting.pop_front();
+      };
+      return caf::behavior{hold, respond};
+    }));
+    actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
+    const auto loop = start([this](const api::object_key& key) {
+      controllers::plan out;
+      if (planned.insert(key).second)
+        out.then(controllers::batch(steps, controllers::remove(watched, *appeared(1).after)));
+      return out;
+    });
+    informer::update list{watched, true, 7, {}};
+    for (int i = 0; i < keys; ++i)
+      list.changes.push_back(appeared(i));
+    self->send(loop, changed_atom::value, share(std::move(list)));
+    run();
+  }
+  void respond(int code) {
+    actors::notify(server, tick_atom::value, code);
+    run();
+  }
+
+  const std::size_t calls_max = controller_config{}.calls_max;
+  caf::actor server;
+  std::set<api::object_key> planned;
+  std::deque<response_promise<shared<apiserver::reply>>> waiting;
+};
+
+TEST_F(large_batch_test, one_key_uses_all_requests_and_continues_after_a_rejection) {
+  start_keys(1);
+  std::size_t answered = 0;
+  while (!waiting.empty()) {
+    ASSERT_EQ(waiting.size(), std::min(calls_max - answered % calls_max, steps - answered));
+    respond(++answered == 3 ? 500 : 200);
+  }
+  EXPECT_EQ(answered, steps);
+}
+
+TEST_F(large_batch_test, many_keys_share_the_requests) {
+  start_keys(16);
+  for (std::size_t i = 0; i < 4 * calls_max; ++i)
+    respond(200);
+  EXPECT_LE(waiting.size(), calls_max);
+  EXPECT_GT(waiting.size(), calls_max / 2);
+  while (!waiting.empty())
+    respond(200);
+}
+
+TEST_F(large_batch_test, a_timeout_ends_the_batch) {
+  start_keys(1);
+  pass(controller_config{}.call_timeout + 1s);
+  EXPECT_EQ(waiting.size(), calls_max);
+  while (!waiting.empty())
+    respond(200);
 }
 
 TEST_F(controller_scale_test, a_plan_that_fails_holds_up_no_other) {
@@ -107,6 +195,50 @@ TEST_F(controller_scale_test, a_cooldown_batches_changes_but_not_a_new_spec) {
   EXPECT_EQ(passes, 7) << "the batched changes are not lost";
   change(1, 2);
   EXPECT_EQ(passes, 8);
+}
+
+/// Drives a binding without an actor, in the order of `controller_state::changed`.
+struct binding_driver {
+  void update(const api::group_resource& type, const std::vector<informer::change>& changes) {
+    const auto tell = [&](bool removals) {
+      for (const auto& c : changes)
+        if (!c.after == removals) rules.keys(type, c, view, [](auto&) {});
+    };
+    tell(true);
+    informer::apply(view.of(type), {type, false, 1, changes});
+    tell(false);
+  }
+  std::size_t steps_after(api::duration delay) {
+    std::size_t steps = 0;
+    for (const auto& batch : rules.plan(view, {}, now += delay).batches)
+      steps += batch.size();
+    return steps;
+  }
+
+  binding rules;
+  tables view{};
+  api::time_point now{};
+};
+
+TEST(pod_collector, it_follows_removed_pods_and_nodes_between_its_passes) {
+  const auto pod = [](const char* name, const char* node, bool deleting) {
+    api::json::object body{{"metadata", {{"name", name}}}, {"spec", {{"nodeName", node}}}};
+    if (deleting) api::set_at(body, {"metadata", "deletionTimestamp"}, "2026-01-01T00:00:00Z");
+    return api::object::make(body);
+  };
+  const auto node = api::object::make({{"metadata", {{"name", "n1"}}}});
+  binding_driver gc{pod_gc()};
+  gc.update(nodes, {{{}, node}});
+  gc.update(pods, {{{}, pod("bound", "n1", false)}, {{}, pod("a", "", false)}, {{}, pod("b", "", false)}});
+  EXPECT_EQ(gc.steps_after(1s), 0U);
+  gc.update(pods, {{pod("a", "", false), pod("a", "", true)}, {pod("a", "", true), {}}});
+  EXPECT_EQ(gc.steps_after(1s), 0U) << "the pod is gone already";
+  gc.update(pods, {{pod("b", "", false), pod("b", "", true)}});
+  EXPECT_EQ(gc.steps_after(1s), 1U);
+  gc.update(pods, {{pod("b", "", true), {}}});
+  gc.update(nodes, {{node, {}}});
+  EXPECT_EQ(gc.steps_after(1s), 0U);
+  EXPECT_EQ(gc.steps_after(40s), 2U) << "the pod of the missing node is failed and deleted";
 }
 
 TEST(controller_keys, the_status_of_a_pod_without_an_owner_concerns_no_owner) {

@@ -15,6 +15,22 @@ TEST_F(scheduler_test, nothing_is_placed_before_pods_nodes_and_budgets_are_known
   EXPECT_EQ(bindings(), (strings{"web->n1"}));
 }
 
+TEST_F(scheduler_test, nothing_is_placed_before_the_end_of_a_long_list) {
+  start();
+  tell("poddisruptionbudgets", {}, true);
+  tell("nodes", {{{}, node("n1", "1")}}, true);
+  informer::update list{{"", "pods"}, true, 1, {{{}, pod("new", wants("1"))}}, api::object_table()};
+  for (std::size_t i = 0; i < 3 * informer::update_backlog::slice_size; ++i)
+    list.changes.push_back({{}, pod("p" + std::to_string(i), wants("1", 0, "elsewhere"))});
+  list.changes.push_back({{}, pod("running", wants("1", 0, "n1"))});
+  for (const auto& c : list.changes)
+    list.all->put(c.after);
+  actors::notify(placer, changed_atom::value, share(std::move(list)));
+  run();
+  EXPECT_EQ(bindings(), strings{});
+  EXPECT_EQ(messages("FailedScheduling").size(), 1U);
+}
+
 TEST_F(scheduler_test, nothing_waits_means_no_timer) {
   start_empty();
   tell("nodes", {{{}, node("n1")}});

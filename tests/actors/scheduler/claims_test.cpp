@@ -52,6 +52,19 @@ TEST_F(scheduler_claims_test, the_pod_is_bound_when_its_claims_are) {
   EXPECT_EQ(bindings(), (strings{"db->n1"}));
 }
 
+TEST_F(scheduler_claims_test, a_new_long_list_of_claims_keeps_the_reservation) {
+  begin();
+  informer::update list{{"", "persistentvolumeclaims"}, true, 2, {}, api::object_table()};
+  for (std::size_t i = 0; i < informer::update_backlog::slice_size; ++i)
+    list.changes.push_back({{}, api::object::make({{"metadata", {{"name", std::to_string(i)}}}})});
+  list.changes.push_back({{}, claim(2, "n1", false)});
+  for (const auto& c : list.changes)
+    list.all->put(c.after);
+  actors::notify(placer, changed_atom::value, share(std::move(list)));
+  run();
+  EXPECT_EQ(messages("FailedScheduling"), strings{});
+}
+
 TEST_F(scheduler_claims_test, a_node_that_is_given_up_gives_the_room_back) {
   begin();
   tell("persistentvolumeclaims", {{{}, claim(2, "n1", false)}});
