@@ -56,6 +56,9 @@ struct kubelet_config {
   caf::timespan lease_interval = std::chrono::seconds(10);
   std::int64_t lease_seconds = 40;
   caf::timespan status_interval = std::chrono::seconds(10); ///< how often the node's status is looked at
+  /// The first lease renewal and status check come after this share of their intervals. Nodes that start together use
+  /// different shares, so that their requests do not arrive at once.
+  double first_interval_share = 1;
   caf::timespan status_report = std::chrono::minutes(5);    ///< how often it is written though nothing changed
   caf::timespan call_timeout = std::chrono::seconds(10);    ///< of an API call
   caf::timespan runtime_timeout = std::chrono::minutes(2);  ///< of a runtime verb that is not expected to wait

@@ -46,8 +46,11 @@ void kubelet_state::begin(directory::directory_actor dir, node_context_ptr conte
   if (ctx->config.devices) self->send(ctx->config.devices, watch_atom::value, me);
   manifests_read = !ctx->config.manifests;
   if (ctx->config.manifests) self->send(ctx->config.manifests, watch_atom::value, me);
-  self->delayed_send(self, ctx->config.status_interval, status_atom::value);
-  self->delayed_send(self, ctx->config.lease_interval, tick_atom::value);
+  const auto first = [this](caf::timespan interval) {
+    return std::chrono::duration_cast<caf::timespan>(interval * ctx->config.first_interval_share);
+  };
+  self->delayed_send(self, first(ctx->config.status_interval), status_atom::value);
+  self->delayed_send(self, first(ctx->config.lease_interval), tick_atom::value);
 }
 
 /// Asked for when the pods are known, and matched with them as soon as it is here: an end that was told in between

@@ -124,26 +124,30 @@ std::string simulated_pod_cidrs(const cluster_config& c, std::uint32_t node) {
   return text::join(out, ",");
 }
 
-child_spec hollow_node(const cluster_config& c, const node_parts& p, const std::string& name,
-                       const std::string& pod_cidr) {
+/// There may be thousands of these, so they share their configuration.
+child_spec hollow_node(const std::shared_ptr<const cluster_config>& c, const node_parts& p, const std::string& name,
+                       const std::string& pod_cidr, double first_interval_share = 1) {
   runtime::hollow_config h;
   h.node = name;
   h.pod_cidr = pod_cidr;
   // As long as an obedient program needs. `kubectl delete` waits for ever if a pod is another one before it has looked.
   h.stop_delay = caf::timespan{milliseconds(200)};
   h.told = p.hollow_pods;
-  h.start_delay = caf::timespan{milliseconds(c.hollow_delay_ms)};
+  h.start_delay = caf::timespan{milliseconds(c->hollow_delay_ms)};
   auto helpers = std::make_shared<node_helpers>();
   return node_of(p, name, helpers,
                  {helper("runtime", [=, env = p.env](caf::actor_system& system) {
                     return bound(helpers->runtime = runtime::spawn_hollow(system, env, h));
                   }),
-                  helper("prober", [=](caf::actor_system& system) {
-                    if (p.hollow_volumes)
-                      helpers->directories = system.spawn(kubelet::hollow_volumes, p.hollow_volumes);
+                  helper("prober", [helpers, volumes = p.hollow_volumes](caf::actor_system& system) {
+                    if (volumes) helpers->directories = system.spawn(kubelet::hollow_volumes, volumes);
                     return caf::actor_cast<caf::actor>(helpers->prober = kubelet::spawn_hollow_prober(system));
                   })},
-                 [=] { return hollow_config(c, name, pod_cidr); });
+                 [=] {
+                   auto k = hollow_config(*c, name, pod_cidr);
+                   k.first_interval_share = first_interval_share;
+                   return k;
+                 });
 }
 
 std::string pods_dir_of(const cluster_config& c) { return c.data_dir + "/pods"; }
@@ -329,22 +333,22 @@ child_spec node_of(const node_parts& p, const std::string& name, std::shared_ptr
                    std::vector<child_spec> make_helpers, std::function<kubelet::kubelet_config()> configure) {
   supervisor::supervisor_config all{.name = "node/" + name, .children = std::move(make_helpers),
                                     .scope = supervisor::restart_scope::rest};
-  all.children.push_back({.name = "kubelet/" + name, .make = [=](caf::event_based_actor* parent) {
-                            auto k = configure();
-                            k.runtime = helpers->runtime;
-                            k.prober = helpers->prober;
-                            k.disk = helpers->disk;
-                            k.directories = helpers->directories;
-                            k.drivers = helpers->drivers;
-                            k.sources = helpers->sources;
-                            k.manifests = helpers->manifests;
-                            k.devices = helpers->devices;
-                            k.resource_claims = helpers->resource_claims;
-                            auto made = parent->spawn(kubelet::kubelet, p.env, p.directory, std::move(k));
-                            parent->send(p.directory, offer_atom::value, "kubelet/" + name,
-                                         caf::actor_cast<caf::strong_actor_ptr>(made));
-                            return caf::actor_cast<caf::actor>(made);
-                          }});
+  all.children.push_back(
+      {.name = "kubelet/" + name, .make = [=, env = p.env, directory = p.directory](caf::event_based_actor* parent) {
+         auto k = configure();
+         k.runtime = helpers->runtime;
+         k.prober = helpers->prober;
+         k.disk = helpers->disk;
+         k.directories = helpers->directories;
+         k.drivers = helpers->drivers;
+         k.sources = helpers->sources;
+         k.manifests = helpers->manifests;
+         k.devices = helpers->devices;
+         k.resource_claims = helpers->resource_claims;
+         auto made = parent->spawn(kubelet::kubelet, env, directory, std::move(k));
+         parent->send(directory, offer_atom::value, "kubelet/" + name, caf::actor_cast<caf::strong_actor_ptr>(made));
+         return caf::actor_cast<caf::actor>(made);
+       }});
   return supervisor::child_of(all.name, supervisor::supervisor, all);
 }
 
@@ -357,9 +361,11 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
     out.push_back(real_node(c, p));
     out.push_back(node_conditions_of(c, p));
   }
-  if (c.worker && c.runtime == runtime_kind::hollow) out.push_back(hollow_node(c, p, c.node_name, c.pod_cidrs()));
+  const auto config = std::make_shared<const cluster_config>(c);
+  if (c.worker && c.runtime == runtime_kind::hollow) out.push_back(hollow_node(config, p, c.node_name, c.pod_cidrs()));
   for (std::uint32_t i = 0; i < c.hollow_nodes; ++i)
-    out.push_back(hollow_node(c, p, fmt::format("hollow-{:04}", i), simulated_pod_cidrs(c, i)));
+    out.push_back(hollow_node(config, p, fmt::format("hollow-{:04}", i), simulated_pod_cidrs(c, i),
+                              1 - static_cast<double>(i) / c.hollow_nodes));
   return out;
 }
 
