@@ -1,4 +1,5 @@
 #include "policies/api/pod.hpp"
+#include "tools/bench/api_probe.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
@@ -31,9 +32,13 @@ public:
     if (auto ok = await_nodes(); !ok) return ok;
     auto where = bench_namespace::open(*api_, std::string(place));
     if (!where) return failure(where.error());
-    if (auto ok = fill(); !ok) return ok;
-    report_process();
-    return {};
+    auto other_client = cluster_.connect();
+    if (!other_client) return failure(other_client.error());
+    api_probe probe(std::move(*other_client), std::string(place));
+    auto filled = fill();
+    probe.finish(out_);
+    if (filled) report_process();
+    return filled;
   }
 
 private:

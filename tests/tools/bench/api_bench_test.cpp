@@ -118,6 +118,14 @@ TEST_F(api_bench, pods_become_ready_and_go) {
   expect_namespace_gone("bench-pods");
 }
 
+TEST_F(api_bench, simulated_nodes_run_pods_while_the_api_is_probed) {
+  const auto got = bench({"hollow", "--nodes", "5", "--pods", "50", "--deployments", "2", "-o", "json"});
+  ASSERT_EQ(got.code, 0) << got.err;
+  const auto result = json::parse(got.out).at("results").at(0);
+  EXPECT_EQ(troupe::api::int_at(result, {"figures", "pods"}), 50);
+  EXPECT_GT(result.at("figures").at("api_p99_ms").to_number<double>(), 0);
+}
+
 TEST_F(api_bench, wrong_servers_and_users_are_told_apart) {
   const auto url = api_->to().url();
   struct test_case {
