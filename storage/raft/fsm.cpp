@@ -147,7 +147,7 @@ std::vector<progress_view> fsm::progress_of_members() const {
   if (const auto* self = std::get_if<leader_role>(&role_))
     for (const auto& [id, p] : self->followers.all())
       out.push_back({id, p.match, p.next, p.state, p.paused(), is_learner(members(), id),
-                     id == config_.id ? 0 : now_ - p.active_tick});
+                     id == config_.id || (p.has_responded && now_ - p.active_tick < config_.election_ticks)});
   return out;
 }
 

@@ -13,6 +13,11 @@ void in_flight::free_to(log_index index) {
     bytes_ -= sent_.front().bytes;
 }
 
+void progress::responded(std::uint64_t tick) noexcept {
+  active_tick = tick;
+  has_responded = true;
+}
+
 bool progress::paused() const noexcept {
   switch (state) {
   case progress_state::probe:

@@ -53,10 +53,12 @@ struct progress {
   bool probe_sent = false;      ///< in probe: an append is out
   log_index pending_snapshot;   ///< in snapshot: its index
   std::uint64_t active_tick;    ///< when the member was last heard in this term, in the leader's ticks
+  bool has_responded = false;   ///< Until then, `active_tick` is when the leader began to track the member.
   std::uint64_t lease_tick = 0; ///< send time of the newest heartbeat that it answered
   std::uint64_t round = 0;      ///< the newest ReadIndex round that it answered
   in_flight window;
 
+  void responded(std::uint64_t tick) noexcept;
   [[nodiscard]] bool paused() const noexcept;
   void become_probe() noexcept;
   void become_replicate() noexcept;
@@ -76,7 +78,7 @@ struct progress_view {
   progress_state state;
   bool paused;
   bool learner;
-  std::uint64_t silent_ticks; ///< since it was last heard
+  bool alive; ///< It has responded to this leader within the last election timeout, or is the leader.
 };
 
 /// The progress of each member, kept in step with the configuration.

@@ -111,7 +111,7 @@ tl::expected<void, step_errc> fsm::on(server_id from, const append_response& m) 
   auto* p = self ? self->followers.find(from) : nullptr;
   if (!p) return {};
   if (m.index > log_.last_index()) return tl::unexpected(step_errc::malformed);
-  p->active_tick = now_;
+  p->responded(now_);
   if (!m.rejected) {
     on_accepted(*self, from, *p, m.index);
     return {};
@@ -164,7 +164,7 @@ tl::expected<void, step_errc> fsm::on(server_id from, const heartbeat_response& 
   auto* p = self ? self->followers.find(from) : nullptr;
   if (!p) return {};
   if (m.tick > now_ || m.round > self->reads.round()) return tl::unexpected(step_errc::malformed);
-  p->active_tick = now_;
+  p->responded(now_);
   p->lease_tick = std::max(p->lease_tick, m.tick);
   p->round = std::max(p->round, m.round);
   p->probe_sent = false;

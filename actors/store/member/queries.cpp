@@ -89,7 +89,7 @@ store_status shard::status() const {
     m.voter = raft::is_voter(fsm.members(), id);
     if (auto found = progress.find(id.value); found != progress.end()) {
       m.match = found->second.match.value;
-      m.alive = id.value == config_.self || found->second.silent_ticks < config_.election_ticks;
+      m.alive = found->second.alive;
     }
   }
   return s;

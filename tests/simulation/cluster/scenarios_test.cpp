@@ -94,6 +94,7 @@ TEST(simulated_run, seeds_that_found_bugs_hold) {
                                                                                    {"mixed", 50'008},
                                                                                    {"scale", 5},
                                                                                    {"lost-workers", 1},
+                                                                                   {"owner-in-trouble", 46},
                                                                                    {"cut-off", 1}}) {
     auto r = simulated_run(load(scenario), seed).run();
     EXPECT_EQ(r.violation, "") << text_of(r, scenario);

@@ -152,7 +152,7 @@ void world::pilot(process& p) {
   if (p.raft->members().joint() || log.members_index() > commit || log.term(commit) != p.raft->term()) return;
   cluster::group_view view{p.member, log.last_index().value, {}, {}};
   for (auto& m : p.raft->progress_of_members())
-    view.members.push_back({m.id.value, !m.learner, m.match.value, m.id.value == p.member || m.silent_ticks < 8, 0});
+    view.members.push_back({m.id.value, !m.learner, m.match.value, m.alive, 0});
   for (auto& each : processes_)
     if (auto member = cluster::member_of(p.known, each.node)) view.control_plane.push_back(*member);
   auto wanted = cluster::next_change(view, {.lag_max = 5});

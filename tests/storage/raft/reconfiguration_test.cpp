@@ -55,6 +55,29 @@ TEST(raft_reconfiguration, answers_nonsense_with_a_reason) {
   EXPECT_EQ(m.raft->leave_joint().error().code, errc::bad_configuration);
 }
 
+TEST(raft_reconfiguration, a_member_is_alive_only_after_it_has_responded_to_this_leader) {
+  member m(voters({1, 2, 3}));
+  const auto alive = [&] {
+    std::vector<server_id> out;
+    for (const auto& p : m.raft->progress_of_members())
+      if (p.alive) out.push_back(p.id);
+    return out;
+  };
+  m.lead({2});
+  const membership_change add_learner{change_kind::add_learner, {4}};
+  ASSERT_TRUE(m.raft->change_members({&add_learner, 1}));
+  EXPECT_EQ(alive(), ids({1, 2}));
+
+  ASSERT_TRUE(m.step(4, heartbeat_response{{1}, 0, 0}));
+  EXPECT_EQ(alive(), ids({1, 2, 4}));
+
+  for (std::uint32_t tick = 0; tick < m.config.election_ticks; ++tick) {
+    m.raft->tick();
+    ASSERT_TRUE(m.step(2, heartbeat_response{{1}, 0, 0}));
+  }
+  EXPECT_EQ(alive(), ids({1, 2}));
+}
+
 TEST(raft_reconfiguration, a_member_that_leaves_is_forgotten) {
   member m(voters({1, 2, 3}));
   m.lead({2, 3});
