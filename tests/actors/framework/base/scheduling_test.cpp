@@ -134,6 +134,29 @@ TEST(scheduling, a_request_overtakes_thousands_of_gradual_starts_and_all_of_them
   EXPECT_EQ(all_started.get_future().wait_for(60s), std::future_status::ready);
 }
 
+TEST(scheduling, a_long_mailbox_delays_gradual_starts) {
+  constexpr int messages = 30'000, starters = 1000;
+  settings cfg(1);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor self{sys};
+  std::atomic<int> started = 0;
+  std::promise<void> spawned;
+  sys.spawn([&](stateful<player_state>*) { spawned.get_future().wait(); });
+  const auto busy = sys.spawn([&](stateful<player_state>* me) {
+    return caf::behavior{[&, me](int number) {
+      if (number == messages / 2) me->send(caf::actor(self), started.load());
+    }};
+  });
+  for (int i = 0; i < messages; ++i)
+    actors::notify(busy, i);
+  for (int i = 0; i < starters; ++i)
+    sys.spawn([&](stateful<gradual_state>*) { ++started; });
+  spawned.set_value();
+  self->receive([](int before) { EXPECT_LT(before, 20); });
+  caf::anon_send_exit(busy, caf::exit_reason::kill);
+  self->await_all_other_actors_done();
+}
+
 TEST(scheduling, few_actors_start_while_another_is_overloaded) {
   handover::coordinator_data queue(nullptr);
   queue.jobs.push_back(nullptr);
