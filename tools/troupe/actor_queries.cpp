@@ -142,13 +142,15 @@ void hand_over(caf::actor_system& system, const actors::directory::directory_act
     if (shard != 0 && status.leading) hand_over_shard(system, client, shard);
 }
 
-void await_actor_exits() {
+void await_actor_exits(caf::actor_system& system) {
   auto living = [] { return actors::probe_table::instance().rows(); };
+  // Listing the actors holds a lock that each of them needs in order to exit, so CAF's counter is checked first.
+  auto all_exited = [&] { return system.registry().running() == 0 && living().empty(); };
   auto all_exit_within = [&](std::chrono::seconds timeout) {
     auto until = std::chrono::steady_clock::now() + timeout;
-    while (!living().empty() && std::chrono::steady_clock::now() < until)
+    while (!all_exited() && std::chrono::steady_clock::now() < until)
       std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    return living().empty();
+    return all_exited();
   };
   if (all_exit_within(std::chrono::seconds(3))) return;
   for (auto& a : living())

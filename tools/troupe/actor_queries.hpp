@@ -30,6 +30,6 @@ struct node_readiness {
 void hand_over(caf::actor_system& system, const actors::directory::directory_actor& directory);
 
 /// Waits until all actors of this process have exited. If some hang, logs them and exits the process with status 1.
-void await_actor_exits();
+void await_actor_exits(caf::actor_system& system);
 
 } // namespace troupe::tools

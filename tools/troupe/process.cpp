@@ -386,7 +386,7 @@ void cluster_process::stop() {
   impl_->directory = nullptr;
   impl_->entry->set({});
   impl_->kubelet_entrance->lead_to(nullptr);
-  await_actor_exits();
+  await_actor_exits(*impl_->system);
   impl_->system->await_all_actors_done();
   impl_->outside->stop();
   impl_->window->stop();

@@ -7,31 +7,50 @@
 namespace troupe::actors::directory {
 
 namespace {
+
 constexpr auto lookup_limit = caf::timespan{std::chrono::seconds(5)};
+
+bool is_unused(const directory_state::entry& e) {
+  return !e.own && e.others.empty() && e.subscribers.empty() && e.waiting.empty();
 }
+
+bool provides(const caf::actor_addr& actor, const directory_state::entry& e) {
+  return (e.own && e.own->address() == actor) ||
+         std::ranges::any_of(e.others, [&](const auto& other) { return other.second->address() == actor; });
+}
+
+} // namespace
 
 void directory_state::offer(const std::string& role, const caf::strong_actor_ptr& player) {
   auto& e = roles[role];
   e.own = player;
-  if (player) self->monitor(player);
+  if (player) monitor_provider(role, player);
   tell_own(role, e);
   choose(role, e);
+  prune(role);
 }
 
 void directory_state::offer_of(std::uint64_t node, const std::string& role, const caf::strong_actor_ptr& player) {
   auto& e = roles[role];
   if (player) {
     e.others[node] = player;
-    self->monitor(player);
+    monitor_provider(role, player);
   } else {
     e.others.erase(node);
   }
   choose(role, e);
+  prune(role);
+}
+
+void directory_state::monitor_provider(const std::string& role, const caf::strong_actor_ptr& player) {
+  roles_of[player->address()].insert(role);
+  self->monitor(player);
 }
 
 void directory_state::node_gone(std::uint64_t node) {
   for (auto& [role, e] : roles)
     if (e.others.erase(node) > 0) choose(role, e);
+  std::erase_if(roles, [](const auto& each) { return is_unused(each.second); });
 }
 
 /// A player that is there stays, unless this process has one: every change makes its users start anew.
@@ -42,7 +61,8 @@ void directory_state::choose(const std::string& role, entry& e) {
       if (!best || player == e.player) best = player;
   if (best == e.player) return;
   e.player = best;
-  for (auto& s : e.subscribers) actors::notify(s, peer_atom::value, role, e.player);
+  for (auto& [address, subscriber] : e.subscribers)
+    actors::notify(subscriber, peer_atom::value, role, e.player);
   if (!e.player) return;
   for (auto& w : e.waiting) w.promise.deliver(e.player);
   e.waiting.clear();
@@ -73,22 +93,24 @@ provider_list directory_state::list(const std::string& prefix) const {
 
 void directory_state::watch(const std::string& role, const caf::actor& subscriber) {
   auto& e = roles[role];
-  if (std::ranges::find(e.subscribers, subscriber) == e.subscribers.end()) e.subscribers.push_back(subscriber);
-  if (monitored.insert(subscriber.address()).second) self->monitor(subscriber);
+  e.subscribers.emplace(subscriber.address(), subscriber);
+  const auto [known, is_new] = roles_of.try_emplace(subscriber.address());
+  known->second.insert(role);
+  if (is_new) self->monitor(subscriber); // Each further monitor would stay for as long as the subscriber.
   if (e.player) return actors::notify(subscriber, peer_atom::value, role, e.player);
   order(role, e);
 }
 
 void directory_state::unwatch(const std::string& role, const caf::actor& subscriber) {
-  if (auto found = roles.find(role); found != roles.end()) std::erase(found->second.subscribers, subscriber);
-  prune();
+  const auto found = roles.find(role);
+  const auto address = subscriber.address();
+  if (found == roles.end() || found->second.subscribers.erase(address) == 0) return;
+  if (!provides(address, found->second)) roles_of[address].erase(role);
+  prune(role);
 }
 
-void directory_state::prune() {
-  std::erase_if(roles, [](auto& each) {
-    auto& e = each.second;
-    return !e.own && e.others.empty() && e.subscribers.empty() && e.waiting.empty();
-  });
+void directory_state::prune(const std::string& role) {
+  if (const auto found = roles.find(role); found != roles.end() && is_unused(found->second)) roles.erase(found);
 }
 
 void directory_state::order(const std::string& role, entry& e) {
@@ -120,26 +142,31 @@ void directory_state::watch_own(const caf::actor& subscriber) {
 }
 
 void directory_state::down(const caf::actor_addr& source) {
-  auto is_it = [&](auto& a) { return a.address() == source; };
-  std::erase_if(exporters, is_it);
-  monitored.erase(source);
+  std::erase_if(exporters, [&](auto& a) { return a.address() == source; });
   for (auto& m : makers)
     if (m.handle.address() == source)
       for (auto& [role, e] : roles)
         if (role.starts_with(m.prefix)) e.ordered = false; // For its successor.
   std::erase_if(makers, [&](auto& m) { return m.handle.address() == source; });
-  for (auto& [role, e] : roles) {
-    std::erase_if(e.subscribers, is_it);
-    if (e.own && e.own->address() == source) {
-      e.own = nullptr;
-      e.ordered = false;
-      tell_own(role, e);
-      if (!e.subscribers.empty()) order(role, e);
-    }
-    std::erase_if(e.others, [&](auto& x) { return x.second->address() == source; });
-    choose(role, e);
+  if (const auto known = roles_of.extract(source))
+    for (const auto& role : known.mapped())
+      remove_from(role, source);
+}
+
+void directory_state::remove_from(const std::string& role, const caf::actor_addr& gone) {
+  const auto found = roles.find(role);
+  if (found == roles.end()) return;
+  auto& e = found->second;
+  e.subscribers.erase(gone);
+  if (e.own && e.own->address() == gone) {
+    e.own = nullptr;
+    e.ordered = false;
+    tell_own(role, e);
+    if (!e.subscribers.empty()) order(role, e);
   }
-  prune();
+  std::erase_if(e.others, [&](auto& x) { return x.second->address() == gone; });
+  choose(role, e);
+  prune(role);
 }
 
 void directory_state::give_up(const std::string& role, std::uint64_t ticket) {
@@ -150,7 +177,7 @@ void directory_state::give_up(const std::string& role, std::uint64_t ticket) {
   if (found == waiting.end()) return;
   found->promise.deliver(make_error(errc::unavailable, "no actor provides the role " + role));
   waiting.erase(found);
-  prune();
+  prune(role);
 }
 
 namespace {

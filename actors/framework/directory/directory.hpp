@@ -49,7 +49,7 @@ struct directory_state {
     caf::strong_actor_ptr own;          ///< of this process; null if it does not play the role
     std::map<std::uint64_t, caf::strong_actor_ptr> others; ///< by node
     caf::strong_actor_ptr player;       ///< the one that is told; null while nobody plays the role
-    std::vector<caf::actor> subscribers;
+    std::map<caf::actor_addr, caf::actor> subscribers;
     std::vector<waiter> waiting;        ///< empty while there is a player
     bool ordered = false;               ///< a maker was told that the role is wanted
   };
@@ -59,15 +59,19 @@ struct directory_state {
   };
   void order(const std::string& role, entry& e);
   void choose(const std::string& role, entry& e);
-  /// Forgets roles that have no player and that no actor waits for.
-  void prune();
+  void monitor_provider(const std::string& role, const caf::strong_actor_ptr& player);
+  /// Removes an actor that has exited from one role.
+  void remove_from(const std::string& role, const caf::actor_addr& gone);
+  /// Forgets the role if it has no player and no actor waits for it.
+  void prune(const std::string& role);
   void tell_own(const std::string& role, const entry& e);
 
   self_pointer self;
   std::map<std::string, entry> roles;
   std::vector<maker> makers;
   std::vector<caf::actor> exporters; ///< subscribers of all own roles
-  std::set<caf::actor_addr> monitored; ///< subscribers; every further monitor would stay as long as they do
+  /// The roles that each monitored actor has offered or watches, so that its exit concerns only those.
+  std::map<caf::actor_addr, std::set<std::string>> roles_of;
   std::uint64_t tickets = 0;
 };
 

@@ -135,9 +135,10 @@ bool supervisor_state::renew(std::uint64_t id, const std::string& why) {
 }
 
 void supervisor_state::down(const caf::down_msg& msg) {
-  auto found = std::find_if(children.begin(), children.end(),
-                            [&](auto& c) { return c.handle && c.handle.address() == msg.source; });
-  if (found == children.end()) return;
+  // From the end, because that is the order in which children are stopped.
+  const auto found = std::find_if(children.rbegin(), children.rend(),
+                                  [&](auto& c) { return c.handle && c.handle.address() == msg.source; });
+  if (found == children.rend()) return;
   found->handle = nullptr;
   if (stopping) return stop_next();
   if (found->now == phase::retiring) {
@@ -148,7 +149,7 @@ void supervisor_state::down(const caf::down_msg& msg) {
     found->now = phase::due;
     return start_due();
   }
-  failed(static_cast<std::size_t>(found - children.begin()), kind_of(msg.reason), text_of(msg.reason));
+  failed(static_cast<std::size_t>(&*found - children.data()), kind_of(msg.reason), text_of(msg.reason));
 }
 
 void supervisor_state::failed(std::size_t index, supervision::exit_kind how, std::string why) {

@@ -4,6 +4,7 @@
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
+#include <ctime>
 #include <gtest/gtest.h>
 
 namespace troupe::actors::directory {
@@ -58,6 +59,25 @@ TEST_F(directory_test, a_subscriber_hears_of_a_player_and_of_its_end_and_of_its_
   self->send(dir, offer_atom::value, std::string("r"), caf::actor_cast<caf::strong_actor_ptr>(second));
   run();
   self->receive([&](peer_atom, const std::string&, caf::strong_actor_ptr& p) { EXPECT_EQ(p->id(), second.id()); });
+}
+
+TEST_F(directory_test, the_cost_of_an_exit_does_not_grow_with_the_number_of_actors) {
+  const auto cpu_time_per_exit = [&](int count) {
+    std::vector<caf::actor> all;
+    for (int i = 0; i < count; ++i) {
+      const auto& each = all.emplace_back(sys.spawn(player));
+      self->send(dir, offer_atom::value, "kubelet/" + std::to_string(i), caf::actor_cast<caf::strong_actor_ptr>(each));
+      self->send(dir, watch_atom::value, std::string("apiserver"), each);
+    }
+    run();
+    const auto start = std::clock();
+    for (const auto& each : all)
+      caf::anon_send_exit(each, caf::exit_reason::kill);
+    run();
+    return static_cast<double>(std::clock() - start) / count;
+  };
+  const auto few = cpu_time_per_exit(400);
+  EXPECT_LT(cpu_time_per_exit(20'000), 10 * few);
 }
 
 /// What the subscriber is told of a role, as the id of the player; zero for none.
