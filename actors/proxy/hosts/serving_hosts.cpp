@@ -90,8 +90,8 @@ void add_keys(const api::group_resource& type, const informer::change& c, const 
   } else if (object.ns() == services::host_lease_namespace) {
     if (changes_report(c, services::dns_port_annotation) || changes_report(c, services::ingress_ports_annotation))
       add_all_keys(view, add);
-    else if (!c.before || !c.after)
-      add(leases_key);
+    else if (!c.after || (!c.before && policy::is_host_lease(object)))
+      add(leases_key); // The pass reads all Leases, so it must not run for each node that joins.
   }
 }
 

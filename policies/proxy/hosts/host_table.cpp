@@ -76,6 +76,8 @@ std::string_view host_reports::of(const host& reporter, std::string_view annotat
   return object ? api::string_map(object->annotations())[annotation] : std::string_view();
 }
 
+bool is_host_lease(const api::object& lease) { return lease.labels().contains(host_lease_label); }
+
 controllers::plan plan_host_leases(const host_table& hosts, const host_reports& reports) {
   controllers::batch steps;
   std::set<std::string_view> needed;
@@ -89,7 +91,7 @@ controllers::plan plan_host_leases(const host_table& hosts, const host_reports& 
     steps.back().exists_is_success = true;
   }
   for (const auto& lease : reports.leases.in_namespace(services::host_lease_namespace))
-    if (lease->labels().contains(host_lease_label) && !needed.contains(lease->name()))
+    if (is_host_lease(*lease) && !needed.contains(lease->name()))
       steps.push_back(controllers::remove(leases_type, *lease));
   controllers::plan out;
   out.then(std::move(steps));

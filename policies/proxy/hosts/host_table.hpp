@@ -39,6 +39,9 @@ struct host_reports {
   [[nodiscard]] std::string_view of(const host& reporter, std::string_view annotation) const;
 };
 
+/// Whether `plan_host_leases` has created the Lease. The Leases of kubelets are in the same namespace.
+[[nodiscard]] bool is_host_lease(const api::object& lease);
+
 /// Creates a Lease for each host that has ports to report but no Node, and deletes those that are no longer needed.
 [[nodiscard]] controllers::plan plan_host_leases(const host_table& hosts, const host_reports& reports);
 
