@@ -18,7 +18,9 @@ namespace {
 
 constexpr api::duration first_pause = std::chrono::seconds(1), longest_pause = std::chrono::minutes(15);
 
-constexpr std::size_t daemon_burst_max = 250; ///< pods that one plan makes, and as many that it deletes
+/// The number of pods that one pass may create, and also delete. Each pass reads all nodes, so a fixed number would
+/// make the cost of a new DaemonSet quadratic.
+std::size_t burst_max(std::size_t nodes) { return std::max<std::size_t>(250, (nodes + 7) / 8); }
 
 /// One turn of work on one DaemonSet.
 class daemon_turn {
@@ -26,7 +28,8 @@ public:
   daemon_turn(const daemon_set_view& view, api::object_ptr set, const daemon_revisions& revisions,
               const std::vector<api::object_ptr>& pods, daemon_backoff& backoff, api::time_point now)
       : set_(std::move(set)), revisions_(revisions), owned_(pods), backoff_(backoff), now_(now),
-        min_ready_seconds_(appsv1::daemon_set(*set_).spec().min_ready_seconds()), surges_(allows_surge(*set_)) {
+        min_ready_seconds_(appsv1::daemon_set(*set_).spec().min_ready_seconds()), surges_(allows_surge(*set_)),
+        burst_max_(burst_max(view.nodes.size())) {
     for (auto& pod : pods)
       if (auto node = target_node_of(*pod); !node.empty()) by_node_[std::string(node)].push_back(pod);
     for (auto& [node, here] : by_node_)
@@ -126,7 +129,7 @@ private:
   void remove_pods(const std::vector<api::object_ptr>& pods) {
     batch steps;
     for (auto& pod : pods) {
-      if (steps.size() == daemon_burst_max) break;
+      if (steps.size() == burst_max_) break;
       steps.push_back(pod_deletion(set_, *pod));
     }
     if (!steps.empty()) out_.reason = fmt::format("deletes {} pods", steps.size());
@@ -138,7 +141,7 @@ private:
     auto body = daemon_pod(*set_, revisions_.hash);
     std::vector<step> steps;
     for (auto& node : nodes) {
-      if (steps.size() == daemon_burst_max) break;
+      if (steps.size() == burst_max_) break;
       auto pinned = body;
       pin_to_node(pinned, node);
       steps.push_back(pod_creation(set_, std::move(pinned)));
@@ -191,6 +194,7 @@ private:
   api::time_point now_;
   std::int64_t min_ready_seconds_;
   bool surges_;
+  std::size_t burst_max_;
   daemon_pods by_node_;
   std::set<std::string, std::less<>> wanted_; ///< nodes that shall have a pod
   std::int64_t misplaced_ = 0;                ///< nodes that have one all the same

@@ -118,6 +118,22 @@ TEST_F(daemon_set, each_node_gets_one_pod) {
   EXPECT_EQ(pods(), "n1=1 n2=1 n3=1") << "nobody else takes a pod away that waits for a node that is gone";
 }
 
+TEST_F(daemon_set, the_number_of_passes_does_not_grow_with_a_large_cluster) {
+  w.run(next()); // Writes the revision.
+  const auto pods_per_pass = [&](int nodes) {
+    for (int i = 4; i <= nodes; ++i)
+      add_node(i);
+    int creations = 0;
+    const auto pass = next();
+    for (const auto& steps : pass.batches)
+      for (const auto& each : steps)
+        creations += each.type == all_pods ? 1 : 0;
+    return creations;
+  };
+  EXPECT_EQ(pods_per_pass(1000), 250);
+  EXPECT_EQ(pods_per_pass(4000), 500);
+}
+
 TEST_F(daemon_set, taints_keep_new_pods_away_or_drive_all_out) {
   run_all();
   add_node(1, "{'key':'k','effect':'NoSchedule'}");
