@@ -104,7 +104,8 @@ def three(k):
 
 def test_the_owner_shrinks_to_one_the_leader_last(k):
     with three(k) as nodes:
-        nodes.run("store", "transfer-leader", "c", "--data-dir", nodes.dir("a"))
+        store = json.loads(nodes.run("store", "transfer-leader", "c", "-o", "json", "--data-dir", nodes.dir("a")))
+        expect_equal([member["name"] for member in store["members"] if member["leader"]], ["c"])
         expect_equal(nodes.run("node", "remove", "b", "--data-dir", nodes.dir("a")), "node b removed\n")
         expect_equal(len(nodes.voters("a")), 1)  # At once, so that the loss of the other one does no harm.
         nodes.run("node", "remove", "c", "--data-dir", nodes.dir("a"))

@@ -31,7 +31,15 @@ int show_members(const store_settings& s, const json::object& found) {
 
 int transfer_leader(const store_settings& s) {
   const auto body = s.name.empty() ? std::string() : json::serialize(json::object{{"name", s.name}});
-  return show_members(s, unwrap(connect_cluster(s)->post("/troupe/v1/store/leader", body)));
+  const auto cluster = connect_cluster(s);
+  auto store = unwrap(cluster->post("/troupe/v1/store/leader", body));
+  // The old leader responds when it steps down, which is before the election ends.
+  constexpr int attempts_max = 40;
+  for (int attempt = 0; api::int_at(store, {"leader"}) == 0 && attempt < attempts_max; ++attempt) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    store = unwrap(cluster->get("/troupe/v1/store"));
+  }
+  return show_members(s, store);
 }
 
 int show_or_set_voters(const store_settings& s) {
