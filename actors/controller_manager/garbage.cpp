@@ -167,7 +167,7 @@ namespace {
 api::json::object describe(const garbage_state& s) {
   auto now = s.self->clock().now();
   return {{"apiServer", bool(s.api)},
-          {"synced", s.seen.size() == s.expected.size()},
+          {"synced", s.seen.size() == s.expected.size() && s.backlog.empty()},
           {"ownersGone", s.absent.size()},
           {"ready", s.queue.ready()},
           {"inWork", s.in_work},
