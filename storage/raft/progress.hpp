@@ -52,8 +52,8 @@ struct progress {
   progress_state state = progress_state::probe;
   bool probe_sent = false;      ///< in probe: an append is out
   log_index pending_snapshot;   ///< in snapshot: its index
-  std::uint64_t active_tick;    ///< when the member was last heard in this term, in the leader's ticks
-  bool has_responded = false;   ///< Until then, `active_tick` is when the leader began to track the member.
+  std::uint64_t active_tick;    ///< The leader's tick at the last response, or when it began to track the member.
+  bool has_responded = false;   ///< to this leader
   std::uint64_t lease_tick = 0; ///< send time of the newest heartbeat that it answered
   std::uint64_t round = 0;      ///< the newest ReadIndex round that it answered
   in_flight window;

@@ -39,8 +39,8 @@ public:
     std::size_t congested_until = 0; ///< The turn until which an actor counts as overloaded.
 
     void push(caf::resumable* job) { (starts_gradually(job) ? unstarted : jobs).push_back(job); }
-    /// Moves one actor from `unstarted` if few others wait and none is overloaded. It also does so now and then, so
-    /// that none starves.
+    /// Moves one actor from `unstarted` if the worker would be idle, or if few others wait and none is overloaded. It
+    /// also does so now and then, so that none starves.
     void admit() {
       ++turns;
       const bool has_room = jobs.empty() || (jobs.size() < few_jobs && turns >= congested_until);

@@ -42,9 +42,9 @@ void directory_state::offer_of(std::uint64_t node, const std::string& role, cons
   prune(role);
 }
 
-void directory_state::monitor_provider(const std::string& role, const caf::strong_actor_ptr& player) {
-  roles_of[player->address()].insert(role);
-  self->monitor(player);
+void directory_state::monitor_provider(const std::string& role, const caf::strong_actor_ptr& handle) {
+  roles_of[handle->address()].insert(role);
+  self->monitor(handle);
 }
 
 void directory_state::node_gone(std::uint64_t node) {

@@ -59,10 +59,10 @@ struct directory_state {
   };
   void order(const std::string& role, entry& e);
   void choose(const std::string& role, entry& e);
-  void monitor_provider(const std::string& role, const caf::strong_actor_ptr& player);
+  void monitor_provider(const std::string& role, const caf::strong_actor_ptr& handle);
   /// Removes an actor that has exited from one role.
   void remove_from(const std::string& role, const caf::actor_addr& gone);
-  /// Forgets the role if it has no player and no actor waits for it.
+  /// Forgets the role if no actor provides it, watches it or waits for it.
   void prune(const std::string& role);
   void tell_own(const std::string& role, const entry& e);
 
@@ -70,7 +70,7 @@ struct directory_state {
   std::map<std::string, entry> roles;
   std::vector<maker> makers;
   std::vector<caf::actor> exporters; ///< subscribers of all own roles
-  /// The roles that each monitored actor has offered or watches, so that its exit concerns only those.
+  /// The roles that each monitored actor has offered or watches, so that handling its exit does not scan all roles.
   std::map<caf::actor_addr, std::set<std::string>> roles_of;
   std::uint64_t tickets = 0;
 };
