@@ -67,7 +67,7 @@ store_status shard::status() const {
   s.revision = kv.current();
   s.compact_revision = kv.compacted();
   s.term = fsm.term().value;
-  s.leader = fsm.leader() ? fsm.leader()->value : 0;
+  s.leader = fsm.leader().value_or(raft::server_id{}).value;
   s.self = config_.self;
   s.applied_index = kv.applied_index();
   s.commit_index = fsm.commit_index().value;

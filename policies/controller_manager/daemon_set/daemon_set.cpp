@@ -68,11 +68,9 @@ private:
     std::vector<api::object_ptr> running;
     for (auto& pod : found->second) {
       if (pod->deleting()) continue;
-      if (!place.stays)
-        changes_.removals.push_back(pod);
-      else if (!api::is_terminal(*pod))
+      if (place.stays && !api::is_terminal(*pod))
         running.push_back(pod);
-      else if (may_replace(*pod, node))
+      else if (!place.stays || may_replace(*pod, node))
         changes_.removals.push_back(pod);
     }
     if (!place.stays) return;

@@ -230,7 +230,7 @@ TEST_F(daemon_set, a_pod_counts_as_available_after_a_while) {
   EXPECT_EQ(count("numberAvailable"), 0);
   auto p = next();
   ASSERT_TRUE(p.requeue_after);
-  w.now += *p.requeue_after;
+  w.now += p.requeue_after.value_or(0s);
   settle();
   EXPECT_EQ(count("numberAvailable"), 3);
 }
