@@ -101,7 +101,7 @@ TEST_F(world_test, packets_that_are_lost_are_sent_again_and_late_but_none_is_mis
       for (std::uint64_t b = 1; b <= 3; ++b)
         if (a != b && percent > 0) w.wires().lose(a, b, percent);
     auto begin = w.now();
-    for (int n = 0; n < 10; ++n) {
+    for (int n = 0; n < 60; ++n) {
       auto name = fmt::format("web-{}", n);
       auto made = ask(w, apiserver::create(apiserver::admin(), deployments, deployment(name, 0)));
       EXPECT_EQ(made.code, 201) << made.message();
