@@ -66,7 +66,10 @@ void controller_state::process_backlog() {
 void controller_state::changed(const informer::update& u) {
   if (std::ranges::find(what.types, u.type) == what.types.end()) return; // The type was deleted.
   auto& table = view.of(u.type);
-  if (u.replace && what.on_replace) what.on_replace();
+  if (u.replace) {
+    for (const auto& removal : informer::removals(table, u)) add_keys(u.type, removal);
+    if (what.on_replace) what.on_replace();
+  }
   // What goes is told before the table forgets it, what comes after the table knows it: plans look things up.
   for (auto& c : u.changes)
     if (!c.after) add_keys(u.type, c);

@@ -50,7 +50,8 @@ struct binding {
   api::group_resource keys_of{};          ///< type whose keys they are; unnamed: the first of `types`
   /// If set, the controller also follows the node records. It names the keys that a change of them concerns.
   std::function<void(const tables&, const enqueue&)> member_keys = nullptr;
-  /// Called when a complete list replaces a type's objects. `keys` then sees no removals, and every object as new.
+  /// Called when a complete list replaces a type's objects. `keys` has seen the removals by then, and afterwards
+  /// sees every object as new.
   std::function<void()> on_replace = nullptr;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
 };

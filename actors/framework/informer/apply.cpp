@@ -19,4 +19,14 @@ void apply_changes(api::object_table& table, const update& u) {
   }
 }
 
+std::vector<change> removals(const api::object_table& table, const update& list) {
+  api::object_table listed;
+  apply(listed, list);
+  std::vector<change> out;
+  for (const auto& before : table)
+    if (const auto after = listed.find(before->key()); !after || after->uid() != before->uid())
+      out.push_back({before, {}});
+  return out;
+}
+
 } // namespace troupe::actors::informer

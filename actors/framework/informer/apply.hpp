@@ -8,5 +8,7 @@ namespace troupe::actors::informer {
 void apply(api::object_table& table, const update& u);
 /// The same for a table that its owner changes, too: what the update does not speak of stays.
 void apply_changes(api::object_table& table, const update& u);
+/// Returns a removal for each object of `table` that a complete list no longer has, or has with another UID.
+[[nodiscard]] std::vector<change> removals(const api::object_table& table, const update& list);
 
 } // namespace troupe::actors::informer

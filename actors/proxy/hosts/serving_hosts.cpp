@@ -101,14 +101,7 @@ host_binding serving_hosts_controller(const std::string& dns_address) {
   host_binding out;
   out.what.name = "serving-hosts";
   out.what.types = {policy::services_type, policy::slices_type, policy::nodes_type, policy::leases_type, classes_type};
-  // A new list does not report the Leases that were deleted before it.
-  const auto relisted = std::make_shared<bool>(false);
-  out.what.on_replace = [relisted] { *relisted = true; };
-  out.what.keys = [relisted](const api::group_resource& type, const informer::change& c, const controller::tables& view,
-                             const controller::enqueue& add) {
-    if (std::exchange(*relisted, false)) add(leases_key);
-    add_keys(type, c, view, add);
-  };
+  out.what.keys = add_keys;
   out.all_keys = add_all_keys;
   out.watches = [](const policies::cluster::node_record& member) {
     return member.components().has_any(policies::cluster::worker_components);
