@@ -158,9 +158,10 @@ class Register:
 
 
 def timed(function):
-    begin = time.monotonic()
+    """Returns the CPU time of this thread, which does not depend on the tests that run beside it."""
+    begin = time.thread_time()
     function()
-    return time.monotonic() - begin
+    return time.thread_time() - begin
 
 
 def test_right_histories_of_many_shapes_are_accepted():

@@ -24,6 +24,7 @@ OUTPUT_CHANGES = [
     (r'"creationTimestamp": ?null,\s*|,\s*"creationTimestamp": ?null|(?<=\{)\s*"creationTimestamp": ?null\s*(?=\})', ""),
 ]
 ROLLBACK_WARNING = re.compile(r"Warning: resource \S+ was previously managed with .*\n")  # Our wording differs.
+AGE = re.compile(r"\b(\d+m\d+s|\d+[ms])\b *")
 
 
 def own_client(k: Kubectl) -> Kubectl:
@@ -65,13 +66,26 @@ def rows(table: str) -> list[str]:
     return [line.strip() for line in table.strip().split("\n")]
 
 
+def age_in_seconds(age: str) -> int:
+    return sum(int(number) * (60 if unit == "m" else 1) for number, unit in re.findall(r"(\d+)([ms])", age))
+
+
+def is_between(before: str, output: str, after: str) -> bool:
+    """Whether three consecutive outputs differ only in ages that grow. On a busy host, a command takes over a second."""
+    outputs = (before, output, after)
+    if len({AGE.sub("*", each) for each in outputs}) > 1:
+        return False
+    ages = (map(age_in_seconds, AGE.findall(each)) for each in outputs)
+    return all(first <= second <= third for first, second, third in zip(*ages, strict=True))
+
+
 def expect_same_answers(real: Kubectl, table: str, stdin: str | None = None) -> None:
-    """For commands that change nothing. Ages and heartbeats move on, so that a difference must last to count."""
+    """For commands that change nothing. Heartbeats change between two commands, so only a lasting difference fails."""
     ours, found = own_client(real), []
     for line in rows(table):
         for _ in range(20):
             wanted, got = answer(real, line, stdin), answer(ours, line, stdin)
-            if wanted == got:
+            if wanted == got or is_between(wanted, got, answer(real, line, stdin)):
                 break
         else:
             found.append(difference(line, wanted, got))
