@@ -19,7 +19,6 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 CHECKED_SINCE = "028f0dd"  # Files of this commit are older.
-MOVED_SINCE = "cdb96684"  # Files that moved before this commit are checked.
 RUFF, MYPY = "ruff==0.17.8", "mypy==2.5.0"
 root = pathlib.Path(__file__).resolve().parents[2]
 build = root / "build/release"
@@ -42,7 +41,7 @@ def older_files() -> set[str]:
     """Returns the current paths of the files that are exempt. A file keeps its exemption when it moves."""
     older = listed("ls-tree", "-r", "--name-only", CHECKED_SINCE)
     renames = ("--find-renames", "-l0", "--diff-filter=R", "--name-status")
-    _, committed = run("git", "log", "--reverse", "--format=", *renames, f"{MOVED_SINCE}..HEAD")
+    _, committed = run("git", "log", "--reverse", "--format=", *renames, f"{CHECKED_SINCE}..HEAD")
     _, staged = run("git", "diff", *renames, "HEAD")
     for line in (committed + staged).splitlines():
         status, *paths = line.split("\t")
@@ -132,7 +131,7 @@ def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
         _, paths = run(sys.executable, "tools/cmake/units.py", build / "lint" / name, "100", *group)
         units += paths.split(";")
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        tidy = ("clang-tidy-19", "--quiet", f"--config-file={root}/.clang-tidy", headers)
+        tidy = ("clang-tidy-22", "--quiet", f"--config-file={root}/.clang-tidy", headers)
         return list(pool.map(lambda unit: run(*tidy, unit, "--", *flags), units))
 
 

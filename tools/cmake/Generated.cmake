@@ -50,6 +50,10 @@ add_library(grpc_stubs STATIC ${stubs})
 target_link_libraries(grpc_stubs PUBLIC grpc_messages troupe_grpc PRIVATE troupe_flags)
 target_compile_options(grpc_stubs PRIVATE -w -O0)
 
+# clang-tidy needs the generated files that sources include.
+add_custom_target(generated_includes)
+add_dependencies(generated_includes grpc_headers)
+
 # Compiles a C file without a C library. The macro names a file with the bytes of the binary, for `user` to include.
 function(troupe_embed_program name source user macro)
   set(bytes ${generated}/${name}_program.inc)
@@ -59,6 +63,8 @@ function(troupe_embed_program name source user macro)
             ${CMAKE_SOURCE_DIR}/${source}
     COMMAND ${CMAKE_COMMAND} -DFROM=${name}.bin -DTO=${bytes} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake
     DEPENDS ${source} ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
+  add_custom_target(${name}_program DEPENDS ${bytes})
+  add_dependencies(generated_includes ${name}_program)
   set_source_files_properties(${user} PROPERTIES
     COMPILE_DEFINITIONS "${macro}=\"${bytes}\"" OBJECT_DEPENDS ${bytes} SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
