@@ -47,7 +47,7 @@ flow_control::flow flow_gate::classify(const policies::authorization::attributes
     publish_limits(rules_->levels());
     tell_turns();
   }
-  return rules_->classify(request);
+  return rules_.value().classify(request);
 }
 
 /// The worker that serves a scrape has just classified it, so the page always has the current limits.

@@ -23,9 +23,9 @@ void controller_state::ask_again(const api::object_key& service) {
 }
 
 void controller_state::sync_balancer(const task& t) {
-  if (!facts->balancers) return done(t);
+  if (!facts.value().balancers) return done(t);
   const auto service = services.find(t.key);
-  const bool wanted = service && rules::wants_balancer(*service, *facts);
+  const bool wanted = service && rules::wants_balancer(*service, facts.value());
   const bool leaving = service && rules::needs_cleanup(*service);
   if (auto known = balancers.find(t.key); known != balancers.end()) {
     const bool same = service && service->uid() == known->second.uid;
@@ -48,7 +48,7 @@ void controller_state::sync_balancer(const task& t) {
 void controller_state::ensure(const task& t, const api::object_ptr& service) {
   if (!told_nodes) told_nodes = rules::balancer_nodes(nodes);
   auto told = *told_nodes;
-  if (facts->endpoints && policies::services::keeps_client_addresses(*service)) {
+  if (facts.value().endpoints && policies::services::keeps_client_addresses(*service)) {
     follow("endpointslices.discovery.k8s.io");
     if (synced.size() < followed.size()) return done(t); // All are looked at when the slices are there.
     rules::count_endpoints(told, policies::services::slices_of(slices, t.key));
@@ -124,7 +124,7 @@ void controller_state::remove_stray(const task& t, const std::string& uid) {
 
 void controller_state::patch_service(const task& t, const api::object_ptr& service,
                                      const std::optional<api::json::object>& patch, std::string_view subresource,
-                                     on_object then) {
+                                     const on_object& then) {
   if (!patch) return then(service);
   call(apiserver::merge_patch(who, services_path, t.key, *patch, subresource), [=, this](const apiserver::reply& r) {
     if (r.code == 404 || r.code == 409) return retry(t, {}); // Somebody was faster.

@@ -125,7 +125,7 @@ void controller_state::retry(const task& t, std::string_view why) {
   pump();
 }
 
-void controller_state::ask(std::string_view operation, api::json::object request, on_answer then) {
+void controller_state::ask(std::string_view operation, api::json::object request, const on_answer& then) {
   if (!provider) return then({.error = "the provider is unavailable"});
   request["cluster"] = config.cluster_id;
   const caf::timespan limit = facts ? facts->timeout : rules::provider_facts{}.timeout;
@@ -143,7 +143,7 @@ void controller_state::ask(std::string_view operation, api::json::object request
           });
 }
 
-void controller_state::call(const apiserver::call_ptr& what, on_reply then) {
+void controller_state::call(const apiserver::call_ptr& what, const on_reply& then) {
   auto unavailable = [then](const std::string& why) {
     then({.code = 503, .object = api::object::make(api::service_unavailable(why).document())});
   };
@@ -176,8 +176,8 @@ api::json::object describe(const controller_state& s) {
 
 } // namespace
 
-caf::behavior controller(controller_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         controller_config config) {
+caf::behavior controller(controller_state::self_pointer self, environment_ptr env,
+                         const directory::directory_actor& directory, controller_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = directory;

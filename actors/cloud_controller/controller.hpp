@@ -58,8 +58,8 @@ struct controller_state {
   void describe_provider(const task& t);
   void done(const task& t, std::optional<api::duration> again = {});
   void retry(const task& t, std::string_view why);
-  void ask(std::string_view operation, api::json::object request, on_answer then);
-  void call(const apiserver::call_ptr& what, on_reply then);
+  void ask(std::string_view operation, api::json::object request, const on_answer& then);
+  void call(const apiserver::call_ptr& what, const on_reply& then);
   void record(const api::object& about, bool warning, std::string_view reason, std::string message) const;
 
   // balancers.cpp
@@ -71,7 +71,7 @@ struct controller_state {
   void remove_stray(const task& t, const std::string& uid);
   /// A merge patch; nothing to write is a success. After a failure the task is retried.
   void patch_service(const task& t, const api::object_ptr& service, const std::optional<api::json::object>& patch,
-                     std::string_view subresource, on_object then);
+                     std::string_view subresource, const on_object& then);
   void compare_balancers(const task& t);
 
   // instances.cpp
@@ -79,7 +79,8 @@ struct controller_state {
   void apply_instance(const task& t, const api::object_ptr& node, const api::json::object& instance);
   void sync_routes(const task& t);
   /// Works off `steps` from the back.
-  void next_route(const task& t, const std::shared_ptr<std::vector<rules::route_step>>& steps, std::string failure);
+  void next_route(const task& t, const std::shared_ptr<std::vector<rules::route_step>>& steps,
+                  const std::string& failure);
 
   self_pointer self;
   environment_ptr env;
@@ -106,7 +107,7 @@ struct controller_state {
 /// Does for Services, nodes and routes what the player of `provider_role` can do. Every request may be repeated, so
 /// that it needs no memory of what was under way. With a provider that wants no comparisons it has no timer while all
 /// is in order.
-caf::behavior controller(controller_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         controller_config config);
+caf::behavior controller(controller_state::self_pointer self, environment_ptr env,
+                         const directory::directory_actor& directory, controller_config config);
 
 } // namespace troupe::actors::cloud

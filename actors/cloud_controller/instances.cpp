@@ -63,8 +63,8 @@ void controller_state::sync_routes(const task& t) {
 
 /// A route that cannot be made does not keep the others waiting.
 void controller_state::next_route(const task& t, const std::shared_ptr<std::vector<rules::route_step>>& steps,
-                                  std::string failure) {
-  if (steps->empty()) return failure.empty() ? done(t, facts->resync) : retry(t, failure);
+                                  const std::string& failure) {
+  if (steps->empty()) return failure.empty() ? done(t, facts.value().resync) : retry(t, failure);
   if (self->clock().now() < paused_until) return retry(t, failure);
   const auto step = std::move(steps->back());
   steps->pop_back();

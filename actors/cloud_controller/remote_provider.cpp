@@ -90,7 +90,7 @@ struct remote_state {
   std::uint64_t last = 0;
 };
 
-caf::behavior remote_provider(remote_state::self_pointer self, directory::directory_actor directory,
+caf::behavior remote_provider(remote_state::self_pointer self, const directory::directory_actor& directory,
                               remote_config config) {
   self->state.config = std::move(config);
   self->send(directory, offer_atom::value, std::string(provider_role), caf::actor_cast<caf::strong_actor_ptr>(self));

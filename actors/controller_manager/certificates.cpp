@@ -6,7 +6,7 @@ namespace troupe::actors::controller {
 namespace certificates = net::certificates;
 namespace controllers = policies::controllers;
 
-controllers::certificate_maker certificates_of(certificates::credential authority, environment_ptr env) {
+controllers::certificate_maker certificates_of(certificates::credential authority, const environment_ptr& env) {
   controllers::certificate_maker out;
   out.read = [](const std::string& request) -> tl::expected<controllers::certificate_wish, std::string> {
     auto facts = certificates::inspect_signing_request(request);

@@ -7,6 +7,6 @@ namespace troupe::actors::controller {
 
 /// Certificates of the cluster's authority for signing requests.
 [[nodiscard]] policies::controllers::certificate_maker certificates_of(net::certificates::credential authority,
-                                                                       environment_ptr env);
+                                                                       const environment_ptr& env);
 
 } // namespace troupe::actors::controller

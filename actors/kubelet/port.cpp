@@ -58,7 +58,7 @@ void port_state::remember(const std::string& key, verdict v) {
 }
 
 void port_state::call(api::json::object review, const char* group, const char* resource,
-                      std::function<void(const api::json::object*)> then) {
+                      const std::function<void(const api::json::object*)>& then) {
   if (!api) return then(nullptr);
   self->request(api, config.call_timeout, call_atom::value,
                 apiserver::create(apiserver::node(config.node), {group, "v1", resource}, std::move(review)))
@@ -66,7 +66,7 @@ void port_state::call(api::json::object review, const char* group, const char* r
             [then](caf::error&) { then(nullptr); });
 }
 
-void port_state::identify(const exchange_ptr& x, on_caller then) {
+void port_state::identify(const exchange_ptr& x, const on_caller& then) {
   auto& r = x->request;
   if (r.peer && r.peer->certificate.verified) {
     caller who{r.peer->certificate.common_name, "", r.peer->certificate.organizations};
@@ -99,7 +99,7 @@ void port_state::identify(const exchange_ptr& x, on_caller then) {
 
 /// One right after the other: the first that the caller has is enough.
 void port_state::authorize(const caller& who, const std::string& verb, std::vector<std::string> subresources,
-                           on_verdict then) {
+                           const on_verdict& then) {
   if (subresources.empty()) return then(false);
   auto wanted = subresources.front();
   subresources.erase(subresources.begin());
@@ -158,7 +158,7 @@ api::json::object describe(const port_state& s) {
 
 } // namespace
 
-caf::behavior port(port_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
+caf::behavior port(port_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
                    port_config config) {
   auto& s = self->state;
   s.env = std::move(env);

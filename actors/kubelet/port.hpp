@@ -61,11 +61,12 @@ struct port_state {
     caller who;
   };
   void take(const exchange_ptr& x);
-  void identify(const exchange_ptr& x, on_caller then);
-  void authorize(const caller& who, const std::string& verb, std::vector<std::string> subresources, on_verdict then);
+  void identify(const exchange_ptr& x, const on_caller& then);
+  void authorize(const caller& who, const std::string& verb, std::vector<std::string> subresources,
+                 const on_verdict& then);
   void serve(const exchange_ptr& x);
   void call(api::json::object review, const char* group, const char* resource,
-            std::function<void(const api::json::object* status)> then);
+            const std::function<void(const api::json::object* status)>& then);
   [[nodiscard]] const verdict* recall(const std::string& key);
   void remember(const std::string& key, verdict v);
 
@@ -77,7 +78,7 @@ struct port_state {
   std::map<std::string, verdict> verdicts; ///< by token, or by user and right
 };
 
-caf::behavior port(port_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
+caf::behavior port(port_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
                    port_config config);
 
 } // namespace troupe::actors::kubelet_port

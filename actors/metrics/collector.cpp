@@ -118,7 +118,7 @@ json::object describe(const collector_state& s) {
 
 } // namespace
 
-metrics_actor::behavior_type collector(collector_state::self_pointer self, directory::directory_actor directory,
+metrics_actor::behavior_type collector(collector_state::self_pointer self, const directory::directory_actor& directory,
                                        collector_config config) {
   self->state.directory = directory;
   self->state.config = config;

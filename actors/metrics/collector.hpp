@@ -38,7 +38,7 @@ struct collector_state {
 };
 
 /// Offers itself in the directory.
-metrics_actor::behavior_type collector(collector_state::self_pointer self, directory::directory_actor directory,
+metrics_actor::behavior_type collector(collector_state::self_pointer self, const directory::directory_actor& directory,
                                        collector_config config);
 
 } // namespace troupe::actors::metrics

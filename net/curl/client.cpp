@@ -125,9 +125,10 @@ private:
   std::optional<result<response>> advance(pending_request& p, steady_clock::time_point now) {
     if (p.running && p.running->outcome) {
       auto& ended = *p.running;
-      if (!*ended.outcome) return tl::unexpected(ended.outcome->error());
-      auto next = request_after(ended.sent(), *ended.head);
-      if (!next) return response{std::move(*ended.head), std::move(ended.body)};
+      if (const auto& outcome = ended.outcome.value(); !outcome) return tl::unexpected(outcome.error());
+      auto& head = ended.head.value();
+      auto next = request_after(ended.sent(), head);
+      if (!next) return response{std::move(head), std::move(ended.body)};
       if (++p.redirects > redirects_max)
         return tl::unexpected(error{error::kind::other, fmt::format("stopped after {} redirects", redirects_max)});
       p.what = std::move(*next);

@@ -224,7 +224,7 @@ void relay::set(const std::vector<relay_rule>& rules) {
 
 void relay::open_missing() {
   for (auto& [key, port] : ports_)
-    (void)port->open();
+    std::ignore = port->open();
 }
 
 } // namespace troupe::net::lan

@@ -1,4 +1,5 @@
 #include "net/owned/process.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
@@ -73,7 +74,7 @@ std::vector<int> find_processes(const std::function<bool(const std::string&)>& m
   std::vector<int> out;
   std::error_code error;
   for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end; at.increment(error)) {
-    const int pid = std::atoi(at->path().filename().c_str());
+    const int pid = text::parse_integer<int>(at->path().filename().native()).value_or(0);
     std::string arguments;
     if (pid > 0 && std::getline(std::ifstream(at->path() / "cmdline"), arguments, '\n') && matches(arguments))
       out.push_back(pid);

@@ -11,7 +11,7 @@ namespace troupe::net::process {
 
 namespace {
 
-constexpr std::size_t text_max = 64 * 1024;
+constexpr std::size_t text_max = std::size_t{64} * 1024;
 
 std::mutex left_lock;
 std::vector<int> left_behind; ///< process ids, guarded by `left_lock`

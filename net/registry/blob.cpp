@@ -33,13 +33,14 @@ bool blob_reader::pause() {
 answer<std::size_t> blob_reader::read_on(std::span<char> into) {
   if (!reply_)
     if (auto done = connect(); !done) return tl::unexpected(done.error());
+  auto& reply = reply_.value();
   while (true) {
-    auto n = reply_->link->read(into);
+    auto n = reply.link->read(into);
     if (!n)
       return tl::unexpected(
-          failure{kind::unreachable, fmt::format("failed to read {}: {}", reply_->url, n.error().message)});
+          failure{kind::unreachable, fmt::format("failed to read {}: {}", reply.url, n.error().message)});
     if (*n == 0 && at_ < size_)
-      return tl::unexpected(failure{kind::unreachable, fmt::format("failed to read {}: unexpected EOF", reply_->url)});
+      return tl::unexpected(failure{kind::unreachable, fmt::format("failed to read {}: unexpected EOF", reply.url)});
     auto old = static_cast<std::size_t>(std::min<std::uint64_t>(skip_, *n));
     skip_ -= old;
     if (*n > 0 && old == *n) continue;

@@ -17,7 +17,7 @@ long_answer long_answer::begin(const http::responder& answer, http::headers fiel
 
 tl::expected<long_answer, refusal> long_answer::upgrade(const http::request& what, const http::responder& answer,
                                                         const std::vector<std::string_view>& protocols,
-                                                        std::function<form(std::string_view)> how,
+                                                        const std::function<form(std::string_view)>& how,
                                                         std::function<void()> on_close) {
   auto agreed = websocket::accept(what, protocols);
   if (!agreed) return tl::unexpected(refusal{agreed.error().status, std::move(agreed.error().message)});

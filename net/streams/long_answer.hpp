@@ -36,7 +36,7 @@ private:
   enum class form { text, binary, base64 };
   [[nodiscard]] static tl::expected<long_answer, refusal>
   upgrade(const http::request& what, const http::responder& answer, const std::vector<std::string_view>& protocols,
-          std::function<form(std::string_view protocol)> how, std::function<void()> on_close);
+          const std::function<form(std::string_view protocol)>& how, std::function<void()> on_close);
   [[nodiscard]] static long_answer begin(const http::responder& answer, http::headers fields,
                                          std::function<void()> on_close);
 

@@ -41,7 +41,7 @@ bool carried::received(std::string_view bytes, std::string& plain) {
     throw std::bad_alloc();
   if (!advance()) return false;
   if (!SSL_is_init_finished(ssl_)) return true;
-  std::array<char, 16 * 1024> piece;
+  std::array<char, std::size_t{16} * 1024> piece;
   for (;;) {
     ERR_clear_error();
     std::size_t n = 0;

@@ -32,7 +32,7 @@ struct simulated_cluster : actor_fixture {
     parts.api.context = std::make_shared<const apiserver::server_context>(
         apiserver::server_context{.env = env,
                                   .description = std::make_shared<policies::schema::description>("test"),
-                                  .services = *policies::strategy::service_network::parse(config.service_cidr),
+                                  .services = policies::strategy::service_network::parse(config.service_cidr).value(),
                                   .tokens = nullptr,
                                   .version_document = "{}",
                                   .metrics = nullptr});
@@ -42,7 +42,7 @@ struct simulated_cluster : actor_fixture {
       pass(50ms);
     ASSERT_TRUE(ready);
     auto found = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("apiserver"));
-    api = caf::actor_cast<apiserver::apiserver_actor>(*found);
+    api = caf::actor_cast<apiserver::apiserver_actor>(found.value());
     pass(3s);
   }
   void stop() {

@@ -68,7 +68,7 @@ void simulated_run::autoscalers_waiting(std::vector<std::string>& out) const {
       auto name = fmt::format("{}-{}", l.name, n);
       auto* d = stored("deployments.apps", name);
       auto set = d ? api::string_at(*d, {"metadata", "annotations", autoscaled::by_hand}) : std::string_view();
-      auto wanted = autoscaled::size_at_rest(*autoscaled::load_of(name),
+      auto wanted = autoscaled::size_at_rest(autoscaled::load_of(name).value(),
                                              set.empty() ? autoscaled::least : std::stoll(std::string(set)));
       if (auto is = d ? api::int_at(*d, {"spec", "replicas"}) : -1; is != wanted)
         out.push_back(fmt::format("{} has {} replicas, but its load requires {}", name, is, wanted));

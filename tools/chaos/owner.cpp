@@ -47,7 +47,8 @@ void simulated_run::command() {
 }
 
 /// Asks any control-plane node that is there until one answers.
-void simulated_run::ask(actors::join::question what, std::function<void(const actors::join::answer&)> then) {
+void simulated_run::ask(const actors::join::question& what,
+                        const std::function<void(const actors::join::answer&)>& then) {
   ++owner_.under_way;
   auto again = [=, this] {
     in_any_case_at(now_ms() + again_ms, [=, this] {

@@ -88,7 +88,7 @@ private:
 
   // owner.cpp: who comes to the control plane, and who goes
   void command();
-  void ask(actors::join::question what, std::function<void(const actors::join::answer&)> then);
+  void ask(const actors::join::question& what, const std::function<void(const actors::join::answer&)>& then);
   void let_in();
   void take_out(std::uint64_t node, int tries = 5);
   void join_as(std::uint64_t number, const std::string& token_id, const std::string& secret);

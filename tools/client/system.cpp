@@ -146,7 +146,7 @@ void write_log(std::string_view line) {
   std::tm local{};
   localtime_r(&seconds, &local);
   remark("I{:02}{:02} {:02}:{:02}:{:02}.{:06} {:7} kubectl] {}\n", local.tm_mon + 1, local.tm_mday, local.tm_hour,
-         local.tm_min, local.tm_sec, time % 1s / 1us, getpid(), printable(std::string(line)));
+         local.tm_min, local.tm_sec, time % 1s / 1us, getpid(), printable(line));
 }
 
 int run_program(const words& line, const words& more_environment, std::string* output, bool with_input) {

@@ -28,7 +28,7 @@ target_include_directories(troupe_flags SYSTEM INTERFACE ${CMAKE_BINARY_DIR}/gen
 target_link_libraries(troupe_flags INTERFACE Boost::json Boost::system fmt::fmt spdlog::spdlog Threads::Threads)
 target_link_options(troupe_flags INTERFACE -Wl,--as-needed)
 target_compile_definitions(troupe_flags INTERFACE
-  BOOST_ALL_NO_LIB BOOST_ASIO_SEPARATE_COMPILATION
+  BOOST_ALL_NO_LIB BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
   $<$<NOT:$<CONFIG:Release>>:TROUPE_MUTATIONS>)
 # The code assumes that char is signed, as it is on x86.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

@@ -35,7 +35,7 @@ std::vector<std::string> log_of(api_client& cluster, const inspection::reason& c
   const auto response = cluster.send("GET", path, {});
   if (!response || response->status != 200) return lines;
   for (const auto line : text::split(text::trim(response->body, "\r\n"), '\n'))
-    if (!line.empty()) lines.push_back(policies::kubectl::printable(std::string(line)));
+    if (!line.empty()) lines.push_back(policies::kubectl::printable(line));
   return lines;
 }
 

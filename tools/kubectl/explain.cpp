@@ -136,8 +136,10 @@ void run_explain(session& s) {
   if (!schema) fail("{} is not in the server's OpenAPI schema", type.kind);
   say("{}KIND:       {}\nVERSION:    {}\n\n", type.group.empty() ? "" : "GROUP:      " + type.group + "\n", type.kind,
       type.version);
-  for (const auto& name : path)
-    if (!(schema = explainer.field(schema, name))) fail("field {} does not exist", quote(path.back()));
+  for (const auto& name : path) {
+    schema = explainer.field(schema, name);
+    if (!schema) fail("field {} does not exist", quote(path.back()));
+  }
   if (const auto allowed = schema_explainer::choices(schema); !path.empty())
     say("FIELD: {} <{}>\n{}\n\n", path.back(), explainer.type_name(schema),
         allowed.empty() ? "" : "ENUM:\n    " + join(allowed, "\n    "));

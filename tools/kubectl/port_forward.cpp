@@ -143,8 +143,7 @@ private:
 
   void deliver(net::spdy::stream_id id, std::string_view bytes) {
     constexpr net::spdy::stream_id pair = 4; // Of each two streams of a client, the first is for errors.
-    if (id % pair == 1 && !bytes.empty())
-      return remark("error: an error occurred forwarding: {}\n", printable(std::string(bytes)));
+    if (id % pair == 1 && !bytes.empty()) return remark("error: an error occurred forwarding: {}\n", printable(bytes));
     bool gone = false;
     change(id, [&](client& to) { gone = !write_all(to.socket.number(), bytes); });
     if (!gone) return;

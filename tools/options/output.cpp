@@ -20,7 +20,7 @@ CLI::Option* declare_output(CLI::App& command, std::string& format, output_forms
   auto last = forms.back();
   auto text = fmt::format("Output format: {} or {}{}", fmt::join(forms.begin(), forms.end() - 1, ", "), last,
                           more.lines ? " (one line per row)" : "");
-  auto own_word = [own = format, wide = more.wide](std::string said) {
+  auto own_word = [own = format, wide = more.wide](const std::string& said) {
     return is_for_people(said) && !(wide && said == "wide") ? own : said;
   };
   return command.add_option("-o,--output", format, text)

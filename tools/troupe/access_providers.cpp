@@ -52,7 +52,7 @@ tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const 
   return authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix, c.groups_claim,
                                     c.groups_prefix, c.required_claims},
                                    *authorities)
-      .map([](auto&& one) { return std::vector{std::move(one)}; });
+      .map([](auto one) { return std::vector{std::move(one)}; });
 }
 
 /// k3s passes the flag of kube-apiserver as --kube-apiserver-arg=enable-admission-plugins=NAMES.

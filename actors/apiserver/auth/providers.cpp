@@ -91,7 +91,8 @@ void provider_client::identify(std::string_view token, const on_user& then) {
 
 void provider_client::authorize(const policies::authorization::attributes& wanted, const user& who,
                                 const std::function<void(const policies::authorization::verdict&)>& then) {
-  review(*whom_->of_access, authentication::access_review(wanted, who.extra, whom_->of_access->version),
+  const auto& webhook = whom_->of_access.value();
+  review(webhook, authentication::access_review(wanted, who.extra, webhook.version),
          [then](const outbound::answer& got) {
            const auto body = got.success();
            then(body ? authentication::reviewed_access(*body)

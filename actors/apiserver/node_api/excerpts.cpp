@@ -78,7 +78,7 @@ struct excerpts_state {
   void remake_gateways();
   void publish(std::vector<informer::change> changes);
   void greet(const caf::actor& subscriber) const;
-  void read(std::size_t source, response_promise<std::int64_t> answer);
+  void read(std::size_t source, const response_promise<std::int64_t>& answer);
   [[nodiscard]] bool synced() const { return greeted; }
 
   self_pointer self;
@@ -152,7 +152,7 @@ void excerpts_state::changed(const informer::update& u) {
 
 /// The informer of Secrets, which is followed already, greets a second time.
 void excerpts_state::types_changed(const policies::schema::registry& types) {
-  for (auto& type : gateways->types_changed(types))
+  for (auto& type : gateways.value().types_changed(types))
     follow(type);
   remake_gateways();
 }
@@ -192,7 +192,7 @@ void excerpts_state::greet(const caf::actor& subscriber) const {
 }
 
 /// Answers when every source has told what was committed before the question.
-void excerpts_state::read(std::size_t source, response_promise<std::int64_t> answer) {
+void excerpts_state::read(std::size_t source, const response_promise<std::int64_t>& answer) {
   if (source == informers.size()) {
     remake_gateways();
     answer.deliver(revision);
@@ -205,8 +205,8 @@ void excerpts_state::read(std::size_t source, response_promise<std::int64_t> ans
   }
 }
 
-caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_actor directory,
-                       api::group_resource type) {
+caf::behavior excerpts(excerpts_state::self_pointer self, const directory::directory_actor& directory,
+                       const api::group_resource& type) {
   auto& s = self->state;
   s.how = &*std::ranges::find(recipes(), type, &recipe::type);
   s.directory = directory;

@@ -226,8 +226,8 @@ void outbound_state::end(std::uint64_t id, const answer& with) {
   promise.mapped().deliver(tried ? answer{0, fmt::format("{}: {}", over.mapped().text, with.body)} : with);
 }
 
-caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                       outbound_config config) {
+caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env,
+                       const directory::directory_actor& directory, outbound_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = directory;

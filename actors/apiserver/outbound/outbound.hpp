@@ -73,7 +73,7 @@ struct outbound_state {
 };
 
 /// Plays `outbound_actor`.
-caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                       outbound_config config);
+caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env,
+                       const directory::directory_actor& directory, outbound_config config);
 
 } // namespace troupe::actors::outbound

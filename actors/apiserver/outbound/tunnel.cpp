@@ -15,14 +15,15 @@ constexpr std::size_t client_backlog_max = 256 << 10;
 } // namespace
 
 void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
+  const auto& target = config.value();
   streams::request wanted;
   wanted.what = streams::kind::port_forward;
-  wanted.ns = config->ns;
-  wanted.pod = config->end.pod;
-  wanted.uid = config->end.pod_uid;
-  wanted.container = config->end.host;
-  wanted.port = config->end.port;
-  self->request(caf::actor_cast<kubelet::kubelet_actor>(kubelet), config->request.timeout, open_atom::value,
+  wanted.ns = target.ns;
+  wanted.pod = target.end.pod;
+  wanted.uid = target.end.pod_uid;
+  wanted.container = target.end.host;
+  wanted.port = target.end.port;
+  self->request(caf::actor_cast<kubelet::kubelet_actor>(kubelet), target.request.timeout, open_atom::value,
                 share(std::move(wanted)), caf::actor_cast<caf::actor>(self))
       .then(
           [this](const caf::actor& opened) {
@@ -65,7 +66,7 @@ void tunnel_state::give_credit() {
 }
 
 void tunnel_state::join_client(const net::http::headers& fields) {
-  client = config->upgraded(fields);
+  client = config.value().upgraded(fields);
   if (!client) return finish("the client disconnected");
   auto tell = [me = self->address()](auto... message) {
     if (auto alive = caf::actor_cast<caf::actor>(me)) actors::notify(alive, std::move(message)...);
@@ -91,9 +92,9 @@ void tunnel_state::read(std::string_view plain) {
     if (head->status == 101 && config->upgraded) join_client(head->fields);
     if (head->status < 200) continue;
     body.emplace(head->framing, head->content_length);
-    config->back.on_head(head->status, head->fields);
+    config.value().back.on_head(head->status, head->fields);
   }
-  while (body) {
+  while (config && body) {
     auto piece = body->feed(plain);
     if (!piece) return finish(std::string(piece.error().message));
     if (piece->state == h1::body_reader::state::more) return;
@@ -115,7 +116,8 @@ void tunnel_state::finish(std::optional<std::string> failure) {
   self->quit();
 }
 
-caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor directory, tunnel_config config) {
+caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
+                     tunnel_config config) {
   const auto node = config.end.node;
   const caf::timespan timeout = config.request.timeout;
   self->state.config.emplace(std::move(config));

@@ -52,6 +52,7 @@ struct tunnel_state {
   std::uint32_t owed = 0;                         ///< bytes from the kubelet for which it has got no credit
 };
 
-caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor directory, tunnel_config config);
+caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
+                     tunnel_config config);
 
 } // namespace troupe::actors::outbound

@@ -79,7 +79,7 @@ api::json::object provider_state::answer(std::string_view operation, const std::
   return {};
 }
 
-caf::behavior provider(provider_state::self_pointer self, directory::directory_actor directory,
+caf::behavior provider(provider_state::self_pointer self, const directory::directory_actor& directory,
                        policies::load_balancer::address_pool pool) {
   self->state.directory = directory;
   self->state.book = policies::load_balancer::address_book(std::move(pool));

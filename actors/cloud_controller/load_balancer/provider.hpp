@@ -29,7 +29,7 @@ struct provider_state {
 
 /// The provider of clusters without a cloud (`cloud::provider_actor`): gives Services addresses of the pool, or where
 /// that is empty those of the nodes. It has no timer.
-caf::behavior provider(provider_state::self_pointer self, directory::directory_actor directory,
+caf::behavior provider(provider_state::self_pointer self, const directory::directory_actor& directory,
                        policies::load_balancer::address_pool pool);
 
 } // namespace troupe::actors::load_balancer

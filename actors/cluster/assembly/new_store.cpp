@@ -73,8 +73,9 @@ api::json::object describe(const new_store_state& s) {
 
 } // namespace
 
-caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                        shards::cipher_ptr cipher, std::function<void()> done) {
+caf::behavior new_store(new_store_state::self_pointer self, const environment_ptr& env,
+                        const directory::directory_actor& directory, shards::cipher_ptr cipher,
+                        std::function<void()> done) {
   self->state.cipher = std::move(cipher);
   self->state.random = env->random();
   self->state.done = std::move(done);

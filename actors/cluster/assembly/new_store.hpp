@@ -29,7 +29,8 @@ struct new_store_state {
   std::function<void()> done;
 };
 
-caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                        shards::cipher_ptr cipher, std::function<void()> done);
+caf::behavior new_store(new_store_state::self_pointer self, const environment_ptr& env,
+                        const directory::directory_actor& directory, shards::cipher_ptr cipher,
+                        std::function<void()> done);
 
 } // namespace troupe::actors::cluster

@@ -87,7 +87,7 @@ void registrar_state::await_former_member(const job_ptr& j, const policies::clus
 }
 
 /// As the members that serve this host know them.
-void registrar_state::look_at_votes(std::function<void(std::vector<joining::shard_votes>)> then) {
+void registrar_state::look_at_votes(const std::function<void(std::vector<joining::shard_votes>)>& then) {
   auto unknown = [then](caf::error&) { then({{}}); };
   if (!shards) {
     self->request(store, config.timeout, status_atom::value)
@@ -112,7 +112,7 @@ void registrar_state::look_at_votes(std::function<void(std::vector<joining::shar
 
 /// A leader whose program is older does not know the mark: after a while this process does its work.
 void registrar_state::take_lead(const job_ptr& j) {
-  if (j->led || self->clock().now() + config.vote_patience / 2 < *j->until) return;
+  if (j->led || self->clock().now() + config.vote_patience / 2 < j->until.value()) return;
   j->led = true;
   self->request(store, config.timeout, call_atom::value,
                 share(store::command_request(store::leadership_transfer{config.node_id})))

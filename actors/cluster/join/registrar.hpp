@@ -145,7 +145,7 @@ struct registrar_state {
   void release_store(const job_ptr& j, const node_entry& node, decision then);
   /// Calls `then` if no shard has the node as a member. Otherwise, it runs the job again after a while, or fails it.
   void await_former_member(const job_ptr& j, const policies::cluster::node_record& node, std::function<void()> then);
-  void look_at_votes(std::function<void(std::vector<policies::joining::shard_votes>)> then);
+  void look_at_votes(const std::function<void(std::vector<policies::joining::shard_votes>)>& then);
   void hand_over_store(const job_ptr& j, const node_entry& node, const registry& all, bool stays,
                        std::function<void()> then);
   void await_vote(const job_ptr& j, const node_entry& node);

@@ -12,7 +12,7 @@ namespace certificates = net::certificates;
 
 /// Nothing that is made with it is kept in the store.
 const certificates::credential& authority() {
-  static const auto made = certificates::make_authority("simulated", {*api::parse_time("2026-01-01T00:00:00Z")},
+  static const auto made = certificates::make_authority("simulated", {api::parse_time("2026-01-01T00:00:00Z").value()},
                                                         certificates::system_random())
                                .value();
   return made;
@@ -27,8 +27,9 @@ struct clerk_state {
   ~clerk_state() { finish(nullptr); }
 };
 
-caf::behavior clerk(stateful<clerk_state>* self, directory::directory_actor directory, shared<join::question> what,
-                    caf::timespan limit, std::function<void(const join::answer*)> done) {
+caf::behavior clerk(stateful<clerk_state>* self, const directory::directory_actor& directory,
+                    const shared<join::question>& what, caf::timespan limit,
+                    std::function<void(const join::answer*)> done) {
   self->state.done = std::move(done);
   auto fail = [=](caf::error&) {
     self->state.finish(nullptr);
@@ -51,8 +52,9 @@ caf::behavior clerk(stateful<clerk_state>* self, directory::directory_actor dire
 
 } // namespace
 
-std::function<caf::actor(caf::event_based_actor*)>
-registrar_of(const cluster::cluster_config& node, environment_ptr env, directory::directory_actor directory) {
+std::function<caf::actor(caf::event_based_actor*)> registrar_of(const cluster::cluster_config& node,
+                                                                const environment_ptr& env,
+                                                                const directory::directory_actor& directory) {
   join::registrar_config c;
   c.node_id = node.node_id;
   c.authority = authority();

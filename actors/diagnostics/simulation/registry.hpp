@@ -8,7 +8,8 @@ namespace troupe::actors::simulation {
 
 /// Makes the production actor. Its clock and chance are those of the node.
 [[nodiscard]] std::function<caf::actor(caf::event_based_actor*)>
-registrar_of(const cluster::cluster_config& node, environment_ptr env, directory::directory_actor directory);
+registrar_of(const cluster::cluster_config& node, const environment_ptr& env,
+             const directory::directory_actor& directory);
 
 /// Asks it as the cluster's administrator would; `done` runs with the answer, or null when there was none in `limit` or
 /// the process ended before.

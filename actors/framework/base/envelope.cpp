@@ -55,7 +55,9 @@ private:
   }
 
   static std::size_t padded(std::size_t size) { return (size + field_alignment - 1) & ~(field_alignment - 1); }
-  void** fields() const { return reinterpret_cast<void**>(const_cast<envelope*>(this) + 1); }
+  void** fields() const {
+    return reinterpret_cast<void**>(reinterpret_cast<std::byte*>(const_cast<envelope*>(this)) + sizeof(envelope));
+  }
 
   caf::intrusive_ptr<envelope> copy_of(std::size_t first, std::size_t count) const {
     caf::intrusive_ptr<envelope> out(allocate(types_.subspan(first, count)), false);

@@ -56,8 +56,6 @@ private:
 response_awaiter_base::response_awaiter_base(caf::scheduled_actor& self, caf::message_id id, matcher matches)
     : self_(&self), id_(id), matches_(matches) {}
 
-response_awaiter_base::~response_awaiter_base() = default;
-
 void response_awaiter_base::suspend(task_frame& waiting) {
   waiting_ = &waiting;
   (new resumer(*this))->install(*self_, id_);

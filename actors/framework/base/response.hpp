@@ -69,7 +69,7 @@ class response_awaiter_base {
 public:
   using matcher = bool (*)(const caf::type_erased_tuple&);
   response_awaiter_base(caf::scheduled_actor& self, caf::message_id id, matcher matches);
-  ~response_awaiter_base();
+  ~response_awaiter_base() = default;
 
   [[nodiscard]] bool await_ready() const noexcept { return false; }
   template <class Promise> void await_suspend(std::coroutine_handle<Promise> waiting) { suspend(waiting.promise()); }

@@ -107,7 +107,7 @@ public:
   }
   T await_resume() const {
     handle_.promise().rethrow_failure();
-    if constexpr (!std::is_void_v<T>) return std::move(*handle_.promise().value);
+    if constexpr (!std::is_void_v<T>) return std::move(handle_.promise().value.value());
   }
 
 private:

@@ -48,7 +48,7 @@ void node_conditions_state::write() {
       .then([resume](const shared<apiserver::reply>& r) { resume(r->ok()); }, [resume](caf::error&) { resume(false); });
 }
 
-caf::behavior node_conditions(node_conditions_state::self_pointer self, directory::directory_actor directory,
+caf::behavior node_conditions(node_conditions_state::self_pointer self, const directory::directory_actor& directory,
                               std::string node_name, std::function<api::time_point()> now) {
   self->state.node_name = std::move(node_name);
   self->state.now = std::move(now);

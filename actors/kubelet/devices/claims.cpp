@@ -207,7 +207,7 @@ void claims_state::release(const std::string& pod, const done_function& done) {
 }
 
 claims_actor::behavior_type resource_claims(claims_state::self_pointer self, environment_ptr env,
-                                            directory::directory_actor dir, claims_config config) {
+                                            const directory::directory_actor& dir, claims_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);

@@ -75,6 +75,6 @@ struct claims_state {
 
 /// `system.spawn(resource_claims, env, directory, config)`.
 claims_actor::behavior_type resource_claims(claims_state::self_pointer self, environment_ptr env,
-                                            directory::directory_actor dir, claims_config config);
+                                            const directory::directory_actor& dir, claims_config config);
 
 } // namespace troupe::actors::devices

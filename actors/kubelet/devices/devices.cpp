@@ -28,7 +28,7 @@ constexpr unsigned directory_mode = 0750;
 void remove_sockets(const std::string& directory) {
   for (auto& name : files::names(directory)) {
     struct stat s{};
-    auto path = directory + "/" + name;
+    auto path = fmt::format("{}/{}", directory, name);
     if (::lstat(path.c_str(), &s) == 0 && S_ISSOCK(s.st_mode)) ::unlink(path.c_str());
   }
 }
@@ -202,18 +202,19 @@ tl::expected<void, std::string> manager_state::allocate_one(const rules::asker& 
                                                             std::size_t count) {
   auto choice = ledger.choose(who, resource, count);
   if (!choice) return tl::unexpected(choice.error());
-  if (!*choice) return {};
+  auto& candidates = *choice;
+  if (!candidates) return {};
   auto found = plugins.find(resource);
   if (found == plugins.end()) return tl::unexpected("unknown Device Plugin " + resource);
   auto& [number, options, client, listener] = found->second;
   rules::id_set preferred;
-  if (options.get_preferred_allocation_available() && (*choice)->given.size() < count) {
+  if (options.get_preferred_allocation_available() && candidates->given.size() < count) {
     ::v1beta1::PreferredAllocationRequest ask;
     auto& of = *ask.add_container_requests();
-    for (auto* ids : {&(*choice)->given, &(*choice)->free})
+    for (auto* ids : {&candidates->given, &candidates->free})
       for (auto& id : *ids)
         of.add_available_deviceids(id);
-    for (auto& id : (*choice)->given)
+    for (auto& id : candidates->given)
       of.add_must_include_deviceids(id);
     of.set_allocation_size(static_cast<std::int32_t>(count));
     auto answer = client->call(ask);
@@ -221,7 +222,7 @@ tl::expected<void, std::string> manager_state::allocate_one(const rules::asker& 
     for (auto& each : answer->container_responses())
       preferred.insert(each.deviceids().begin(), each.deviceids().end());
   }
-  auto devices = (*choice)->pick(preferred);
+  auto devices = candidates->pick(preferred);
   ::v1beta1::AllocateRequest order;
   auto& wanted = *order.add_container_requests();
   for (auto& id : devices)

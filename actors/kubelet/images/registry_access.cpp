@@ -48,7 +48,7 @@ void registry_access_state::ask(const credential_provider& p, const std::string&
   for (auto** variable = ::environ; variable && *variable; ++variable)
     c.env.emplace_back(*variable);
   for (auto& [name, value] : p.env)
-    c.env.push_back(name + "=" + value);
+    c.env.push_back(fmt::format("{}={}", name, value));
   auto request = policies::node::provider_request(p, image);
   c.input = request;
   c.limit = std::chrono::minutes(1);

@@ -73,7 +73,7 @@ void mounter_state::log_in(const job_ptr& j) {
   });
 }
 
-void mounter_state::read_secret(const job_ptr& j, std::function<void(volumes::secret_words)> done) {
+void mounter_state::read_secret(const job_ptr& j, const std::function<void(volumes::secret_words)>& done) {
   const auto reference = corev1::persistent_volume(*j->use->what.volume).spec().iscsi().secret_ref();
   const std::string secret(reference.name()), ns(reference.ns().empty() ? j->use->pod->ns() : reference.ns());
   if (secret.empty()) return done({});
@@ -111,8 +111,8 @@ void mounter_state::await_disk(const job_ptr& j, const volumes::iscsi_disk& disk
   wake();
 }
 
-void mounter_state::run_all(const std::string& whose, std::vector<volumes::tolerant_command> left, step done,
-                            failure failed) {
+void mounter_state::run_all(const std::string& whose, std::vector<volumes::tolerant_command> left, const step& done,
+                            const failure& failed) {
   if (left.empty()) return done();
   auto now = std::move(left.front());
   left.erase(left.begin());
@@ -124,10 +124,10 @@ void mounter_state::run_all(const std::string& whose, std::vector<volumes::toler
   });
 }
 
-void mounter_state::give_back_disks(const std::string& pod_directory, step done) {
+void mounter_state::give_back_disks(const std::string& pod_directory, const step& done) {
   std::error_code ignored;
   for (auto& entry : fs::directory_iterator(disks_below(config.home), ignored)) {
-    auto place = entry.path();
+    const auto& place = entry.path();
     auto mine = place / "pods" / uid_of(pod_directory);
     if (!fs::exists(mine, ignored)) continue;
     auto disk = read_disk(place);

@@ -82,19 +82,19 @@ struct mounter_state {
 
   // iscsi.cpp: disks on the network
   void log_in(const job_ptr& j);
-  void read_secret(const job_ptr& j, std::function<void(policies::volumes::secret_words)> done);
+  void read_secret(const job_ptr& j, const std::function<void(policies::volumes::secret_words)>& done);
   void try_portals(const job_ptr& j, const policies::volumes::iscsi_disk& disk, std::size_t next,
                    const policies::volumes::secret_words& secrets);
   void await_disk(const job_ptr& j, const policies::volumes::iscsi_disk& disk);
-  void run_all(const std::string& whose, std::vector<policies::volumes::tolerant_command> left, step done,
-               failure failed);
-  void give_back_disks(const std::string& pod_directory, step done);
+  void run_all(const std::string& whose, std::vector<policies::volumes::tolerant_command> left, const step& done,
+               const failure& failed);
+  void give_back_disks(const std::string& pod_directory, const step& done);
   /// One after the other for each target: a session that ends must not be one that begins.
   void in_turn(const std::string& target, std::function<void(step over)> work);
 
   // release.cpp
   caf::result<void> release(const std::string& pod_directory);
-  void unmount(std::vector<std::string> left, const std::string& whose, step done, failure failed);
+  void unmount(std::vector<std::string> left, const std::string& whose, const step& done, const failure& failed);
 
   self_pointer self;
   environment_ptr env;

@@ -19,7 +19,8 @@ caf::result<void> mounter_state::release(const std::string& pod_directory) {
   return answer;
 }
 
-void mounter_state::unmount(std::vector<std::string> left, const std::string& whose, step done, failure failed) {
+void mounter_state::unmount(std::vector<std::string> left, const std::string& whose, const step& done,
+                            const failure& failed) {
   if (left.empty()) return done();
   auto path = left.front();
   left.erase(left.begin());

@@ -39,8 +39,7 @@ task<> report_pull_progress(pod_context& context, std::string container, std::we
       if (pull.expired() || context.record.ending || progress.total == 0) break;
       context.event(false, "Pulling", node::progress_text(image, progress.done, progress.total), container);
     }
-  } catch (const request_error&) {
-    // The pull reports its own failure.
+  } catch (const request_error&) { // NOLINT(bugprone-empty-catch): the pull reports its own failure.
   }
 }
 

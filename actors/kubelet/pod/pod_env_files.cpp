@@ -16,7 +16,7 @@ namespace node = policies::node;
 
 namespace {
 
-constexpr std::size_t env_file_max = 1024 * 1024; ///< of a container's variables the kernel takes less
+constexpr std::size_t env_file_max = std::size_t{1024} * 1024; ///< of a container's variables the kernel takes less
 
 std::optional<std::string> text_in_volume(const std::string& root, const std::string& path) {
   auto fail = [&](std::string_view why) -> std::runtime_error {

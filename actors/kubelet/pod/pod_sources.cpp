@@ -44,7 +44,7 @@ task<> pod_sources::fetch_missing(const char* resource, const std::vector<std::s
     try {
       const auto reply = co_await context_.call_api(call);
       if (reply->ok() && reply->object) found.emplace(name, reply->object);
-    } catch (const request_error&) {
+    } catch (const request_error&) { // NOLINT(bugprone-empty-catch)
       // An unreachable API server must not delay the pod at every attempt.
     }
     if (!found.contains(name)) not_in_api_.insert(key);

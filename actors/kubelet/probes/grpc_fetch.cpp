@@ -16,7 +16,7 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-constexpr std::size_t message_max = 64 * 1024;
+constexpr std::size_t message_max = std::size_t{64} * 1024;
 constexpr std::string_view health_method = "/grpc.health.v1.Health/Check";
 
 /// HealthCheckRequest{service = 1} behind the prefix of a gRPC message.

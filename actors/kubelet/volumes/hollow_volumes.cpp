@@ -3,7 +3,7 @@
 namespace troupe::actors::kubelet {
 
 directory_volumes_actor::behavior_type hollow_volumes(stateful<hollow_volumes_state, directory_volumes_actor::base>*,
-                                                      volume_names names) {
+                                                      const volume_names& names) {
   return {
       [](prepare_atom, const shared<volume_use>&) {},
       [](publish_atom, const shared<volume_use>& use) { return std::string(use->what.volume->name()); },

@@ -14,6 +14,6 @@ struct hollow_volumes_state {
 };
 /// Volumes without data.
 directory_volumes_actor::behavior_type hollow_volumes(stateful<hollow_volumes_state, directory_volumes_actor::base>*,
-                                                      volume_names names);
+                                                      const volume_names& names);
 
 } // namespace troupe::actors::kubelet

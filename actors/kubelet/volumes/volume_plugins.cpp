@@ -11,7 +11,7 @@ constexpr std::chrono::minutes release_limit{5};
 } // namespace
 
 volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state, volume_plugin_actor::base>* self,
-                                                  volume_plugin_actor drivers, volume_plugin_actor host) {
+                                                  const volume_plugin_actor& drivers, const volume_plugin_actor& host) {
   tell_state(self, [] { return api::json::object{}; });
   auto whose = [=](const volume_use& use) {
     return policies::volumes::is_mounted_by_host(*use.what.volume) ? host : drivers;

@@ -11,6 +11,6 @@ struct volume_plugins_state {
 
 /// One plugin that stands for two: volumes of drivers, and those that programs of the host mount.
 volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state, volume_plugin_actor::base>* self,
-                                                  volume_plugin_actor drivers, volume_plugin_actor host);
+                                                  const volume_plugin_actor& drivers, const volume_plugin_actor& host);
 
 } // namespace troupe::actors::kubelet

@@ -35,7 +35,7 @@ outcome<std::optional<image_info>> pull_image(net::cri::client& client, const ru
     r.mutable_auth()->set_password(wanted.secrets[i].password);
     auto done = attempt();
     if (!done) continue;
-    if (*done) (*done)->opened_by = static_cast<std::int32_t>(i);
+    if (auto& image = *done) image->opened_by = static_cast<std::int32_t>(i);
     return done;
   }
   r.clear_auth();

@@ -13,13 +13,14 @@ using runtime::image_info;
 /// A null handle for an image that is not there.
 outcome<shared<image_info>> handle_of(outcome<std::optional<image_info>> found) {
   if (!found) return tl::unexpected(std::move(found.error()));
-  return *found ? share(std::move(**found)) : shared<image_info>{};
+  auto& image = *found;
+  return image ? share(std::move(*image)) : shared<image_info>{};
 }
 
 } // namespace
 
-runtime::images_actor::behavior_type images(runtime::images_state::self_pointer self, std::string endpoint,
-                                            environment_ptr env, std::uint32_t pulls) {
+runtime::images_actor::behavior_type images(runtime::images_state::self_pointer self, const std::string& endpoint,
+                                            const environment_ptr& env, std::uint32_t pulls) {
   auto* state = &self->state;
   const auto client = std::make_shared<net::cri::client>(endpoint);
   state->pool.emplace(self, *env, pulls + 1); // The extra worker serves quick requests.

@@ -26,7 +26,7 @@ using block_source = std::function<tl::expected<std::string_view, std::string>()
 /// other while both have work.
 class block_pipe {
 public:
-  static constexpr std::size_t block_size = 256 * 1024;
+  static constexpr std::size_t block_size = std::size_t{256} * 1024;
 
   /// Room for the next block; none if nobody reads any more.
   [[nodiscard]] std::span<char> room();

@@ -51,8 +51,8 @@ api::json::object describe(const pool_state& s) {
 
 } // namespace
 
-caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                        std::shared_ptr<entrance> entry, pool_config config) {
+caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
+                        const std::shared_ptr<entrance>& entry, pool_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);

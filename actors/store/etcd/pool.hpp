@@ -34,7 +34,7 @@ struct pool_state {
 
 /// `etcd_pool(self, env, directory, entry, config)`: gives clients at the entrance workers of this process's member of
 /// shard 0, and new ones when the member is another or a worker has ended.
-caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                        std::shared_ptr<entrance> entry, pool_config config);
+caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
+                        const std::shared_ptr<entrance>& entry, pool_config config);
 
 } // namespace troupe::actors::etcd

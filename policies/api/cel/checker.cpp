@@ -237,7 +237,7 @@ private:
   }
 
   type_ptr construction(node& n) {
-    const auto object = constructible(unrooted(n.name));
+    auto object = constructible(unrooted(n.name));
     if (!object) return undeclared(n);
     for (std::size_t i = 0; i < n.children.size(); i += 2) {
       const auto& key = *n.children[i];

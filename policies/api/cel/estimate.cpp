@@ -226,7 +226,7 @@ private:
     if (two) locals_[n.slot + 1] = items_of(range);
     auto round = round_cost(n.loop);
     if (n.children.size() == 3) visit(*n.children[1], round);
-    const auto body = visit(*n.children.back(), round);
+    auto body = visit(*n.children.back(), round);
     cost = plus(cost, plus(times(once ? 1 : range.most, round), n.loop == loop_kind::exists_one ? 2 : 1));
     switch (n.loop) {
     case loop_kind::sort_by:

@@ -177,8 +177,10 @@ private:
     if (n.overloads[0]->price == pricing::alternative) return alternative(n);
     value values[arguments_max];
     const std::span arguments(values, n.children.size());
-    for (std::size_t i = 0; i < arguments.size(); ++i)
-      if ((arguments[i] = visit(*n.children[i])).failed()) return arguments[i];
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      arguments[i] = visit(*n.children[i]);
+      if (arguments[i].failed()) return arguments[i];
+    }
     for (const auto* candidate : n.overloads) {
       if (!accepts(*candidate, arguments)) continue;
       const call c{run_, arguments, *candidate, n.regex ? &*n.regex : nullptr};

@@ -119,7 +119,7 @@ private:
     const auto digits = source_.substr(at_, length);
     for (std::size_t i = 0; i < length; ++i, ++at_)
       if (octal ? peek() < '0' || peek() > '7' : !is_hex(peek())) unrecognized();
-    const auto code = *parse_integer<unsigned>(digits, octal ? 8 : 16);
+    const auto code = parse_integer<unsigned>(digits, octal ? 8 : 16).value();
     if (bytes && unicode) throw diagnostic{begin_, "unable to unescape string"};
     if (code > 0x10FFFF || (code >= 0xD800 && code < 0xE000)) throw diagnostic{begin_, "invalid unicode code point"};
     if (bytes)

@@ -27,7 +27,8 @@ value sum_of_list(const call& c) {
                                     : int_value(0);
   for (const auto& element : all) {
     if (element.kind != sum.kind) return no_overload();
-    if ((sum = add_numbers(sum, element)).failed()) break;
+    sum = add_numbers(sum, element);
+    if (sum.failed()) break;
   }
   return sum;
 }

@@ -43,7 +43,7 @@ value negate_number(const call& c) {
 
 /// Implements <, <=, > and >=.
 value ordered(const call& c) {
-  const auto order = *compare(c.run, c[0], c[1]);
+  const auto order = compare(c.run, c[0], c[1]).value();
   if (order == std::partial_ordering::unordered) return error_value("NaN values cannot be ordered");
   if (order == 0) return bool_value(c.chosen.name.ends_with("=_"));
   return bool_value(c.chosen.name.starts_with(order < 0 ? "_<" : "_>"));

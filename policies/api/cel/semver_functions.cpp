@@ -95,7 +95,7 @@ int version_order(const call& c) {
 
 value version_number(const call& c, std::size_t index) {
   c.run.work(c[0].size);
-  return int_value(std::int64_t(*parse_integer<std::uint64_t>(parts_of_version(c[0].text()).numbers[index])));
+  return int_value(std::int64_t(parse_integer<std::uint64_t>(parts_of_version(c[0].text()).numbers[index]).value()));
 }
 
 value is_version(const call& c) { return bool_value(!version_from(c).failed()); }

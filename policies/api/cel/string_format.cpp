@@ -52,9 +52,11 @@ void append_formatted(context& run, std::string& out, const value& v, int depth)
                     v);
   const auto text = scalar_text(v);
   if (v.kind == kind::bytes && !is_utf8(text)) throw format_failure{"invalid UTF-8 in bytes, cannot convert to string"};
-  if (depth == 0)
+  if (depth == 0) {
     out += text;
-  else if (v.is_text())
+    return;
+  }
+  if (v.is_text())
     out += (v.kind == kind::bytes ? "b" : "") + api::quote_string(text);
   else if (v.kind == kind::float64)
     out += std::isfinite(v.real) ? fmt::format("{:.6f}", v.real) : api::quote_string(text);
@@ -73,7 +75,7 @@ std::string formatted_real(const value& v, char clause, int precision) {
     refuse_argument(clause == 'f' ? "fixed-point clause can only be used on doubles"
                                   : "scientific clause can only be used on doubles",
                     v);
-  const double number = special ? *parse_double(v.text()) : v.real;
+  const double number = special ? parse_double(v.text()).value() : v.real;
   if (!std::isfinite(number)) return std::isnan(number) ? "NaN" : number > 0 ? "\u221E" : "-\u221E";
   if (clause == 'e') return fmt::format("{:.{}e}", number, precision);
   auto digits = fmt::format("{:.{}f}", number, precision);

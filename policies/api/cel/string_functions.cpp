@@ -152,7 +152,7 @@ tl::expected<pattern, std::string> pattern_of(const call& c) {
     if (!compiled) return compiled;
     recent = std::move(*compiled);
   }
-  const auto& found = c.regex ? *c.regex : *recent;
+  const auto& found = c.regex ? *c.regex : recent.value();
   c.run.work(c[0].size * found.size() / 16);
   return found;
 }

@@ -83,7 +83,7 @@ std::optional<instant> parse_timestamp(std::string_view text) {
   if (text == "Z") return time;
   if (!has_layout(text, "+00:00") && !has_layout(text, "-00:00")) return std::nullopt;
   if (two_digits(text, 1) > 24 || two_digits(text, 4) > 60) return std::nullopt;
-  time->seconds += (text[0] == '+' ? -60 : 60) * (two_digits(text, 1) * 60 + two_digits(text, 4));
+  time->seconds += std::int64_t{text[0] == '+' ? -60 : 60} * (two_digits(text, 1) * 60 + two_digits(text, 4));
   return time;
 }
 

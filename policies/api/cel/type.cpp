@@ -82,7 +82,7 @@ std::optional<std::string> escape_name(std::string_view property) {
 
 const field* find_field(const type& object, std::string_view name) {
   auto found = object.fields.find(name);
-  if (found == object.fields.end() && is_reserved(name)) found = object.fields.find(*escape_name(name));
+  if (found == object.fields.end() && is_reserved(name)) found = object.fields.find(escape_name(name).value());
   return found == object.fields.end() ? nullptr : &found->second;
 }
 

@@ -38,6 +38,7 @@ inline value duration_value(std::int64_t nanos) noexcept { return {.kind = kind:
 inline value none_value() noexcept { return {.kind = kind::optional}; }
 /// The text is not copied.
 inline value text_value(std::string_view text, kind k = kind::string) noexcept {
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size is stored beside the pointer.
   return {.kind = k, .chars = text.data(), .size = text.size()};
 }
 inline value error_value(const char* message) noexcept { return text_value(message, kind::error); }

@@ -32,7 +32,7 @@ std::string or_else(std::string text, std::string_view otherwise) {
 
 std::string quote(std::string_view text) { return api::quote_string(text); }
 
-std::string printable(std::string text) { return replace_all(replace_all(std::move(text), "\x1b", "^["), "\r", "\\r"); }
+std::string printable(std::string_view text) { return replace_all(replace_all(text, "\x1b", "^["), "\r", "\\r"); }
 
 std::string pairs_text(view map, std::string_view separator) {
   words out;

@@ -25,7 +25,7 @@ using text::encode_base64, text::lower, text::replace_all, text::upper;
 /// As Go's %q.
 [[nodiscard]] std::string quote(std::string_view text);
 /// Without what would give orders to a terminal.
-[[nodiscard]] std::string printable(std::string text);
+[[nodiscard]] std::string printable(std::string_view text);
 /// "a=b,c=d" of a map, in the order of its keys.
 [[nodiscard]] std::string pairs_text(view map, std::string_view separator = ",");
 /// A LabelSelector, or the plain map of a Service, as a query has it.

@@ -18,7 +18,7 @@ outcome check_pod_resize(const request& req, const lookup& view) {
   auto name = api::string_at(*req.object, {"spec", "nodeName"});
   bool same = api::int_at(*req.object, {"metadata", "generation"}) == api::int_at(*req.old, {"metadata", "generation"});
   if (name.empty() || same) return {};
-  auto refuse_for = [&](std::string why, std::string_view reason) {
+  auto refuse_for = [&](const std::string& why, std::string_view reason) {
     auto refusal = refuse(req, why);
     refusal.value().details.causes.push_back({std::string(reason), {}, {}});
     return refusal;

@@ -7,7 +7,7 @@ namespace troupe::policies::admission_policy {
 
 namespace {
 
-constexpr std::size_t message_bytes_max = 5 * 1024, annotation_bytes_max = 10 * 1024;
+constexpr std::size_t message_bytes_max = std::size_t{5} * 1024, annotation_bytes_max = std::size_t{10} * 1024;
 
 /// Gathers what the runs of one bound policy come to.
 class judgement {

@@ -12,7 +12,7 @@ namespace {
 using api::field_error_type;
 using validation::field_path;
 
-constexpr std::size_t message_bytes_max = 5 * 1024;
+constexpr std::size_t message_bytes_max = std::size_t{5} * 1024;
 
 /// How a rule is named where it could not be run.
 std::string_view name_of(const cel_rule& rule) {

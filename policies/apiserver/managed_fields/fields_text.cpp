@@ -82,9 +82,9 @@ private:
   std::string_view plain(std::string_view raw) {
     unescaped_.clear();
     for (std::size_t i = 0; i < raw.size(); ++i) {
-      if (raw[i] != '\\') {
-        unescaped_ += raw[i];
-      } else if (++i < raw.size() && (raw[i] == '"' || raw[i] == '\\' || raw[i] == '/')) {
+      const bool escaped = raw[i] == '\\';
+      if (escaped) ++i;
+      if (!escaped || (i < raw.size() && (raw[i] == '"' || raw[i] == '\\' || raw[i] == '/'))) {
         unescaped_ += raw[i];
       } else {
         boost::system::error_code error;

@@ -22,7 +22,8 @@ public:
                       kind_.ownable(std::move(found.removed), version)};
       }
     }
-    return at->second ? &*at->second : nullptr;
+    const auto& known = at->second;
+    return known ? &*known : nullptr;
   }
 
 private:

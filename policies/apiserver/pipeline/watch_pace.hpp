@@ -6,9 +6,9 @@ namespace troupe::policies::pipeline {
 
 /// How long a watch waits for a client that reads slowly, and how much is kept for it meanwhile.
 struct watch_pace {
-  std::size_t each_max = 512 * 1024; ///< unread bytes of one watch; a single event may be larger
-  std::size_t all_max = 256 << 20;   ///< unread bytes of all answers of the server
-  std::chrono::seconds look{5};      ///< between two looks at a client that is waited for
+  std::size_t each_max = std::size_t{512} * 1024; ///< unread bytes of one watch; a single event may be larger
+  std::size_t all_max = 256 << 20;                ///< unread bytes of all answers of the server
+  std::chrono::seconds look{5};                   ///< between two looks at a client that is waited for
   std::chrono::seconds patience{
       60}; ///< with a client that takes nothing; where `all_max` is passed, one look is enough
 

@@ -36,9 +36,9 @@ json::value as_sent(const api::object* object) {
 }
 
 json::value admission_request(const subject& of, const schema::descriptor& version, const api::object* object,
-                              const api::object* old, std::string uid) {
+                              const api::object* old, const std::string& uid) {
   json::object out;
-  out["uid"] = std::move(uid);
+  out["uid"] = uid;
   out["kind"] = kind_of(version, of.subresource);
   out["resource"] = resource_of(version);
   out["requestKind"] = kind_of(*of.type, of.subresource);

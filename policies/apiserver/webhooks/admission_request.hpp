@@ -6,7 +6,8 @@ namespace troupe::policies::webhooks {
 
 /// The objects are in `version`, and either may be null.
 [[nodiscard]] api::json::value admission_request(const subject& of, const schema::descriptor& version,
-                                                 const api::object* object, const api::object* old, std::string uid);
+                                                 const api::object* object, const api::object* old,
+                                                 const std::string& uid);
 /// An object as clients get it; null for none.
 [[nodiscard]] api::json::value as_sent(const api::object* object);
 

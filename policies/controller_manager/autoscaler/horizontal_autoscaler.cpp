@@ -148,7 +148,7 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   }
   status_editor(out.status).set_current_metrics(statuses);
   // With a metric missing, nobody knows whether fewer would do.
-  if (failures > 0 && (failures >= count || *best.replicas < target.replicas)) {
+  if (first_failure && (!best.replicas || *best.replicas < target.replicas)) {
     set_autoscaler_condition(out.status, scaling_active, false, first_failure->failed_reason,
                              "the HPA was unable to compute the replica count: " + first_failure->why, now);
     out.events.push_back(note(autoscaler, true, "FailedComputeMetricsReplicas",
@@ -214,19 +214,21 @@ autoscaler_plan plan_autoscaler(const api::object_ptr& autoscaler, const json::o
 
 void scale_changed(autoscaler_plan& plan, const api::object_ptr& autoscaler, autoscaler_memory& memory,
                    const look_time& when) {
+  const auto replicas = plan.replicas.value();
   set_autoscaler_condition(plan.status, able, true, "SucceededRescale",
-                           fmt::format("the HPA controller was able to update the target scale to {}", *plan.replicas),
+                           fmt::format("the HPA controller was able to update the target scale to {}", replicas),
                            when.now);
-  plan.events.push_back(note(autoscaler, false, "SuccessfulRescale",
-                             fmt::format("New size: {}; reason: {}", *plan.replicas, plan.reason)));
-  memory.scaled(autoscaler->spec(), plan.current, *plan.replicas, when.steady);
+  plan.events.push_back(
+      note(autoscaler, false, "SuccessfulRescale", fmt::format("New size: {}; reason: {}", replicas, plan.reason)));
+  memory.scaled(autoscaler->spec(), plan.current, replicas, when.steady);
   status_editor(plan.status).set_last_scale_time(when.now);
 }
 
 void scale_not_changed(autoscaler_plan& plan, const api::object_ptr& autoscaler, const std::string& error,
                        api::time_point now) {
-  plan.events.push_back(note(autoscaler, true, "FailedRescale",
-                             fmt::format("New size: {}; reason: {}; error: {}", *plan.replicas, plan.reason, error)));
+  plan.events.push_back(
+      note(autoscaler, true, "FailedRescale",
+           fmt::format("New size: {}; reason: {}; error: {}", plan.replicas.value(), plan.reason, error)));
   set_autoscaler_condition(plan.status, able, false, "FailedUpdateScale",
                            "the HPA controller was unable to update the target scale: " + error, now);
   status_editor(plan.status).set_desired_replicas(autoscaler_view(*autoscaler).status().desired_replicas());

@@ -81,6 +81,7 @@ std::int64_t rate_limit(const scaling_rules& rules, const autoscaler_memory& mem
                               : static_cast<std::int64_t>(static_cast<double>(at_start) * (1 - share));
     out = !out ? allowed : highest ? std::max(*out, allowed) : std::min(*out, allowed);
   }
+  if (!out) return current;
   return up ? std::max(*out, current) : std::min(*out, current);
 }
 

@@ -29,7 +29,7 @@ public:
     if (active(mutations::bug::unbraked_eviction)) return without_brake();
     if (watch_.all_disrupted)
       take_back();
-    else if (*watch_.since + view_.config.grace <= now_)
+    else if (watch_.since.value() + view_.config.grace <= now_)
       give_up();
     out_.look_again_after(zones_period);
     return std::move(out_);

@@ -84,8 +84,8 @@ tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std:
     eviction_threshold t{.what = static_cast<signal>(row - signal_rows.begin()), .text = std::string(value)};
     if (value.ends_with('%')) {
       t.share = true;
-      auto end = value.data() + value.size() - 1;
-      auto [rest, ec] = std::from_chars(value.data(), end, t.amount);
+      const auto* end = &value.back();
+      auto [rest, ec] = std::from_chars(&value.front(), end, t.amount);
       if (ec != std::errc{} || rest != end || t.amount < 0 || t.amount > 100)
         return tl::unexpected(fmt::format("\"{}\" is not a percentage from 0% to 100%", value));
     } else if (auto amount = api::quantity::parse(value); amount && !amount->negative()) {

@@ -99,7 +99,7 @@ or_text<std::optional<std::string>> value_of_file_key(corev1::file_key_selector 
   auto found = files.find(file);
   std::optional<std::string> value;
   if (found != files.end() && found->second) {
-    auto read = value_in_env_file(*found->second, key);
+    auto read = value_in_env_file(found->second.value(), key);
     if (!read) return tl::unexpected("couldn't parse env file: " + read.error());
     value = std::move(*read);
   }

@@ -37,11 +37,12 @@ void begin_anew(corev1::pod pod, pod_record& record) {
     auto found = record.containers.find(c.name());
     if (c.kind == container_kind::ephemeral || found == record.containers.end() || !found->second.exited()) continue;
     auto& r = found->second;
-    if (r.current->replaced) { // It was ended for this.
-      r.current->reason = reason;
-      r.current->message = message;
+    auto& current = r.current.value();
+    if (current.replaced) { // The container was stopped for this restart.
+      current.reason = reason;
+      current.message = message;
     }
-    r.current->replaced = r.stale = true;
+    current.replaced = r.stale = true;
     r.started = r.ready = r.hooked = r.holds_next = false;
     r.waiting_reason = reason;
     r.waiting_message = message;

@@ -32,8 +32,8 @@ constexpr safe_sysctl safe_sysctls[] = {
 
 kernel_version version_of(std::string_view release) {
   kernel_version out{0, 0};
-  auto* end = release.data() + release.size();
-  auto [dot, problem] = std::from_chars(release.data(), end, out.first);
+  const char *begin = release.data(), *end = begin + release.size();
+  auto [dot, problem] = std::from_chars(begin, end, out.first);
   if (problem == std::errc{} && dot != end && *dot == '.') std::from_chars(dot + 1, end, out.second);
   return out;
 }

@@ -47,11 +47,11 @@ json::object api_objects(const node_stats& n) {
     auto has_rate = [](auto& c) { return c.cpu.has_value(); };
     if (p.containers.empty() || !std::ranges::all_of(p.containers, has_rate)) continue;
     auto& first = p.containers.front();
-    auto pod =
-        document("PodMetrics", {{"name", p.name}, {"namespace", p.ns}}, first.now.sampled_us, first.cpu->window_us);
+    auto pod = document("PodMetrics", {{"name", p.name}, {"namespace", p.ns}}, first.now.sampled_us,
+                        first.cpu.value().window_us);
     json::array containers;
     for (auto& c : p.containers)
-      containers.push_back({{"name", c.name}, {"usage", usage_document(*c.cpu, c.now.working_set_bytes)}});
+      containers.push_back({{"name", c.name}, {"usage", usage_document(c.cpu.value(), c.now.working_set_bytes)}});
     pod["containers"] = std::move(containers);
     pods.push_back(std::move(pod));
   }

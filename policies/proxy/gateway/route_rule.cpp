@@ -186,7 +186,7 @@ void rule_reader::read_timeouts(const json::value& rule) {
     auto& present = out.own.timeout_ms;
     if (!limit)
       unsupported("the timeout " + in_quotes(text));
-    else if (present.value_or(0) == 0 || (*limit != 0 && *limit < *present))
+    else if (present.value_or(0) == 0 || (*limit != 0 && limit < present))
       present = limit;
   }
 }

@@ -16,8 +16,11 @@ std::vector<std::string> devices_taken_by(resourcev1::allocation_result allocati
 }
 
 void count_devices(std::map<std::string, int>& counts, const std::vector<std::string>& ids, int by) {
-  for (auto& id : ids)
-    if ((counts[id] += by) <= 0) counts.erase(id);
+  for (auto& id : ids) {
+    auto& count = counts[id];
+    count += by;
+    if (count <= 0) counts.erase(id);
+  }
 }
 
 device read_device(const std::string& pool_id, resourcev1::device spec, resourcev1::resource_slice_spec slice) {

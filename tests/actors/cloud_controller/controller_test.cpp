@@ -5,6 +5,7 @@
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/cloud_controller/instance.hpp"
 #include "tests/support/api_fixture.hpp"
+#include <fmt/format.h>
 
 namespace troupe::actors::cloud {
 namespace {
@@ -57,7 +58,7 @@ struct unreliable_cloud {
 struct unreliable_state {
   static inline const char* name = "unreliable_cloud";
 };
-caf::behavior unreliable_provider(stateful<unreliable_state>* self, std::shared_ptr<unreliable_cloud> cloud) {
+caf::behavior unreliable_provider(stateful<unreliable_state>* self, const std::shared_ptr<unreliable_cloud>& cloud) {
   return {[=](call_atom, const std::string& asked, const std::string& request) -> caf::result<std::string> {
             ++cloud->requests;
             const auto trouble = cloud->chance() % 100 < cloud->trouble_percent ? 1 + cloud->chance() % 4 : 0;
@@ -160,7 +161,7 @@ struct cloud_cluster : api_fixture {
 
 TEST(cloud_controller, whatever_goes_wrong_the_cloud_ends_with_what_the_cluster_wants) {
   const auto* told = std::getenv("TROUPE_SEEDS");
-  for (int seed = 0; seed < (told ? std::atoi(told) : 10); ++seed) {
+  for (int seed = 0; seed < (told ? std::stoi(told) : 10); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
     cloud_cluster c;
     c.cloud->chance.seed(static_cast<unsigned>(seed));

@@ -18,8 +18,8 @@ struct meter_test : actor_fixture {
   meter_actor subject;
 
   void SetUp() override {
-    for (auto a : {caf::actor_cast<caf::actor>(hollow.pods), caf::actor_cast<caf::actor>(hollow.images),
-                   caf::actor_cast<caf::actor>(hollow.sessions)})
+    for (const auto& a : {caf::actor_cast<caf::actor>(hollow.pods), caf::actor_cast<caf::actor>(hollow.images),
+                          caf::actor_cast<caf::actor>(hollow.sessions)})
       own(a);
     subject = own(sys.spawn(meter, host, meter_config{.node = "n", .runtime = hollow, .interval = 15s}));
     run();
@@ -36,10 +36,10 @@ struct meter_test : actor_fixture {
     ASSERT_TRUE(sandbox);
     runtime::container_config c;
     c.name = "main";
-    auto id = ask<runtime::container_id>(hollow.pods, runtime::create_atom::value, runtime::sandbox_id{(*sandbox)->id},
-                                         share(std::move(c)));
+    auto id = ask<runtime::container_id>(hollow.pods, runtime::create_atom::value,
+                                         runtime::sandbox_id{sandbox.value()->id}, share(std::move(c)));
     ASSERT_TRUE(id);
-    caf::anon_send(caf::actor_cast<caf::actor>(hollow.pods), start_atom::value, *id);
+    caf::anon_send(caf::actor_cast<caf::actor>(hollow.pods), start_atom::value, id.value());
     run();
   }
   /// CPU of the only pod; "none" while there are no figures.

@@ -16,13 +16,13 @@ using tests::registry;
 
 struct image_pull_test : testing::Test {
   fs::path dir = fs::temp_directory_path() / ("image-pull-test-" + std::to_string(::getpid()));
-  std::optional<image_store> store;
+  std::unique_ptr<image_store> store;
   registry origin;
   std::string name = origin.address() + "/team/web:1";
 
   void SetUp() override {
     if (::geteuid() != 0) GTEST_SKIP() << "needs root: unpacks into a root directory of its own";
-    store.emplace((dir / "images").string());
+    store = std::make_unique<image_store>((dir / "images").string());
   }
   void TearDown() override { fs::remove_all(dir); }
 
@@ -31,7 +31,7 @@ struct image_pull_test : testing::Test {
     std::vector<std::string> packed, plain;
     for (auto& file : files) {
       std::string noise(400'000, '\0');
-      std::uint32_t x = static_cast<std::uint32_t>(file[0]);
+      std::uint32_t x = static_cast<unsigned char>(file[0]);
       for (auto& c : noise)
         c = static_cast<char>((x = x * 1664525 + 1013904223) >> 24);
       plain.push_back(tar({{.path = file, .content = noise}}));

@@ -63,7 +63,7 @@ int main(int count, char** arguments) {
   }
   client runtime(arguments[1]);
   std::vector<double> times;
-  for (int i = 0, pods = std::max(1, std::atoi(arguments[3])); i < pods; ++i)
+  for (int i = 0, pods = std::max(1, std::stoi(arguments[3])); i < pods; ++i)
     times.push_back(start_pod(runtime, arguments[2], i));
   std::ranges::sort(times);
   fmt::print("{:.1f}\n", times[times.size() / 2]);

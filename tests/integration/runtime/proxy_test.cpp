@@ -24,7 +24,8 @@ struct refusing_proxy {
     at.sin_family = AF_INET;
     at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof at;
-    ::bind(listener.number(), reinterpret_cast<sockaddr*>(&at), size);
+    if (::bind(listener.number(), reinterpret_cast<sockaddr*>(&at), size) != 0)
+      throw std::system_error(errno, std::generic_category(), "bind");
     ::listen(listener.number(), 16);
     ::getsockname(listener.number(), reinterpret_cast<sockaddr*>(&at), &size);
     port = ntohs(at.sin_port);

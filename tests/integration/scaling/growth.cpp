@@ -36,7 +36,7 @@ std::string text_for(std::string_view field, filling items, std::size_t index) {
       ranges{"cidr", "cidrs", "except", "podCIDRs", "loadBalancerSourceRanges"};
   if (auto found = fixed.find(field); found != fixed.end()) return std::string(found->second);
   if (items == filling::faulty) return fmt::format("N {}", index);
-  const auto address = fmt::format("10.1.{}.{}", index / 250, index % 250 + 1);
+  auto address = fmt::format("10.1.{}.{}", index / 250, index % 250 + 1);
   if (addresses.contains(field)) return address;
   if (ranges.contains(field)) return address + "/32";
   return fmt::format("{}n{}", field == "finalizers" ? "example.com/" : "", index);

@@ -103,7 +103,7 @@ TEST(multiplication, a_long_label_is_not_copied_for_every_mention) {
 }
 
 TEST(multiplication, files_of_a_volume_stop_at_their_limit) {
-  const auto large = api::object::make({{"data", {{"k", std::string(1000, 'x')}}}});
+  auto large = api::object::make({{"data", {{"k", std::string(1000, 'x')}}}});
   const node::object_source source{.config_map = [&](std::string_view) { return large; }};
   const auto pod = api::object::make(sample_of(pod_type()));
   const auto content = [&](std::size_t items) {

@@ -133,7 +133,7 @@ api::object_ptr sample_object(std::string_view group, std::string_view plural) {
 }
 
 void run_kubelet(stopwatch& watch, const api::object_ptr& pod) {
-  const auto config = api::object::parse(R"({"metadata":{"name":"a"},"data":{"n0":"YQ=="}})");
+  auto config = api::object::parse(R"({"metadata":{"name":"a"},"data":{"n0":"YQ=="}})");
   const node::object_source source{
       [&](std::string_view) { return config; }, [&](std::string_view) { return config; }, {}};
   watch.lap("kubelet: admission", node::refuse(*pod, {}), node::references_of(*pod), node::tokens_needed(*pod));

@@ -19,13 +19,13 @@ struct curl_client_test : testing::Test {
                                      : r.method + " " + r.body + std::string(r.fields.find("authorization")));
   }
   http::server::handler handler() {
-    return [this](http::request r, http::responder to) { serve(r, to); };
+    return [this](const http::request& r, const http::responder& to) { serve(r, to); };
   }
   std::future<std::string> start(const std::string& url, request what = {}) {
     what.url = http::parse_url(url).value();
     const auto done = std::make_shared<std::promise<std::string>>();
-    sender->send(std::move(what), how,
-                 [done](result<response> got) { done->set_value(got ? got->body : got.error().message); });
+    sender.value().send(std::move(what), how,
+                        [done](result<response> got) { done->set_value(got ? got->body : got.error().message); });
     return done->get_future();
   }
   std::string fetch(const std::string& url, request what = {}) { return start(url, std::move(what)).get(); }
@@ -88,7 +88,7 @@ TEST_F(curl_client_test, every_request_ends) {
 }
 
 TEST_F(curl_client_test, uses_the_proxy_of_the_environment_and_hides_its_password) {
-  const http::loopback proxy([](http::request r, http::responder to) {
+  const http::loopback proxy([](const http::request& r, const http::responder& to) {
     to.respond(200, {}, std::string(r.fields.find("host")) + " " + std::string(r.fields.find("proxy-authorization")));
   });
   for (const auto* name : {"NO_PROXY", "no_proxy"})

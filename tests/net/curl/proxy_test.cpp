@@ -6,7 +6,7 @@ namespace troupe::net::curl {
 namespace {
 
 std::string way(const std::string& url, std::map<std::string, std::string> environment) {
-  auto found = proxy_for(*http::parse_url(url), [&](const char* name) { return environment[name]; });
+  auto found = proxy_for(http::parse_url(url).value(), [&](const char* name) { return environment[name]; });
   return found.empty() ? "directly" : found;
 }
 

@@ -17,7 +17,7 @@ TEST(servers, new_ones_are_in_use_before_old_ones_go) {
   EXPECT_EQ(commands.value().needed,
             (texts{"enable server " + b + "/s00000002_80", "add server " + b + "/s00000003_80 0.0.0.3:80",
                    "enable server " + b + "/s00000003_80", "disable server " + b + "/old"}));
-  EXPECT_EQ(commands->clean_up, (texts{"del server " + b + "/old", "del server " + b + "/older"}));
+  EXPECT_EQ(commands.value().clean_up, (texts{"del server " + b + "/old", "del server " + b + "/older"}));
   EXPECT_FALSE(commands_for_servers(table, "Unknown command\n"));
 }
 

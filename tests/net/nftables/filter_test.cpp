@@ -53,7 +53,7 @@ TEST(filter, rules_go_in_front_of_what_refuses_the_rest) {
 }
 
 TEST(filter, what_is_there_stays_and_what_does_nothing_goes) {
-  auto fix = [](filter_chain c) { return fix_filter({}, c, wanted); };
+  auto fix = [](const filter_chain& c) { return fix_filter({}, c, wanted); };
   EXPECT_TRUE(fix({"input", true, {ours(1, "from"), ours(2, "to")}}).empty());
   auto one = fix({"input", true, {ours(1, "from"), ours(2, "old"), ours(3, "from")}});
   EXPECT_EQ(one.added, texts{"to"});

@@ -24,11 +24,11 @@ TEST_F(owned_process, needs_a_positive_pid_and_a_proof) {
   EXPECT_FALSE(process::verified(sleeper.pid, [] { return false; }));
   auto found = process::verified(sleeper.pid, [] { return true; });
   ASSERT_TRUE(found);
-  EXPECT_FALSE(found->wait(0ms));
-  EXPECT_TRUE(found->signal(SIGKILL));
-  EXPECT_TRUE(found->wait(60s));
+  EXPECT_FALSE(found.value().wait(0ms));
+  EXPECT_TRUE(found.value().signal(SIGKILL));
+  EXPECT_TRUE(found.value().wait(60s));
   EXPECT_EQ(fatal_signal(), SIGKILL);
-  EXPECT_FALSE(found->signal(0));
+  EXPECT_FALSE(found.value().signal(0));
 }
 
 TEST_F(owned_process, a_child_is_signalled_only_until_it_is_reaped) {

@@ -9,11 +9,11 @@ namespace troupe::net::registry {
 using testing::HasSubstr;
 
 struct registry_fallback_test : testing::Test {
-  static http::server::handler responding(int status, std::string body = {}) {
-    return [=](http::request, http::responder to) { to.respond(status, {}, body); };
+  static http::server::handler responding(int status, const std::string& body = {}) {
+    return [=](const http::request&, const http::responder& to) { to.respond(status, {}, body); };
   }
-  static http::server::handler redirecting_to(const http::loopback& target, std::string query = {}) {
-    return [&target, query](http::request r, http::responder to) {
+  static http::server::handler redirecting_to(const http::loopback& target, const std::string& query = {}) {
+    return [&target, query](const http::request& r, const http::responder& to) {
       to.respond(307, {{"Location", target.url(r.path + query)}}, "moved");
     };
   }
@@ -39,7 +39,7 @@ TEST_F(registry_fallback_test, a_plain_mirror_may_redirect_to_https) {
 }
 
 TEST_F(registry_fallback_test, a_redirect_target_gets_an_anonymous_token) {
-  const http::loopback target([](http::request r, http::responder to) {
+  const http::loopback target([](const http::request& r, const http::responder& to) {
     const auto given = r.fields.find("authorization");
     const auto challenge = "Bearer realm=\"http://" + std::string(r.fields.find("host")) + "/token\"";
     EXPECT_FALSE(given.starts_with("Basic")) << r.path;
@@ -54,7 +54,7 @@ TEST_F(registry_fallback_test, a_redirect_target_gets_an_anonymous_token) {
 
 TEST_F(registry_fallback_test, throttled_requests_are_retried_on_the_same_connection) {
   std::atomic<int> requests = 0, port = 0;
-  const http::loopback origin([&](http::request r, http::responder to) {
+  const http::loopback origin([&](const http::request& r, const http::responder& to) {
     const int previous = port.exchange(r.peer->port);
     EXPECT_TRUE(previous == 0 || previous == r.peer->port);
     to.respond(++requests % 2 ? 429 : 200, {}, "content");
@@ -88,7 +88,8 @@ TEST_F(registry_fallback_test, a_rejected_head_request_leaves_the_tag_to_get) {
 }
 
 TEST_F(registry_fallback_test, redirect_loops_and_huge_manifests_fail) {
-  const http::loopback loop([](http::request r, http::responder to) { to.respond(302, {{"Location", r.path}}, ""); });
+  const http::loopback loop(
+      [](const http::request& r, const http::responder& to) { to.respond(302, {{"Location", r.path}}, ""); });
   EXPECT_EQ(manifest_at({loop.url("/v2")}), "stopped after 10 redirects");
   const http::loopback huge(responding(200, std::string(9 << 20, ' ')));
   EXPECT_THAT(manifest_at({huge.url("/v2")}).substr(0, 200), HasSubstr("too large"));

@@ -10,7 +10,7 @@ namespace {
 namespace oci = policies::oci;
 
 host at(const std::string& url, const std::string& name) {
-  host out{{.url = url}, *http::parse_url(url), *tls::context::client({.verify = false}), false};
+  host out{{.url = url}, http::parse_url(url).value(), *tls::context::client({.verify = false}), false};
   out.mirror = oci::is_mirror(out.settings, name);
   return out;
 }
@@ -22,7 +22,7 @@ struct repository_test : testing::Test {
   std::string digest = origin.add_manifest("team/web", "1", text);
 
   std::string said(const answer<document>& got) { return got ? got->digest : got.error().text; }
-  answer<document> get(login who = {}, std::vector<host> hosts = {}, std::string what = "1") {
+  answer<document> get(login who = {}, std::vector<host> hosts = {}, const std::string& what = "1") {
     if (hosts.empty()) hosts = *hosts_of(origin.address(), {});
     return repository(*oci::parse_reference(name), std::move(hosts), std::move(who)).manifest(what);
   }

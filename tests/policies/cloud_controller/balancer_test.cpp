@@ -21,7 +21,7 @@ TEST(balancer_test, finalizers_and_conditions_of_others_stay) {
   EXPECT_TRUE(needs_cleanup(*service));
   EXPECT_EQ(finalizer_patch(*service, false), document(R"({"metadata":{"resourceVersion":"7","finalizers":["a/b"]}})"));
   EXPECT_FALSE(status_patch(*service, document(R"({"ingress":[{"ip":"192.0.2.1"}],"announce":true})"), {}));
-  EXPECT_EQ(status_patch(*service, {}, {})->at("status"),
+  EXPECT_EQ(status_patch(*service, {}, {}).value().at("status"),
             json::parse(R"({"conditions":[{"type":"Theirs"}],"loadBalancer":{"ingress":null}})"));
 }
 

@@ -19,8 +19,8 @@ TEST(pod_routes_test, wrong_routes_go_before_missing_ones_come_and_those_of_othe
 
 TEST(pod_routes_test, the_condition_is_written_when_it_changes) {
   auto patch = network_patch(*node_of("{}"), true, {});
-  patch->emplace("metadata", json::object());
-  auto routed = api::object::make(*patch);
+  patch.value().emplace("metadata", json::object());
+  auto routed = api::object::make(patch.value());
   EXPECT_FALSE(network_patch(*routed, true, {}));
   EXPECT_TRUE(network_patch(*routed, false, {}));
 }

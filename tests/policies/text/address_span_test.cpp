@@ -19,15 +19,15 @@ TEST(address_span_test, prefixes_ranges_and_addresses_of_both_families) {
 }
 
 TEST(address_span_test, all_of_one_family_is_nothing_of_the_other) {
-  EXPECT_FALSE(parse_span("::/0")->contains(*parse_any_ip("10.0.0.1")));
-  auto all =
-      merged({*parse_span("::/0"), *parse_span("10.1.0.0/16"), *parse_span("fd00::/8"), *parse_span("10.0.0.0/8")});
+  EXPECT_FALSE(parse_span("::/0").value().contains(parse_any_ip("10.0.0.1").value()));
+  auto all = merged({parse_span("::/0").value(), parse_span("10.1.0.0/16").value(), parse_span("fd00::/8").value(),
+                     parse_span("10.0.0.0/8").value()});
   ASSERT_EQ(all.size(), 2u);
   EXPECT_EQ(span_text(all[0]), "10.0.0.0 10.255.255.255");
 }
 
 TEST(address_span_test, counting_carries) {
-  EXPECT_EQ(to_text(next_address(*parse_any_ip("10.0.255.255"))), "10.1.0.0");
+  EXPECT_EQ(to_text(next_address(parse_any_ip("10.0.255.255").value())), "10.1.0.0");
 }
 
 } // namespace

@@ -74,7 +74,8 @@ registry::registry(manners how, std::optional<net::tls::context> secure)
   at.sin_family = AF_INET;
   at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   socklen_t size = sizeof at;
-  ::bind(listener_.number(), reinterpret_cast<sockaddr*>(&at), size);
+  if (::bind(listener_.number(), reinterpret_cast<sockaddr*>(&at), size) != 0)
+    throw std::system_error(errno, std::generic_category(), "bind");
   ::listen(listener_.number(), 64);
   ::getsockname(listener_.number(), reinterpret_cast<sockaddr*>(&at), &size);
   port_ = ntohs(at.sin_port);
@@ -118,7 +119,7 @@ std::string registry::add_manifest(const std::string& repository, const std::str
   auto digest = digest_of(content);
   std::lock_guard guard(mutex_);
   for (auto& name : {tag, digest})
-    manifests_[repository + "/" + name] = {type, content};
+    manifests_[fmt::format("{}/{}", repository, name)] = {type, content};
   return digest;
 }
 
@@ -217,8 +218,8 @@ registry::answer registry::answer_to(const std::string& method, const std::strin
 void registry::serve(net::process::fd client) {
   peer p(std::move(client), secure_);
   if (!p.greet()) return;
-  http::h1::head_reader reader(64 * 1024);
-  char buffer[16 * 1024];
+  http::h1::head_reader reader(std::size_t{64} * 1024);
+  char buffer[std::size_t{16} * 1024];
   while (auto n = p.receive(buffer)) {
     std::string_view input(buffer, n);
     while (!input.empty()) {

@@ -12,7 +12,7 @@ namespace {
 using ::testing::HasSubstr;
 
 struct site_test : ::testing::Test {
-  std::unique_ptr<net::http::server> server = *net::http::server::start({}, [](auto r, auto to) {
+  std::unique_ptr<net::http::server> server = *net::http::server::start({}, [](const auto& r, const auto& to) {
     if (!serve(r, to)) to.respond(418, {}, std::string("not a page"));
   });
   std::shared_ptr<net::http::loop> loop = net::http::loop::start("test");

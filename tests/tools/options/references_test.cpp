@@ -37,7 +37,7 @@ std::string offered(const std::vector<std::string>& words) {
   std::ofstream(file) << bash_completion(sample())
                       << fmt::format("COMP_WORDS=(troupe '{}')\nCOMP_CWORD={}\n_troupe\necho \"${{COMPREPLY[*]}}\"\n",
                                      fmt::join(words, "' '"), words.size());
-  auto* out = popen(("bash " + file.string() + " 2>&1").c_str(), "r");
+  auto* out = popen(("bash " + file.string() + " 2>&1").c_str(), "r"); // NOLINT(bugprone-command-processor)
   std::string text;
   for (int c; (c = std::fgetc(out)) != EOF;)
     text += static_cast<char>(c);

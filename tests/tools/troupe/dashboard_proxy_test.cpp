@@ -8,7 +8,7 @@ namespace {
 
 /// An API server that tells what it was asked, the proxy, and a browser.
 struct dashboard_proxy_test : ::testing::Test {
-  std::unique_ptr<net::http::server> api = *net::http::server::start({}, [](auto r, auto to) {
+  std::unique_ptr<net::http::server> api = *net::http::server::start({}, [](const auto& r, const auto& to) {
     auto writer = to.stream(200, {{"Content-Type", "text/plain"}});
     writer.write(r.method + " " + r.path + "?" + r.query + "\n");
     writer.write("authorization " + std::string(r.fields.find("authorization")) + "\n");
@@ -19,7 +19,7 @@ struct dashboard_proxy_test : ::testing::Test {
   std::shared_ptr<net::http::client> to_api = client_of(*api);
   dashboard_proxy proxy{to_api, "/behind", {{"Authorization", "Bearer secret-token"}}, "key"};
   std::unique_ptr<net::http::server> door =
-      *net::http::server::start({}, [this](auto r, auto to) { proxy.handle(std::move(r), to); });
+      *net::http::server::start({}, [this](auto r, const auto& to) { proxy.handle(std::move(r), to); });
   std::shared_ptr<net::http::client> browser = client_of(*door);
   std::string cookie = "troupe-dashboard-" + std::to_string(door->port()) + "=key";
 

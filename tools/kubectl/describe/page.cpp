@@ -43,7 +43,7 @@ void page::annotations(int level, view metadata) {
     auto value = each.text();
     if (value.ends_with('\n')) value.pop_back();
     const bool fits = key.size() + value.size() + 2 <= line_max && !has(value, "\n");
-    lines.push_back(fits ? key + ": " + value : key + ":");
+    lines.push_back(fits ? fmt::format("{}: {}", key, value) : key + ":");
     for (const auto& part : split(fits ? "" : value, '\n'))
       lines.push_back("  " + (part.size() > line_max - 2 ? part.substr(0, line_max - 2) + "..." : part));
   }

@@ -11,7 +11,7 @@ namespace {
 
 using admission_policy::expressions;
 
-constexpr std::size_t audit_annotations_max = 20, audit_expression_bytes_max = 5 * 1024;
+constexpr std::size_t audit_annotations_max = 20, audit_expression_bytes_max = std::size_t{5} * 1024;
 
 constexpr std::string_view rule_lists[] = {"resourceRules", "excludeResourceRules"};
 

@@ -4,7 +4,7 @@
 // Shared by ConfigMap and Secret.
 namespace troupe::policies::kinds {
 
-inline constexpr std::size_t bytes_max = 1024 * 1024;
+inline constexpr std::size_t bytes_max = std::size_t{1024} * 1024;
 
 inline constexpr field_path data_at("data"), binary_at("binaryData");
 

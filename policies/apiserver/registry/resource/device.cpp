@@ -8,7 +8,7 @@ namespace troupe::policies::validation {
 namespace {
 
 constexpr std::size_t driver_characters_max = 63, pool_characters_max = 253, identifier_characters_max = 32,
-                      data_bytes_max = 10 * 1024, binding_conditions_max = 4;
+                      data_bytes_max = std::size_t{10} * 1024, binding_conditions_max = 4;
 
 void check_identifier(report& out, const field_path& at, std::string_view name) {
   if (name.size() > identifier_characters_max) out.too_long(at, identifier_characters_max);

@@ -13,7 +13,7 @@ inline void check_driver(report& out, const field_path& at, std::string_view nam
 }
 
 inline void check_parameters(report& out, const json::object* parameters) {
-  constexpr std::size_t count_max = 512, bytes_max = 256 * 1024;
+  constexpr std::size_t count_max = 512, bytes_max = std::size_t{256} * 1024;
   constexpr field_path at("parameters");
   if (!parameters) return;
   if (parameters->size() > count_max) out.too_long(at, count_max);

@@ -7,7 +7,7 @@ namespace troupe::policies::kinds {
 namespace {
 
 void check_volume_error(report& out, const field_path& at, const json::object& status, std::string_view name) {
-  constexpr std::size_t bytes_max = 1024, bytes_told = 256 * 1024;
+  constexpr std::size_t bytes_max = 1024, bytes_told = std::size_t{256} * 1024;
   auto* error = api::object_at(status, {name});
   if (!error) return;
   auto error_at = at / name;
@@ -38,7 +38,7 @@ void check_volume_attachment_update(report& out, const json::object& body, const
 }
 
 void check_volume_attachment_status(report& out, const json::object& body, const json::object&) {
-  constexpr std::size_t bytes_max = 256 * 1024;
+  constexpr std::size_t bytes_max = std::size_t{256} * 1024;
   auto* status = api::object_at(body, {"status"});
   if (!status) return;
   std::size_t bytes = 0;

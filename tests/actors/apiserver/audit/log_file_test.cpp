@@ -27,7 +27,7 @@ struct log_file_test : testing::Test {
     return found.st_mode & 0777;
   }
   fs::path folder;
-  const api::time_point now = *api::parse_time("2026-11-22T16:02:28.123Z");
+  const api::time_point now = api::parse_time("2026-11-22T16:02:28.123Z").value();
 };
 
 TEST_F(log_file_test, is_closed_to_others_even_if_it_was_there) {

@@ -1,6 +1,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "tests/support/simulated_cluster.hpp"
+#include <gmock/gmock.h>
 
 namespace troupe::actors::cluster {
 namespace {
@@ -59,8 +60,8 @@ TEST_F(type_removal, a_deleted_type_leaves_nothing_behind_and_can_come_back) {
   EXPECT_TRUE(schema.expired());
   const auto roles = ask<std::string>(dir, inspect_atom::value);
   ASSERT_TRUE(roles);
-  EXPECT_THAT(*roles, testing::HasSubstr("apiserver"));
-  EXPECT_THAT(*roles, testing::Not(testing::HasSubstr("widgets")));
+  EXPECT_THAT(roles.value(), testing::HasSubstr("apiserver"));
+  EXPECT_THAT(roles.value(), testing::Not(testing::HasSubstr("widgets")));
 
   define_and_use_widgets();
 }

@@ -34,7 +34,7 @@ protected:
   }
 
   /// Also checks whether a link accepts the message, and that the decoder rejects a truncated one.
-  caf::message transfer(caf::message sent) {
+  caf::message transfer(const caf::message& sent) {
     std::vector<char> bytes;
     caf::binary_serializer sink(all_types_, bytes);
     EXPECT_FALSE(sink(sent));

@@ -23,7 +23,7 @@ TEST(envelope, has_the_bytes_and_types_of_a_message_made_by_caf) {
   const std::type_index text_type(typeid(shared<std::string>));
   config.type_names_by_rtti.emplace(text_type, "test/text");
   caf::actor_system system(config);
-  const auto bytes_of = [&](caf::message message) {
+  const auto bytes_of = [&](const caf::message& message) {
     std::vector<char> bytes;
     caf::binary_serializer sink(system, bytes);
     EXPECT_FALSE(sink(message));

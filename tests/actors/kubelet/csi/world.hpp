@@ -26,7 +26,7 @@ struct csi_world : ::testing::Test {
   } cfg;
   caf::actor_system sys{cfg};
   caf::scheduler::test_coordinator& sched = dynamic_cast<caf::scheduler::test_coordinator&>(sys.scheduler());
-  environment_ptr env = environment::simulated(1, sys, *api::parse_time("2026-11-22T16:00:00Z"));
+  environment_ptr env = environment::simulated(1, sys, api::parse_time("2026-11-22T16:00:00Z").value());
   std::string home = (std::filesystem::temp_directory_path() / ("troupe-csi-" + std::to_string(::getpid()))).string();
   kubelet::testing::fake_cluster cluster;
   directory::directory_actor dir = sys.spawn(directory::directory);

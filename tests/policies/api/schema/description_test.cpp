@@ -7,7 +7,7 @@ namespace {
 
 TEST(description, follows_the_types_that_it_is_asked_with) {
   const description d("here:6443");
-  auto few = registry::shared_builtin();
+  const auto& few = registry::shared_builtin();
   auto more = registry::extended({{custom_resources::backups_with("{type: object}")}});
   for (auto path : {"/apis/example.com/v1", "/openapi/v3/apis/example.com/v1"}) {
     EXPECT_FALSE(d.answer(few, path, "application/json")) << path;

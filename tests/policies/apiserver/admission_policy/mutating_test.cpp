@@ -8,7 +8,7 @@ TEST(mutating_policy, merges_lists_by_their_keys_and_shows_each_mutation_the_las
       "Object{spec: Object.spec{containers: [Object.spec.containers{name: 'b', image: 'j'}]}}"}},
     {patchType: JSONPatch, jsonPatch: {expression:
       "[JSONPatch{op: 'add', path: '/spec/priority', value: size(object.spec.containers)}]"}}])"));
-  ASSERT_TRUE(said.changed) << said.refusal->message;
+  ASSERT_TRUE(said.changed) << said.refusal.value().message;
   EXPECT_EQ(api::int_at(said.changed->spec(), {"priority"}), 2);
 }
 
@@ -20,7 +20,7 @@ TEST(mutating_policy, a_failed_test_changes_nothing_and_other_failures_refuse) {
                                         last)));
   };
   EXPECT_FALSE(patched("test").changed || patched("test").refusal);
-  EXPECT_THAT(patched("add").refusal->message, HasSubstr("add operation does not apply: /spec/a/b"));
+  EXPECT_THAT(patched("add").refusal.value().message, HasSubstr("add operation does not apply: /spec/a/b"));
 }
 
 TEST(mutating_policy, refuses_a_field_that_the_type_does_not_have) {
@@ -32,7 +32,7 @@ TEST(mutating_policy, refuses_a_field_that_the_type_does_not_have) {
 TEST(mutating_policy, does_not_replace_what_is_atomic) {
   const auto said = verdict_of(bound(R"(mutations: [{applyConfiguration: {expression:
     "Object{spec: Object.spec{containers: [Object.spec.containers{name: 'a', args: ['x']}]}}"}}])"));
-  EXPECT_THAT(said.refusal->message,
+  EXPECT_THAT(said.refusal.value().message,
               HasSubstr("may not mutate atomic arrays, maps or structs: .spec.containers[0].args"));
 }
 

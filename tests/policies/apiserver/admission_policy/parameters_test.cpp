@@ -13,7 +13,7 @@ TEST(policy_parameters, are_looked_for_in_the_namespace_of_the_request_unless_on
 }
 
 TEST(policy_parameters, that_are_missing_refuse_only_where_the_binding_says_so) {
-  auto chosen = [](std::string action) {
+  auto chosen = [](const std::string& action) {
     return choose_parameters(
         bound("", "paramRef: {selector: {matchLabels: {a: b}}, parameterNotFoundAction: " + action + "}"),
         {written("{metadata: {name: other}}")});
@@ -26,9 +26,9 @@ TEST(policy_parameters, take_the_right_to_read_them_or_everything_while_the_poli
   auto& types = schema::registry::builtin();
   const auto secrets = named("p", "paramKind: {apiVersion: v1, kind: Secret}"),
              binding = named("b", "paramRef: {name: a}");
-  EXPECT_EQ(right_to_refer(secrets->body(), nullptr, types)->name, "*");
-  EXPECT_EQ(right_to_refer(binding->body(), secrets.get(), types)->resource, "secrets");
-  EXPECT_EQ(right_to_refer(binding->body(), nullptr, types)->resource, "*");
+  EXPECT_EQ(right_to_refer(secrets->body(), nullptr, types).value().name, "*");
+  EXPECT_EQ(right_to_refer(binding->body(), secrets.get(), types).value().resource, "secrets");
+  EXPECT_EQ(right_to_refer(binding->body(), nullptr, types).value().resource, "*");
   EXPECT_FALSE(right_to_refer(named("b", "")->body(), nullptr, types));
 }
 

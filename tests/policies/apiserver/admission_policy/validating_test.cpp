@@ -9,8 +9,8 @@ TEST(validating_policy, refuses_in_the_words_of_kubernetes) {
                            "failed expression: false");
   const auto own = verdict_of(bound("validations: [{expression: 'false', message: never, reason: Forbidden, "
                                     "messageExpression: object.none}]"));
-  EXPECT_EQ(own.refusal->code, 403);
-  EXPECT_THAT(own.refusal->message, testing::EndsWith(": never"));
+  EXPECT_EQ(own.refusal.value().code, 403);
+  EXPECT_THAT(own.refusal.value().message, testing::EndsWith(": never"));
 }
 
 TEST(validating_policy, warns_and_audits_where_the_binding_says_so) {
@@ -40,12 +40,13 @@ TEST(validating_policy, variables_are_fields_that_can_be_asked_for) {
 
 TEST(validating_policy, errors_go_by_the_failure_policy) {
   const std::string broken = "validations: [{expression: object.none}]";
-  EXPECT_THAT(verdict_of(bound(broken)).refusal->message, HasSubstr("resulted in error: no such key: none"));
+  EXPECT_THAT(verdict_of(bound(broken)).refusal.value().message, HasSubstr("resulted in error: no such key: none"));
   EXPECT_FALSE(verdict_of(bound(broken + ", failurePolicy: Ignore")).refusal);
   EXPECT_FALSE(verdict_of(bound(broken + ", matchConditions: [{expression: 'false'}]")).refusal);
-  EXPECT_THAT(
-      verdict_of(bound(broken, "validationActions: [Warn]"), tl::unexpected<std::string>("gone")).refusal->message,
-      HasSubstr("failed to configure binding: gone"));
+  EXPECT_THAT(verdict_of(bound(broken, "validationActions: [Warn]"), tl::unexpected<std::string>("gone"))
+                  .refusal.value()
+                  .message,
+              HasSubstr("failed to configure binding: gone"));
 }
 
 } // namespace troupe::policies::admission_policy

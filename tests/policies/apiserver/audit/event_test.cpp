@@ -21,7 +21,7 @@ event create_of_config_map(level at) {
                    R"({"metadata":{"name":"x","managedFields":[{"manager":"x"}]},"data":{"k":"v"}})",
                    {"", "v1", "ConfigMap"}});
   e.response = std::make_shared<const std::string>(R"({"kind":"ConfigMap","metadata":{"name":"x","uid":"1"}})");
-  e.received = e.now = *api::parse_time("2026-11-22T16:02:28.5Z");
+  e.received = e.now = api::parse_time("2026-11-22T16:02:28.5Z").value();
   e.annotations = {{"authorization.k8s.io/decision", "allow"}, {"authorization.k8s.io/reason", ""}};
   return e;
 }

@@ -5,7 +5,7 @@ namespace troupe::policies::flow_control {
 
 TEST(flow_classifier, sorts_requests_as_kubernetes_does_before_the_cluster_has_its_objects) {
   const classifier rules({}, {}, 245);
-  auto flow_of = [&](std::string user, std::string group, std::string resource, std::string path = {}) {
+  auto flow_of = [&](std::string user, std::string group, const std::string& resource, const std::string& path = {}) {
     return rules.classify({.who = {user, "", {group, "system:authenticated"}},
                            .verb = "get",
                            .api_group = resource == "leases" ? "coordination.k8s.io" : "",

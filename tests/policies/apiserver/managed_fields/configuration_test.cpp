@@ -9,7 +9,7 @@ namespace {
 struct configuration_test : testing::Test {
   const schema::descriptor& type = type_of("apps", "v1", "deployments");
   json::object live;
-  api::time_point now = *api::parse_time("2026-01-01T00:00:00Z");
+  api::time_point now = api::parse_time("2026-01-01T00:00:00Z").value();
 
   static json::value config(std::string_view spec, std::string_view metadata = {}) {
     return json::parse(fmt::format(

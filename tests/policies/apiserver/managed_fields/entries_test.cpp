@@ -13,7 +13,7 @@ TEST(entries, go_there_and_back) {
     {"manager":"c","operation":"Apply","apiVersion":"v1","fieldsType":"FieldsV1","fieldsV1":{"f:data":{}}}])");
   auto read = read_entries(all);
   ASSERT_TRUE(read);
-  auto back = write_entries(*read);
+  auto back = write_entries(read.value());
   std::string order;
   for (auto& entry : back)
     order += api::string_at(entry, {"manager"});

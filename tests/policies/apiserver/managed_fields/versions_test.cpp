@@ -15,7 +15,7 @@ TEST(versions, are_those_of_the_same_objects) {
                 "autoscaling/v1"};
   auto converted = rules.convert(old, "autoscaling/v2");
   ASSERT_TRUE(converted);
-  EXPECT_EQ(api::string_at(converted->at("spec").at("metrics").at(0), {"type"}), "Resource");
+  EXPECT_EQ(api::string_at(converted.value().at("spec").at("metrics").at(0), {"type"}), "Resource");
   EXPECT_FALSE(rules.convert(old, "autoscaling/v9"));
 }
 

@@ -37,7 +37,7 @@ TEST(proxy_links, are_found_in_the_attributes_of_pages) {
                   {"<img src=/x alt=/x>", "<img src=" + to + " alt=/x>"},
                   {"<!-- <a href=\"/x\"> --><b href=\"/x\"></b>", "<!-- <a href=\"/x\"> --><b href=\"/x\"></b>"},
                   {"<script src=\"/x\">if (a<b) '<a href=\"/x\">'</script><a href='/x'>",
-                   "<script src=\"" + to + "\">if (a<b) '<a href=\"/x\">'</script><a href='" + to + "'>"},
+                   fmt::format(R"(<script src="{0}">if (a<b) '<a href="/x">'</script><a href='{0}'>)", to)},
                   {"1 < 2 <br/> <input disabled src=\"/x\"/>", "1 < 2 <br/> <input disabled src=\"" + to + "\"/>"}})
     EXPECT_EQ(links.page(c.page), c.expected);
 }

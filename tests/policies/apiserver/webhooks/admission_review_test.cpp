@@ -23,15 +23,15 @@ TEST(admission_review, a_patch_changes_the_object_if_the_webhook_may) {
   const auto review = review_by(hook_with("failurePolicy: Fail"));
   EXPECT_EQ(api::string_at(api::json::parse(review.request()), {"request", "name"}), "m");
   EXPECT_EQ(review.judge(response(patch)).changed->body().at("data"), yaml("{a: b, c: d}"));
-  EXPECT_THAT(review_by(hook_with("failurePolicy: Fail", "Validating")).judge(response(patch)).refusal->message,
+  EXPECT_THAT(review_by(hook_with("failurePolicy: Fail", "Validating")).judge(response(patch)).refusal.value().message,
               testing::HasSubstr("validating webhook may not return response.patch"));
 }
 
 TEST(admission_review, a_denial_has_the_webhook_s_words_and_never_the_code_of_a_success) {
   const auto said = review_by(hook_with("failurePolicy: Ignore"))
                         .judge(response("uid: id, status: {code: 200, message: too red}, warnings: [w]"));
-  EXPECT_EQ(said.refusal->code, 400);
-  EXPECT_EQ(said.refusal->message, R"(admission webhook "a.b.c" denied the request: too red)");
+  EXPECT_EQ(said.refusal.value().code, 400);
+  EXPECT_EQ(said.refusal.value().message, R"(admission webhook "a.b.c" denied the request: too red)");
   EXPECT_THAT(said.notes.warnings, testing::ElementsAre("w"));
 }
 
@@ -42,7 +42,7 @@ TEST(admission_review, the_failure_policy_decides_where_no_fit_answer_comes) {
         answer(response("uid: id, allowed: true, patch: W10=")),
         answer(response("uid: id, allowed: true, patchType: JSONPatch"))}) {
     EXPECT_FALSE(review_by(hook_with("failurePolicy: Ignore")).judge(got).refusal);
-    EXPECT_THAT(review_by(hook_with("failurePolicy: Fail")).judge(got).refusal->message,
+    EXPECT_THAT(review_by(hook_with("failurePolicy: Fail")).judge(got).refusal.value().message,
                 testing::StartsWith(R"(Internal error occurred: failed calling webhook "a.b.c": )"));
   }
 }

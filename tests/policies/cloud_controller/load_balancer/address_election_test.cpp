@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 /// Nodes on one network, each of which wakes only when it has asked to or hears something.
 struct segment {
-  const services::any_ip address = *services::parse_any_ip("192.0.2.9");
+  const services::any_ip address = services::parse_any_ip("192.0.2.9").value();
   std::map<std::uint64_t, address_election> nodes;
   std::set<std::uint64_t> unplugged;
   instant now = instant{} + 1h;

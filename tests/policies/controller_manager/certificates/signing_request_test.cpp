@@ -39,7 +39,7 @@ struct signing_request : testing::Test {
     auto& status = w.table(signing_requests_type).find({"", "r"})->status();
     auto* failed = condition(status, "Failed");
     return failed ? std::string(api::string_at(*failed, {"message"}))
-                  : *text::decode_base64(api::string_at(status, {"certificate"}));
+                  : text::decode_base64(api::string_at(status, {"certificate"})).value();
   }
 };
 

@@ -20,7 +20,7 @@ struct devices_ledger : testing::Test {
     auto choice = all.choose(who, gpu, count);
     if (!choice) return choice.error();
     if (!*choice) return "has them";
-    auto picked = (*choice)->pick(preferred);
+    auto picked = choice->value().pick(preferred);
     all.give({who.pod, who.container, gpu, picked, {{"for", who.container}}});
     return fmt::format("{}", fmt::join(picked, " "));
   }

@@ -32,7 +32,7 @@ TEST(node_memory, containers_get_the_huge_pages_that_they_ask_for_and_no_others)
   memory.page_sizes = {2 * mebibyte, gibibyte};
   auto limits = huge_page_limits(parse_object(R"({"resources":{"limits":{"hugepages-2Mi":"4Mi"}}})"), memory);
   EXPECT_EQ(limits, (std::map<std::string, std::int64_t>{{"2MB", 4 * mebibyte}, {"1GB", 0}}));
-  EXPECT_EQ(page_size_text(64 * 1024), "64Ki");
+  EXPECT_EQ(page_size_text(std::size_t{64} * 1024), "64Ki");
 }
 
 TEST(node_memory, a_node_offers_its_huge_pages_and_the_rest_of_its_memory) {

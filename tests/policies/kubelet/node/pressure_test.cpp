@@ -82,8 +82,8 @@ TEST(pressure, new_pods_are_refused_by_what_they_would_take) {
   p.see({{signal::memory, "100Mi", "60Mi"}}, api::time_point{minutes(1)});
   auto refused = p.refuse(*sized("best-effort", 0));
   ASSERT_TRUE(refused);
-  EXPECT_EQ(refused->reason, "Evicted");
-  EXPECT_EQ(refused->message, "The node had condition: [MemoryPressure]. ");
+  EXPECT_EQ(refused.value().reason, "Evicted");
+  EXPECT_EQ(refused.value().message, "The node had condition: [MemoryPressure]. ");
   EXPECT_FALSE(p.refuse(*sized("burstable", 0, "10Mi")));
   EXPECT_FALSE(p.refuse(*api::object::parse(
       R"({"metadata":{"name":"p"},"spec":{"containers":[{"name":"c"}],"tolerations":[
@@ -106,7 +106,7 @@ TEST(pressure, who_uses_more_than_requested_goes_then_the_least_important_then_t
   EXPECT_EQ(name({honest, greedy, larger}), "larger");
   EXPECT_EQ(name({honest, critical}), "honest");
   EXPECT_EQ(name({critical}), "");
-  EXPECT_EQ(choose_victim(memory, {greedy})->message,
+  EXPECT_EQ(choose_victim(memory, {greedy}).value().message,
             "The node was low on resource: memory. Threshold quantity: 100Mi, available: 60Mi. "
             "Container c was using 50Mi, request is 10Mi, has larger consumption of memory. ");
 }

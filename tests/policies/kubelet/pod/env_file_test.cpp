@@ -7,7 +7,7 @@ namespace {
 std::string look_up(std::string_view text, std::string_view key = "K") {
   auto found = value_in_env_file(text, key);
   if (!found) return "error: " + found.error();
-  return *found ? "[" + **found + "]" : "none";
+  return *found ? "[" + found->value() + "]" : "none";
 }
 
 TEST(env_file, values_stand_in_single_quotes) {

@@ -46,7 +46,7 @@ TEST(restart_all, everything_ends_and_begins_anew) {
   EXPECT_EQ(api::string_at(told, {"reason"}), "RestartAllContainersStarted");
 
   r.containers["work"].current = ran(0, 137);
-  r.containers["work"].current->replaced = true;
+  r.containers["work"].current.value().replaced = true;
   EXPECT_TRUE(plan_pod(*job, r, noon).kills.empty());
   begin_anew(*job, r);
   r.restarted_all = noon;

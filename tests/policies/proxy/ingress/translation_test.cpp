@@ -98,9 +98,9 @@ TEST(translation, the_endpoints_of_one_ingress_are_bounded) {
   std::string ports, endpoints, paths;
   for (int i = 1; i <= 200; ++i) {
     const std::string n = std::to_string(i), comma = i == 1 ? "" : ",";
-    ports += comma + R"({"name": "p)" + n + R"(", "port": )" + n + "}";
-    endpoints += comma + R"({"addresses": ["10.0.0.)" + n + "\"]}";
-    paths += comma + R"({"path": "/)" + n + R"(", "backend": )" + to_service("web", R"("number": )" + n) + "}";
+    ports += fmt::format(R"({0}{{"name": "p{1}", "port": {1}}})", comma, n);
+    endpoints += fmt::format(R"({}{{"addresses": ["10.0.0.{}"]}})", comma, n);
+    paths += fmt::format(R"({}{{"path": "/{}", "backend": {}}})", comma, n, to_service("web", R"("number": )" + n));
   }
   auto t = translate(
       table_of({made_in(2020, "a/i", R"("rules": [{"http": {"paths": [)" + paths + "]}}]")}),

@@ -24,7 +24,7 @@ TEST(neighbours, terms_cover_the_own_namespace_unless_they_say_more) {
   EXPECT_EQ(rules->apart[1].namespaces, std::vector<std::string>{"x"});
   EXPECT_FALSE(rules->apart[1].pods.matches(parsed("{}"))) << "no selector selects nothing";
   EXPECT_TRUE(rules->apart[2].namespaces.empty());
-  EXPECT_TRUE(rules->apart[2].namespaces_labelled->selects_everything());
+  EXPECT_TRUE(rules->apart[2].namespaces_labelled.value().selects_everything());
 }
 
 TEST(neighbours, wishes_to_be_apart_weigh_less_than_nothing) {

@@ -23,7 +23,7 @@ TEST_F(volume_binding_test, a_free_volume_is_chosen_with_its_node) {
   EXPECT_EQ(place(p), "a2");
   auto choices = choose_volumes({*p, all, {}, {}}, *all.find("a2"));
   ASSERT_TRUE(choices && choices->size() == 1);
-  EXPECT_EQ(choices->front().volume->name(), "v");
+  EXPECT_EQ(choices.value().front().volume->name(), "v");
   EXPECT_FALSE(claims_bound(*p, all.storage));
 }
 

@@ -13,7 +13,7 @@ TEST(volume_zone_test, a_volume_is_used_in_its_zones) {
         {{"name", "c"}, {"namespace", "default"}, {"annotations", {{"pv.kubernetes.io/bind-completed", "yes"}}}}},
        {"spec", api::json::object{{"volumeName", "v"}}}}));
   auto p = storage_town::user("p", "c");
-  auto in_zone = [&](std::string zone) {
+  auto in_zone = [&](const std::string& zone) {
     cycle c{*p, all, {}, {}};
     return volume_zone::make().filter(c, node({.labels = R"({"topology.kubernetes.io/zone":")" + zone + "\"}"})).ok();
   };

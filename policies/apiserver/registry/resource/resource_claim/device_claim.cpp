@@ -9,7 +9,7 @@ namespace troupe::policies::validation {
 
 namespace {
 
-constexpr std::size_t entries_max = 32, alternatives_max = 8, expression_bytes_max = 10 * 1024;
+constexpr std::size_t entries_max = 32, alternatives_max = 8, expression_bytes_max = std::size_t{10} * 1024;
 
 void check_device_toleration(report& out, const field_path& at, const json::object& toleration) {
   check_name_unless_empty(out, at, toleration, "key", is_qualified_name);

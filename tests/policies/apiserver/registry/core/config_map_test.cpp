@@ -27,7 +27,7 @@ TEST(config_data, config_maps) {
 
 TEST(config_data, one_mebibyte_is_the_limit) {
   auto body = api::json::parse(R"({"metadata":{"name":"m","namespace":"default"}})").as_object();
-  api::set_at(body, {"data", "a"}, api::json::value(std::string(1024 * 1024, 'x')));
+  api::set_at(body, {"data", "a"}, api::json::value(std::string(std::size_t{1024} * 1024, 'x')));
   expect_errors(validate_create({"", "v1", "ConfigMap"}, body), {});
   api::set_at(body, {"data", "b"}, "x");
   expect_errors(validate_create({"", "v1", "ConfigMap"}, body), {": Too long: may not be more than 1048576 bytes"});
