@@ -237,6 +237,13 @@ def test_the_next_start_clears_up_after_a_killed_keeper(c):
         leaves_nothing(home, numbers)
 
 
+def test_a_start_in_another_pid_namespace_keeps_running_hosts(c):
+    with Hosts(0) as hosts:
+        keeper = [sys.executable, str(Hosts.here / "keeper.py"), os.path.dirname(hosts.home)]
+        subprocess.run(["unshare", "--pid", "--fork", "--mount-proc", *keeper], input=b"", capture_output=True, check=True)
+        expect(os.path.exists(hosts.home), "the directory of the running hosts was deleted")
+
+
 def zombie(pid):
     try:
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] == "Z"

@@ -2,12 +2,13 @@
 
 It is started by `Hosts` and gets requests as lines of JSON. The end of its input, that is of the test, makes it kill
 every host, remove their control groups and their folder. It has a single thread, so that "my parent died" means
-what it says: hosts die with it, too, if somebody kills it. What is left after that goes at the next start: folders
-carry the number of their keeper.
+what it says: hosts die with it, too, if somebody kills it. What is left after that goes at the next start: a running
+keeper holds a lock on a file in its directory.
 
 A host is the first process of a namespace of processes: whatever runs in the host ends with it, and with the last
 process go its network, its mounts and its name. Nothing of this has a name on the machine.
 """
+import fcntl
 import json
 import os
 import pathlib
@@ -15,6 +16,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 
 sys.dont_write_bytecode = True
 import kernel
@@ -152,14 +154,22 @@ def clear(home):
 
 def clear_leftovers(beside):
     """Folders of keepers that were killed: their hosts died with them, the folders did not."""
-    for folder in pathlib.Path(beside).glob("troupe-hosts-*"):
-        number = folder.name.split("-")[2]
+    # A process ID would not identify a keeper in another PID namespace, such as a second CI container.
+    for path in pathlib.Path(beside).glob("troupe-hosts-*/lock"):
         try:
-            command = pathlib.Path("/proc", number, "cmdline").read_bytes()
+            with open(path, "r+") as lock:
+                fcntl.lockf(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                clear(path.parent)
         except OSError:
-            command = b""
-        if b"keeper.py" not in command:
-            clear(folder)
+            continue
+
+
+def lock_directory(home):
+    """Returns the locked file. It gets its name only after it is locked."""
+    lock = open(os.path.join(home, "lock.new"), "w")
+    fcntl.lockf(lock, fcntl.LOCK_EX)
+    os.rename(lock.name, os.path.join(home, "lock"))
+    return lock
 
 
 def main():
@@ -169,8 +179,9 @@ def main():
     for s in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(s, signal.SIG_IGN)
     clear_leftovers(beside)
-    home = os.path.join(beside, f"troupe-hosts-{os.getpid()}")
-    os.mkdir(home, 0o755)
+    home = tempfile.mkdtemp(prefix="troupe-hosts-", dir=beside)
+    os.chmod(home, 0o755)
+    lock = lock_directory(home)
     keeper = Keeper(home)
     try:
         print(json.dumps({"home": home}), flush=True)
@@ -179,6 +190,7 @@ def main():
         pass
     finally:
         keeper.end()
+        lock.close()
 
 
 if __name__ == "__main__":
