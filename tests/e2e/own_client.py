@@ -24,7 +24,7 @@ OUTPUT_CHANGES = [
     (r'"creationTimestamp": ?null,\s*|,\s*"creationTimestamp": ?null|(?<=\{)\s*"creationTimestamp": ?null\s*(?=\})', ""),
 ]
 ROLLBACK_WARNING = re.compile(r"Warning: resource \S+ was previously managed with .*\n")  # Our wording differs.
-AGE = re.compile(r"\b(\d+m\d+s|\d+[ms])\b *")
+AGE = re.compile(r"\b(?:\d+m\d+s|\d+[ms])\b *")
 
 
 def own_client(k: Kubectl) -> Kubectl:
@@ -75,8 +75,10 @@ def is_between(before: str, output: str, after: str) -> bool:
     outputs = (before, output, after)
     if len({AGE.sub("*", each) for each in outputs}) > 1:
         return False
-    ages = (map(age_in_seconds, AGE.findall(each)) for each in outputs)
-    return all(first <= second <= third for first, second, third in zip(*ages, strict=True))
+    return all(
+        second == first if first == third else age_in_seconds(first) <= age_in_seconds(second) <= age_in_seconds(third)
+        for first, second, third in zip(*map(AGE.findall, outputs), strict=True)
+    )
 
 
 def expect_same_answers(real: Kubectl, table: str, stdin: str | None = None) -> None:

@@ -155,7 +155,7 @@ def clear(home):
 def clear_leftovers(beside):
     """Folders of keepers that were killed: their hosts died with them, the folders did not."""
     # A process ID would not identify a keeper in another PID namespace, such as a second CI container.
-    for path in pathlib.Path(beside).glob("troupe-hosts-*/lock"):
+    for path in pathlib.Path(beside).glob("troupe-host-*/lock"):
         try:
             with open(path, "r+") as lock:
                 fcntl.lockf(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -179,7 +179,7 @@ def main():
     for s in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(s, signal.SIG_IGN)
     clear_leftovers(beside)
-    home = tempfile.mkdtemp(prefix="troupe-hosts-", dir=beside)
+    home = tempfile.mkdtemp(prefix="troupe-host-", dir=beside)
     os.chmod(home, 0o755)
     lock = lock_directory(home)
     keeper = Keeper(home)
