@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/error.hpp"
 #include "actors/store/member/store.hpp"
 #include "storage/raft/fsm.hpp"
 #include <functional>
