@@ -1,6 +1,7 @@
 #include "tools/local_cluster/node.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/error_text.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/local_cluster/uplink.hpp"
@@ -57,7 +58,7 @@ node::node(const cluster_spec& spec, std::int64_t number) : spec_(spec), number_
   run_or_throw({"ip", "-n", network, "route", "replace", "default", "via", gateway_address});
   host_ = unwrap(chaos::live::first_process::boot(network, spec.node_name(number), directory));
   if (const auto bound = host_.run({.argv = {"mount", "--bind", directory + "/var-log", "/var/log"}}); !bound.ok())
-    throw command_error(bound.err);
+    throw command_error("cannot mount the node's /var/log: " + error_of(bound));
 }
 
 node::~node() {
@@ -99,7 +100,7 @@ void node::join(const node& first) {
   const bool is_control_plane = number_ <= spec_.control_planes;
   const std::string roles = is_control_plane ? "control-plane,worker" : "worker";
   const auto token = first.run({"token", "create", "--roles", roles});
-  if (!token.ok()) throw command_error(fmt::format("cannot create a join token: {}", text::trim(token.err)));
+  if (!token.ok()) throw command_error(fmt::format("cannot create a join token: {}", error_of(token)));
   const auto output = text::trim(token.out);
   start({"--roles", roles, "--join", std::string(output.substr(output.find_last_of(" \n") + 1))});
   if (is_control_plane) await_ready(); // The store adds one member at a time.

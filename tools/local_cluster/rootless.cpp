@@ -1,5 +1,6 @@
 #include "tools/local_cluster/rootless.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/process/error_text.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/node.hpp"
 #include "tools/options/command_error.hpp"
@@ -33,7 +34,7 @@ command_line checked_unshare() {
     throw command_error(fmt::format(
         "cannot create a user namespace: {}\nYour user needs 65536 IDs in /etc/subuid and /etc/subgid, and the system "
         "must allow unprivileged user namespaces. Alternatively, run this command with sudo.",
-        text::trim(trial.err)));
+        error_of(trial)));
   return unshare;
 }
 

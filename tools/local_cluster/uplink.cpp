@@ -1,4 +1,5 @@
 #include "tools/local_cluster/uplink.hpp"
+#include "net/process/error_text.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/options/command_error.hpp"
@@ -58,7 +59,7 @@ process::child start_uplink(const std::string& bridge, const std::vector<publish
 
 void run_or_throw(const std::vector<std::string>& command, std::chrono::milliseconds timeout) {
   if (const auto result = process::run({.argv = command, .limit = timeout}); !result.ok())
-    throw command_error(fmt::format("{}: {}", text::join(command, " "), text::trim(result.err)));
+    throw command_error(fmt::format("{}: {}", text::join(command, " "), error_of(result)));
 }
 
 pipe_ends make_pipe() {

@@ -1,5 +1,6 @@
 #include "tools/chaos/app/cluster.hpp"
 #include "net/http/target.hpp"
+#include "net/process/error_text.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/node.hpp"
 #include "tools/local_cluster/supervisor.hpp"
@@ -29,17 +30,6 @@ std::string kubeconfig_of_local(const std::string& name) {
 command_line troupe_command(command_line arguments) {
   arguments.insert(arguments.begin(), local_cluster::program_path());
   return arguments;
-}
-
-std::string error_of(const net::process::outcome& result) {
-  constexpr std::size_t shown_max = 1000;
-  if (result.ok()) return {};
-  const auto both = result.out + result.err;
-  const auto output = text::trim(both);
-  const auto status = result.timed_out ? "timed out" : fmt::format("exit status {}", result.code);
-  return output.empty()
-             ? status
-             : fmt::format("{}: {}", status, output.substr(output.size() - std::min(output.size(), shown_max)));
 }
 
 cleanup::cleanup(const command_line& command, std::vector<std::string> environment) {

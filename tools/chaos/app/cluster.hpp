@@ -14,8 +14,6 @@ using command_line = std::vector<std::string>;
 
 /// Returns the command line that runs this binary.
 [[nodiscard]] command_line troupe_command(command_line arguments);
-/// Describes a failed command by its status and the end of its output. The result is empty for a success.
-[[nodiscard]] std::string error_of(const net::process::outcome& result);
 
 /// Runs a command when it is destroyed, or when this process dies.
 class cleanup {

@@ -1,5 +1,6 @@
 #include "tools/chaos/app/injector.hpp"
 #include "net/http/target.hpp"
+#include "net/process/error_text.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/options/command_error.hpp"

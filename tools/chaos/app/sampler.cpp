@@ -1,5 +1,6 @@
 #include "tools/chaos/app/sampler.hpp"
 #include "net/http/target.hpp"
+#include "net/process/error_text.hpp"
 #include "policies/text/ip.hpp"
 #include "tools/chaos/app/http_prober.hpp"
 #include "tools/chaos/app/run_clock.hpp"
