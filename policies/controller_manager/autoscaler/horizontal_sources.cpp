@@ -9,6 +9,8 @@
 
 namespace troupe::policies::controllers {
 
+namespace json = boost::json;
+
 namespace {
 
 /// The Pods and External sources have a subset of the fields of the Object source.

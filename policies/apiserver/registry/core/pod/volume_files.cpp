@@ -1,5 +1,6 @@
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/apiserver/validation/metadata.hpp"
 #include <set>
 
 namespace troupe::policies::validation {
