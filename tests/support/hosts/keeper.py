@@ -2,8 +2,8 @@
 
 It is started by `Hosts` and gets requests as lines of JSON. The end of its input, that is of the test, makes it kill
 every host, remove their control groups and their folder. It has a single thread, so that "my parent died" means
-what it says: hosts die with it, too, if somebody kills it. What is left after that goes at the next start: a running
-keeper holds a lock on a file in its directory.
+what it says: the hosts also die if the keeper is killed. The next keeper removes the leftovers. It recognizes a
+running keeper by the lock on a file in that keeper's directory.
 
 A host is the first process of a namespace of processes: whatever runs in the host ends with it, and with the last
 process go its network, its mounts and its name. Nothing of this has a name on the machine.
