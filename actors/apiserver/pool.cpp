@@ -1,5 +1,6 @@
 #include "actors/apiserver/pool.hpp"
 #include "actors/apiserver/auth/authenticate.hpp"
+#include "actors/apiserver/interface/render.hpp"
 #include "actors/framework/base/burst.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"

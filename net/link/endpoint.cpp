@@ -2,6 +2,7 @@
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
 #include "policies/text/ip.hpp"
+#include <boost/asio/ip/v6_only.hpp>
 #include <fmt/format.h>
 #include <pthread.h>
 #include <spdlog/spdlog.h>

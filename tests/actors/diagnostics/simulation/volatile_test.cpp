@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/store/interface/interface.hpp"
 #include "actors/store/interface/shards.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
