@@ -191,9 +191,9 @@ std::vector<std::string> autoscaler_state::rivals_of(const look& l) const {
 void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<object_handle>, std::string>& metrics) {
   auto* e = find(l);
   if (!e) return;
-  std::vector<api::object_ptr> pods(l->pods.begin(), l->pods.end()), figures;
+  std::vector<api::object_ptr> selected(l->pods.begin(), l->pods.end()), figures;
   controllers::scaled_pods target{
-      .replicas = autoscalingv1::scale(*l->scale).spec().replicas(), .pods = pods, .metrics = {}};
+      .replicas = autoscalingv1::scale(*l->scale).spec().replicas(), .pods = selected, .metrics = {}};
   target.answers = l->answers;
   if (metrics) {
     figures.assign(metrics->begin(), metrics->end());

@@ -39,9 +39,9 @@ void kubelet_state::remove_orphan_logs() {
   self->request(ctx->config.disk, ctx->config.runtime_timeout, list_atom::value, ctx->config.logs_dir)
       .then(
           [this](const std::vector<std::string>& names) {
-            for (auto& entry : names)
-              if (auto uid = entry.substr(entry.rfind('_') + 1); !pods.contains(uid) && !is_own(uid))
-                actors::notify(ctx->config.disk, remove_atom::value, std::string(), ctx->config.logs_dir + "/" + entry);
+            for (auto& dir : names)
+              if (auto uid = dir.substr(dir.rfind('_') + 1); !pods.contains(uid) && !is_own(uid))
+                actors::notify(ctx->config.disk, remove_atom::value, std::string(), ctx->config.logs_dir + "/" + dir);
           },
           [](caf::error&) {}); // The next start tries again.
 }

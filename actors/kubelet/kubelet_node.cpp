@@ -144,10 +144,10 @@ void kubelet_state::look_at_node() {
 void kubelet_state::see(const api::json::object& status) {
   api::json::array conditions = corev1::node_status(reported).conditions().document();
   if (conditions.empty()) return;
-  for (auto& entry : conditions) {
-    const corev1::node_condition ours(entry);
+  for (auto& condition : conditions) {
+    const corev1::node_condition ours(condition);
     const auto theirs = api::find_condition(corev1::node_status(status).conditions(), ours.type());
-    if (theirs && theirs.status() != ours.status()) entry = theirs.document();
+    if (theirs && theirs.status() != ours.status()) condition = theirs.document();
   }
   corev1::node_status_editor(reported).set_conditions(conditions);
 }

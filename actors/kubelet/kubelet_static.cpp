@@ -90,16 +90,16 @@ bool kubelet_state::is_own(const std::string& uid) const {
 std::optional<apiserver::reply> kubelet_state::answer_static(const apiserver::call& c) {
   auto found = c.group.empty() && c.resource == "pods" ? statics.find({c.ns, c.name}) : statics.end();
   if (found == statics.end() || !found->second.running) return std::nullopt;
-  auto entry = pods.find(std::string(found->second.running->uid()));
+  auto known = pods.find(std::string(found->second.running->uid()));
   boost::system::error_code ec;
   auto body = c.object ? api::json::value(c.object->body()) : api::json::parse(c.body, ec);
   auto uid = corev1::pod(body).uid();
   if (uid.empty()) uid = metav1::delete_options(body).preconditions().uid().value_or("");
-  if (entry == pods.end() || uid != entry->first) return std::nullopt;
+  if (known == pods.end() || uid != known->first) return std::nullopt;
   apiserver::reply out;
   if (const auto status = corev1::pod(body).status())
-    entry->second.pod = static_pods::with_status(*entry->second.pod, status.document());
-  out.object = entry->second.pod;
+    known->second.pod = static_pods::with_status(*known->second.pod, status.document());
+  out.object = known->second.pod;
   tell_mirror(api::object_key(found->first));
   return out;
 }

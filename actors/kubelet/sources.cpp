@@ -22,7 +22,7 @@ shared<found_objects> sources_state::find(const wanted_objects& wanted) const {
   pick(config_maps, wanted.config_maps, out.config_maps);
   pick(secrets, wanted.secrets, out.secrets);
   pick(claims, wanted.claims, out.claims);
-  for (auto& [name, claim] : out.claims) {
+  for (auto& [claim_name, claim] : out.claims) {
     std::string volume(corev1::persistent_volume_claim(*claim).spec().volume_name());
     if (auto object = tables[volumes].find({"", volume})) out.volumes.emplace(volume, object);
   }

@@ -108,10 +108,10 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
         self->state.run();
       },
       [self](cancel_atom, const std::string& ns, const std::string& pod, const std::string& uid) {
-        auto& s = self->state;
-        auto found = s.reserved.find({ns, pod});
-        if (found != s.reserved.end() && found->second.pod->uid == uid)
-          s.release(found->second.pod, found->second.node, "timed out waiting for the condition");
+        auto& state = self->state;
+        auto found = state.reserved.find({ns, pod});
+        if (found != state.reserved.end() && found->second.pod->uid == uid)
+          state.release(found->second.pod, found->second.node, "timed out waiting for the condition");
       },
   };
 }

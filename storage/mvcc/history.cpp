@@ -45,20 +45,20 @@ result<history_page> state::history(const key_range& keys, revision from, bool p
   history_page page;
   page.upto = from - 1;
   auto cursor = store_->scan(revision_family, {});
-  std::size_t looked_at = 0, bytes = 0;
+  std::size_t looked_at = 0, page_bytes = 0;
   for (cursor->seek(revision_key({from, 0})); cursor->valid(); cursor->next(), ++looked_at) {
     auto at = parse_revision(cursor->key());
     if (!at) return storage_error("a revision key cannot be decoded");
     if (at->sub == 0) { // All of the revision before has been seen: a page may end here.
       page.upto = std::max(page.upto, at->main - 1);
-      if (page.events.size() >= limits.events_max || bytes >= limits.bytes_max || looked_at >= limits.scan_max)
+      if (page.events.size() >= limits.events_max || page_bytes >= limits.bytes_max || looked_at >= limits.scan_max)
         return page;
     }
     std::string key(cursor->value());
     if (!keys.contains(key)) continue;
     auto e = read_event(key, *at, prev_kv);
     if (!e) return tl::unexpected(e.error());
-    if (e->kv->value) bytes += e->kv->value->size();
+    if (e->kv->value) page_bytes += e->kv->value->size();
     page.events.push_back(std::move(*e));
   }
   if (auto ok = cursor->status(); !ok) return storage_error(ok.error().text());

@@ -96,9 +96,9 @@ void simulated_run::join_as(std::uint64_t number, const std::string& token_id, c
       net::certificates::make_signing_request(actors::simulation::key_of(report_.seed * 1'000 + number), r.name)
           .value();
   ask({"POST", "join", joining::encode(r)}, [this](const actors::join::answer& a) {
-    auto reply = a.code == 200 ? joining::decode_join_reply(a.body) : tl::make_unexpected(a.body);
-    if (!reply) return hold("members", fmt::format("a node can't join: {}", reply.error()));
-    world_.add(reply->node);
+    auto joined = a.code == 200 ? joining::decode_join_reply(a.body) : tl::make_unexpected(a.body);
+    if (!joined) return hold("members", fmt::format("a node can't join: {}", joined.error()));
+    world_.add(joined->node);
   });
 }
 

@@ -354,7 +354,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   }, *secret, seams);
   if (!cluster) return fail(s, cluster.error());
   auto& running = (*cluster)->config();
-  if (auto saved = save_instance(running); !saved) return fail(s, saved.error()); // Ports are known now.
+  if (auto written = save_instance(running); !written) return fail(s, written.error()); // Ports are known now.
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto context = publish_admin_access(running, s, *keys);
   if (!context) return fail(s, context.error());

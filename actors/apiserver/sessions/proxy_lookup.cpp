@@ -54,14 +54,15 @@ task<> proxy_session_state::resolve(routing::proxy_name asked) {
   }
 }
 
-task<object_handle> proxy_session_state::read(const char* type, const std::string& name) {
+task<object_handle> proxy_session_state::read(const char* type, const std::string& object_name) {
   const auto& cache = config.caches[type];
   if (!cache) throw status_error{api::service_unavailable(fmt::format("the cache of {} is not ready", type))};
   const auto& s = config.session;
   const auto ns = s.request.what.resource == "nodes" ? std::string() : s.request.what.ns;
-  const auto pending = self->request(cache, s.context->read_timeout, read_atom::value, ns, name, std::int64_t{-1});
+  const auto pending =
+      self->request(cache, s.context->read_timeout, read_atom::value, ns, object_name, std::int64_t{-1});
   auto found = co_await pending;
-  if (!found) throw status_error{api::not_found({"", type}, name)};
+  if (!found) throw status_error{api::not_found({"", type}, object_name)};
   co_return found;
 }
 
@@ -108,13 +109,13 @@ void proxy_session_state::answer_for_kubelet(const object_handle& node) {
   auto& s = config.session;
   if (s.exchange->request.method != "GET") return fail(policies::pipeline::method_refused());
   auto& query = s.exchange->request.query;
-  auto page = (target.empty() ? "/" : target) + (query.empty() ? "" : "?" + query);
+  auto page_target = (target.empty() ? "/" : target) + (query.empty() ? "" : "?" + query);
   constexpr auto find_timeout = caf::timespan{std::chrono::seconds(6)};
   self->request(s.directory, find_timeout, lookup_atom::value, "kubelet/" + std::string(node->name()))
       .then(
           [=, this](const caf::strong_actor_ptr& player) {
             self->request(caf::actor_cast<kubelet::kubelet_actor>(player), config.session.context->read_timeout,
-                          read_atom::value, page)
+                          read_atom::value, page_target)
                 .then(
                     [this](std::uint32_t code, const std::string& type, const std::string& text) {
                       config.session.exchange->responder.respond(static_cast<int>(code), answer_headers(type), text);

@@ -33,7 +33,7 @@ struct proxy_session_state {
   task<> find_service(const policies::routing::proxy_name& asked);
   task<> find_node(const policies::routing::proxy_name& asked);
   /// Throws `status_error` if the object does not exist.
-  task<object_handle> read(const char* type, const std::string& name);
+  task<object_handle> read(const char* type, const std::string& object_name);
   void answer_for_kubelet(const object_handle& node);
 
   // proxy_session.cpp: the exchange.

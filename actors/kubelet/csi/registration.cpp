@@ -48,10 +48,10 @@ void drivers_state::look() {
   if (!api) return; // Nobody could be told.
   // Whoever deletes a node takes its CSINode away with it, and the kubelet makes the node anew.
   if (++looks % looks_between_entries == 0)
-    for (auto& [name, d] : known)
+    for (auto& [driver_name, d] : known)
       start_steps(enter(d, [](const std::string&) {}));
-  for (auto& [name, d] : known)
-    if (auto& next = limits[name].next_check; next <= env->now()) {
+  for (auto& [driver_name, d] : known)
+    if (auto& next = limits[driver_name].next_check; next <= env->now()) {
       next = env->now() + limit_check_interval;
       start_steps(check_limit(d));
     }

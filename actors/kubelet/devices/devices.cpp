@@ -245,8 +245,8 @@ caf::result<void> manager_state::allocate(const api::object& pod, const std::vec
     if (c.kind == node::container_kind::init) who.init.emplace_back(c.name());
     who.container = c.name();
     if (c.kind == node::container_kind::ephemeral) continue;
-    for (auto [name, limit] : c.spec.resources().limits()) {
-      const std::string resource(name);
+    for (auto [resource_name, limit] : c.spec.resources().limits()) {
+      const std::string resource(resource_name);
       const auto count = limit.value();
       if (done && ledger.knows(resource)) done = allocate_one(who, resource, static_cast<std::size_t>(count));
     }

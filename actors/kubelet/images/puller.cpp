@@ -142,8 +142,8 @@ caf::result<runtime::pull_progress> puller_state::watch(const std::string& image
   return answer;
 }
 
-void puller_state::tell(std::uint64_t watcher) {
-  auto found = watchers.extract(watcher);
+void puller_state::tell(std::uint64_t watcher_id) {
+  auto found = watchers.extract(watcher_id);
   if (found.empty()) return;
   self->request(images, file_timeout, stats_atom::value, found.mapped().image)
       .then([answer = found.mapped().answer](const runtime::pull_progress& now) mutable { answer.deliver(now); },

@@ -66,7 +66,7 @@ struct puller_state {
   void pulled(const std::string& image, const runtime::image_info& info, const logins& all);
   void finish(const std::string& key, const shared<pulled_image>& result, caf::error problem);
   caf::result<runtime::pull_progress> watch(const std::string& image);
-  void tell(std::uint64_t watcher);
+  void tell(std::uint64_t watcher_id);
   void save();
 
   self_pointer self;

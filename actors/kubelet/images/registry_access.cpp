@@ -47,8 +47,8 @@ void registry_access_state::ask(const credential_provider& p, const std::string&
   c.argv.insert(c.argv.end(), p.args.begin(), p.args.end());
   for (auto** variable = ::environ; variable && *variable; ++variable)
     c.env.emplace_back(*variable);
-  for (auto& [name, value] : p.env)
-    c.env.push_back(fmt::format("{}={}", name, value));
+  for (auto& [variable, value] : p.env)
+    c.env.push_back(fmt::format("{}={}", variable, value));
   auto request = policies::node::provider_request(p, image);
   c.input = request;
   c.limit = std::chrono::minutes(1);

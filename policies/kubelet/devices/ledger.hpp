@@ -63,11 +63,11 @@ public:
   void restore(const api::json::object& checkpoint);
 
 private:
-  struct stock {
+  struct device_stock {
     id_set healthy, broken;
     std::optional<api::time_point> left; ///< since when there is no plugin
   };
-  std::map<std::string, stock, std::less<>> stocks_;
+  std::map<std::string, device_stock, std::less<>> stocks_;
   std::vector<allocation> given_;
 };
 

@@ -38,15 +38,15 @@ private:
     std::string ns, name, uid, hash;
     friend auto operator<=>(const proof&, const proof&) = default;
   };
-  struct rights {
+  struct access_rights {
     bool everybody = false;
     std::set<proof> secrets;
   };
-  struct record {
-    std::map<std::string, rights, std::less<>> names; ///< by the image's name without tag
+  struct image_record {
+    std::map<std::string, access_rights, std::less<>> names; ///< by the image's name without tag
     std::uint64_t changed = 0;
   };
-  std::map<std::string, record> images_;         ///< by id
+  std::map<std::string, image_record> images_;   ///< by id
   std::map<std::string, int, std::less<>> open_; ///< pulls that have begun, by the image's full name
   std::uint64_t changes_ = 0;
 };

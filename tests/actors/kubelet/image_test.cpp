@@ -82,9 +82,9 @@ TEST_F(pod_image, policy_always_pulls_though_the_image_is_here) {
 }
 
 TEST_F(pod_image, an_image_of_a_secret_is_not_for_pods_without_it) {
-  auto config = "eyJhdXRocyI6eyJyZWcudGVzdCI6eyJ1c2VybmFtZSI6InUiLCJwYXNzd29yZCI6InAifX19";
+  auto docker_config = "eyJhdXRocyI6eyJyZWcudGVzdCI6eyJ1c2VybmFtZSI6InUiLCJwYXNzd29yZCI6InAifX19";
   cluster.put("secrets", {{"metadata", {{"name", "pull"}, {"namespace", "default"}, {"uid", "u-pull"}}},
-                          {"data", {{".dockerconfigjson", config}}}});
+                          {"data", {{".dockerconfigjson", docker_config}}}});
   rt.passwords["reg.test/app:1"] = "p";
   start();
   auto spec = with("reg.test/app:1", "IfNotPresent");

@@ -43,8 +43,9 @@ TEST_F(restart_all, variables_come_from_files_that_containers_wrote) {
   create_pod(R"({"volumes":[{"name":"shared","emptyDir":{}}],"containers":[{"name":"app","image":"busybox","env":[
       {"name":"LISTEN","valueFrom":{"fileKeyRef":{"volumeName":"shared","path":"out.env","key":"PORT"}}}]}]})");
   ASSERT_EQ(phase(), "Running");
-  auto& env = rt.find("app")->config.env;
-  EXPECT_NE(std::find(env.begin(), env.end(), std::pair<std::string, std::string>("LISTEN", "8080")), env.end());
+  auto& variables = rt.find("app")->config.env;
+  EXPECT_NE(std::find(variables.begin(), variables.end(), std::pair<std::string, std::string>("LISTEN", "8080")),
+            variables.end());
   create_pod(R"({"volumes":[{"name":"shared","emptyDir":{}}],"containers":[{"name":"app","image":"busybox","env":[
       {"name":"LISTEN","valueFrom":{"fileKeyRef":{"volumeName":"shared","path":"none","key":"PORT"}}}]}]})",
              "other");

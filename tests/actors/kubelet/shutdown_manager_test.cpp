@@ -9,7 +9,7 @@ using ::testing::ElementsAre;
 
 struct shutdown_manager_test : world {
   struct hold : machine_hold {
-    explicit hold(bool* may) : may(may) {}
+    explicit hold(bool* flag) : may(flag) {}
     void release() override { *may = true; }
     bool* may;
   };

@@ -82,9 +82,9 @@ TEST_F(pods_test, host_ports_are_looked_after_while_there_are_any) {
   };
   sandbox("other");
   pass(10s);
-  sandbox_config config{.name = "p"};
-  config.ports = {{.container_port = 80, .host_port = 8080}};
-  tell(run_atom::value, share(std::move(config)));
+  sandbox_config with_port{.name = "p"};
+  with_port.ports = {{.container_port = 80, .host_port = 8080}};
+  tell(run_atom::value, share(std::move(with_port)));
   auto s = (*answer<shared<sandbox_status>>())->id;
   EXPECT_EQ(looks(), 0);
   pass(5s);

@@ -92,33 +92,33 @@ bool runs(const process_mark& p) {
 }
 
 tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
-  std::vector<std::string> done, wrong;
+  std::vector<std::string> cleaned, wrong;
   std::size_t ended = 0;
   for (auto& name : s.namespaces)
     if (files::exists("/run/netns/" + name) && !end_processes(name, ended))
       wrong.push_back(fmt::format("processes in {} did not exit", name));
-  if (ended > 0) done.push_back(fmt::format("{} processes", ended));
+  if (ended > 0) cleaned.push_back(fmt::format("{} processes", ended));
   std::ranges::move(remove_cgroups(s.folder), std::back_inserter(wrong));
   for (auto& mount : s.mounts) {
     std::error_code missing;
     const auto real = files::canonical(mount, missing);
     if (missing || net::owned::mount_points(real).empty()) continue;
     if (net::owned::directory(s.folder).unmount(mount.substr(s.folder.size() + 1)))
-      done.push_back("the mount " + mount);
+      cleaned.push_back("the mount " + mount);
   }
   for (auto& name : s.namespaces) {
     if (!files::exists("/run/netns/" + name)) continue;
-    if (auto gone = call({"ip", "netns", "del", name}); gone.ok()) done.push_back("the namespace " + name);
+    if (auto gone = call({"ip", "netns", "del", name}); gone.ok()) cleaned.push_back("the namespace " + name);
     else wrong.push_back(gone.err);
   }
   std::error_code error;
   if (files::exists(s.folder, error)) {
     if (auto removed = net::owned::directory(s.folder).remove_self(); !removed) wrong.push_back(removed.error());
-    else done.push_back("the directory " + s.folder);
+    else cleaned.push_back("the directory " + s.folder);
   }
   if (!wrong.empty()) return failure(fmt::format("{}", fmt::join(wrong, "; ")));
   files::remove(state_file(s.id), error);
-  return done;
+  return cleaned;
 }
 
 int keep(const std::string& file) {

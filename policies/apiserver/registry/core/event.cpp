@@ -90,9 +90,9 @@ void check_new_event_update(report& out, const json::object& body, const json::o
 }
 
 /// Core events and events.k8s.io name the same things differently; the first one that is there counts.
-std::string_view either(const json::object& body, api::path core, api::path other) {
-  auto text = string_at(body, core);
-  return text.empty() ? string_at(body, other) : text;
+std::string_view either(const json::object& body, api::path first, api::path second) {
+  auto text = string_at(body, first);
+  return text.empty() ? string_at(body, second) : text;
 }
 
 std::string first_seen(const row& r) {

@@ -83,11 +83,11 @@ TEST_F(api_endpoints_test, follow_the_living_control_plane_nodes) {
 
 TEST_F(api_endpoints_test, come_with_their_service_which_returns_when_somebody_deletes_it) {
   start({1});
-  const apiserver::resource_path services{"", "v1", "services"};
-  auto there = [&] { return call(apiserver::get(apiserver::admin(), services, {"default", "kubernetes"})).ok(); };
+  const apiserver::resource_path path{"", "v1", "services"};
+  auto there = [&] { return call(apiserver::get(apiserver::admin(), path, {"default", "kubernetes"})).ok(); };
   pass(10s);
   ASSERT_TRUE(there());
-  EXPECT_TRUE(call(apiserver::remove(apiserver::admin(), services, {"default", "kubernetes"})).ok());
+  EXPECT_TRUE(call(apiserver::remove(apiserver::admin(), path, {"default", "kubernetes"})).ok());
   EXPECT_FALSE(there());
   pass(10s);
   EXPECT_TRUE(there());

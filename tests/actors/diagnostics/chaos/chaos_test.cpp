@@ -103,8 +103,8 @@ TEST_F(chaos_test, an_api_fault_hits_its_share_of_one_users_writes) {
   order({{"order", "beginApp"},
          {"app", {{"fault", "conflict"}, {"id", "a"}, {"forMs", 1'000}, {"amount", 30}, {"target", "operator"}}}});
   const auto code_of = [&](apiserver::verb verb, const char* user, std::uint64_t random) {
-    const auto error = where->api->rejection_of({.what = verb, .who = {.name = user}}, random);
-    return error ? error->code : 200;
+    const auto rejection = where->api->rejection_of({.what = verb, .who = {.name = user}}, random);
+    return rejection ? rejection->code : 200;
   };
   EXPECT_EQ(code_of(apiserver::verb::update, "operator", 29), 409);
   EXPECT_EQ(code_of(apiserver::verb::update, "operator", 30), 200);

@@ -17,9 +17,9 @@ inline api::object_ptr named(std::string_view name, std::string_view spec) {
 inline bound_policy bound(std::string_view policy_spec, std::string_view binding_spec = "validationActions: [Deny]") {
   return {std::make_shared<const policy>(named("p", policy_spec)), named("b", binding_spec)};
 }
-inline webhooks::subject creation(std::string_view group, std::string_view plural) {
-  return {admission::operation::create, schema::registry::hold(schema::registry::shared_builtin(), group, "v1", plural),
-          "", "d", "web"};
+inline webhooks::subject creation(std::string_view api_group, std::string_view plural) {
+  return {admission::operation::create,
+          schema::registry::hold(schema::registry::shared_builtin(), api_group, "v1", plural), "", "d", "web"};
 }
 
 /// What the policy says of a new pod.

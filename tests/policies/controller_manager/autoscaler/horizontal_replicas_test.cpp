@@ -27,7 +27,7 @@ struct replicas_case {
   double tolerance = 0.1;
 };
 
-std::string time_ago(int minutes) { return api::format_time(noon() - std::chrono::minutes(minutes)); }
+std::string time_ago(int count) { return api::format_time(noon() - std::chrono::minutes(count)); }
 
 struct target_fixture {
   std::vector<api::object_ptr> pods, metrics;
