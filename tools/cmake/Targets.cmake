@@ -99,14 +99,16 @@ function(_troupe_add_ctest name timeout labels)
     "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1:suppressions=${support}/ubsan.supp;TSAN_OPTIONS=suppressions=${support}/tsan.supp")
 endfunction()
 
-# troupe_test(name [ACTORS] [DATA] [SOURCES files] [EXTRA files] LINKS targets [LABELS labels] [TIMEOUT seconds])
+# troupe_test(name [ACTORS | OPTIMIZED] [DATA] [SOURCES files] [EXTRA files] LINKS targets [LABELS labels]
+#             [TIMEOUT seconds])
 # Defines a GoogleTest program. If its tests are in several directories, ctest runs each directory in its own process.
-#   SOURCES  The default is every .cpp file below this directory that no other CMakeLists.txt covers.
-#   EXTRA    Adds helpers from other directories, by their path from the source directory.
-#   DATA     The tests read tests/data.
-#   LABELS   The default is unit.
+#   OPTIMIZED  A release build optimizes the test code too, because it takes most of the run time.
+#   SOURCES    The default is every .cpp file below this directory that no other CMakeLists.txt covers.
+#   EXTRA      Adds helpers from other directories, by their path from the source directory.
+#   DATA       The tests read tests/data.
+#   LABELS     The default is unit.
 function(troupe_test name)
-  cmake_parse_arguments(ARG "ACTORS;DATA" "TIMEOUT" "SOURCES;EXTRA;LINKS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "ACTORS;OPTIMIZED;DATA" "TIMEOUT" "SOURCES;EXTRA;LINKS;LABELS" ${ARGN})
   if(NOT ARG_SOURCES)
     _troupe_own_sources(ARG_SOURCES)
   endif()
@@ -122,6 +124,8 @@ function(troupe_test name)
   target_link_libraries(${name} PRIVATE ${ARG_LINKS} test_main)
   if(ARG_ACTORS)
     troupe_compile_as(${name} actor_test)
+  elseif(ARG_OPTIMIZED AND CMAKE_BUILD_TYPE STREQUAL "Release")
+    troupe_compile_as(${name} pure)
   else()
     troupe_compile_as(${name} pure_test)
   endif()
