@@ -152,3 +152,14 @@ function(troupe_test name)
     _troupe_add_ctest(${entry} "${ARG_TIMEOUT}" "${ARG_LABELS}" ${name} --folder=${directory})
   endforeach()
 endfunction()
+
+# troupe_nightly_test(name program FILTER pattern ENVIRONMENT variables TIMEOUT seconds [LABELS labels])
+# Runs some tests of a program from troupe_test again under the nightly label, usually with more seeds.
+function(troupe_nightly_test name program)
+  cmake_parse_arguments(ARG "" "FILTER;TIMEOUT" "ENVIRONMENT;LABELS" ${ARGN})
+  list(APPEND ARG_LABELS nightly)
+  _troupe_add_ctest(${name}_nightly ${ARG_TIMEOUT} "${ARG_LABELS}" ${program} --gtest_filter=${ARG_FILTER})
+  set_property(TEST ${name}_nightly APPEND PROPERTY ENVIRONMENT ${ARG_ENVIRONMENT})
+  # GoogleTest succeeds if the filter selects nothing.
+  set_property(TEST ${name}_nightly PROPERTY FAIL_REGULAR_EXPRESSION " 0 tests from 0 test suites ran")
+endfunction()

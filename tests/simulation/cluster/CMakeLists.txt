@@ -7,7 +7,20 @@ target_compile_definitions(simulation_scenarios_test PRIVATE
 # Simulated clusters free small things by the million, of which the C library keeps only seven of a size at hand.
 set(TROUPE_KEEP_FREED "GLIBC_TUNABLES=glibc.malloc.tcache_count=65535")
 set_tests_properties(simulation_scenarios_test PROPERTIES ENVIRONMENT ${TROUPE_KEEP_FREED})
-# The same with more and longer runs than anyone waits for.
-add_test(NAME simulation_scenarios_nightly COMMAND simulation_scenarios_test)
-set_tests_properties(simulation_scenarios_nightly PROPERTIES LABELS nightly TIMEOUT 36000
-  ENVIRONMENT "TROUPE_SEEDS=500;TROUPE_TWICE=500;${TROUPE_KEEP_FREED}")
+
+# Each scenario is a separate nightly test, so that it has its own timeout and runs in parallel with the others.
+set(seeds 500)
+set(repeated_seeds 500)
+if(TROUPE_SANITIZE)
+  set(seeds 3)
+  set(repeated_seeds 20)
+endif()
+file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tools/chaos/scenarios/*.yaml)
+foreach(scenario ${scenarios})
+  cmake_path(GET scenario STEM scenario)
+  string(REPLACE "-" "_" scenario ${scenario})
+  troupe_nightly_test(scenario_${scenario} simulation_scenarios_test FILTER all/shipped_scenario.holds/${scenario}
+    ENVIRONMENT TROUPE_SEEDS=${seeds} ${TROUPE_KEEP_FREED} TIMEOUT 36000 LABELS scenarios)
+endforeach()
+troupe_nightly_test(simulated_run simulation_scenarios_test FILTER simulated_run.*
+  ENVIRONMENT TROUPE_TWICE=${repeated_seeds} ${TROUPE_KEEP_FREED} TIMEOUT 36000 LABELS scenarios)

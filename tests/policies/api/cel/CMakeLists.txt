@@ -1,3 +1,3 @@
 troupe_test(policies_cel_test LINKS policies)
-add_test(NAME policies_cel_nightly COMMAND policies_cel_test --gtest_filter=cel_mutation.*)
-set_tests_properties(policies_cel_nightly PROPERTIES LABELS nightly TIMEOUT 3600 ENVIRONMENT "TROUPE_SEEDS=500000")
+troupe_nightly_test(policies_cel policies_cel_test FILTER cel_mutation.*
+  ENVIRONMENT TROUPE_SEEDS=500000 TIMEOUT 3600)
