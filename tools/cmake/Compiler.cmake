@@ -112,7 +112,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   _troupe_profile(actor_cold pch_actor.hpp OPTIONS ${TROUPE_COLD_OPTIONS})
 endif()
 if(TROUPE_TESTS)
-  # Test code runs once, so optimizing it costs more time than it saves.
+  # Most test code runs once, so optimizing it costs more time than it saves.
   _troupe_profile(pure_test pch_test_pure.hpp OPTIONS -O0 LINKS GTest::gmock)
   _troupe_profile(actor_test pch_test_actor.hpp OPTIONS -O0 LINKS GTest::gmock)
 endif()

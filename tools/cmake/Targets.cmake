@@ -157,6 +157,7 @@ endfunction()
 # Runs some tests of a program from troupe_test again under the nightly label, usually with more seeds.
 function(troupe_nightly_test name program)
   cmake_parse_arguments(ARG "" "FILTER;TIMEOUT" "ENVIRONMENT;LABELS" ${ARGN})
+  add_dependencies(tests_nightly ${program})
   list(APPEND ARG_LABELS nightly)
   _troupe_add_ctest(${name}_nightly ${ARG_TIMEOUT} "${ARG_LABELS}" ${program} --gtest_filter=${ARG_FILTER})
   set_property(TEST ${name}_nightly APPEND PROPERTY ENVIRONMENT ${ARG_ENVIRONMENT})

@@ -6,7 +6,7 @@ target_compile_definitions(simulation_scenarios_test PRIVATE
   TROUPE_SCENARIOS="${CMAKE_SOURCE_DIR}/tools/chaos/scenarios")
 # Simulated clusters free small things by the million, of which the C library keeps only seven of a size at hand.
 set(TROUPE_KEEP_FREED "GLIBC_TUNABLES=glibc.malloc.tcache_count=65535")
-set_tests_properties(simulation_scenarios_test PROPERTIES ENVIRONMENT ${TROUPE_KEEP_FREED})
+set_property(TEST simulation_scenarios_test APPEND PROPERTY ENVIRONMENT ${TROUPE_KEEP_FREED})
 
 # Each scenario is a separate nightly test, so that it has its own timeout and runs in parallel with the others.
 set(seeds 500)
@@ -22,5 +22,5 @@ foreach(scenario ${scenarios})
   troupe_nightly_test(scenario_${scenario} simulation_scenarios_test FILTER all/shipped_scenario.holds/${scenario}
     ENVIRONMENT TROUPE_SEEDS=${seeds} ${TROUPE_KEEP_FREED} TIMEOUT 36000 LABELS scenarios)
 endforeach()
-troupe_nightly_test(simulated_run simulation_scenarios_test FILTER simulated_run.*
+troupe_nightly_test(simulated_run simulation_scenarios_test FILTER -all/shipped_scenario.*
   ENVIRONMENT TROUPE_TWICE=${repeated_seeds} ${TROUPE_KEEP_FREED} TIMEOUT 36000 LABELS scenarios)
