@@ -130,7 +130,10 @@ void machine::resume_container(const container_record& c) {
       (program == oci::default_program && !is_json_file(state + "/state.json"))) {
     // Exec and exec probes need these files. The restart policy of the pod decides what follows.
     spdlog::warn("runtime: container_state_damaged id={}", id);
+    const auto process = running_process(c.status.pid, c.start_ticks);
     (void)signal(c, SIGKILL);
+    // The signal is asynchronous, and the caller must not find the container still running.
+    if (process) process->wait(kill_timeout);
   } else if (files::exists(state + "/exec.fifo")) {
     // The container was saved as running, but it still waits for the start command.
     (void)net::process::run({.argv = {program, "--root", root, "start", id}});

@@ -195,6 +195,7 @@ TEST_F(runtime_crash, a_kill_leaves_a_pvc_directory_complete_or_absent_and_a_ret
 TEST_F(runtime_crash, a_lost_or_truncated_state_file_leaks_nothing_and_harms_no_bystander) {
   // In the patterns, $S and $C are the IDs of the sandbox and the container.
   std::vector<std::string> damages{"truncate -s 9 run/s/$S/state.json", "rm run/c/$C/state.json",
+                                   "rm run/runc/$C/state.json",
                                    "truncate -s 9 run/boot_id data/images/index.json run/ipam/*/10.*"};
   if (is_nightly())
     for (auto* file :
