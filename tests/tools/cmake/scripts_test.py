@@ -1,5 +1,6 @@
-"""Tests the scripts that the build runs. Prints the number of tests."""
+"""Tests the scripts that the build and tests/run use. Prints the number of tests."""
 
+import json
 import pathlib
 import subprocess
 import sys
@@ -81,6 +82,14 @@ class BuildScripts(unittest.TestCase):
             "net/x/c.cpp": "static int size() { return 3; }\n",
         }
         self.assertEqual(self.units(files), [["a", "b"], ["c"]])
+
+    def test_a_crashed_binary_is_counted_beside_a_failed_case(self):
+        cases = [{"classname": "suite", "name": "good"}, {"classname": "suite", "name": "bad", "failures": [{}]}]
+        files = {
+            "test-results/reported.json": json.dumps({"testsuites": [{"testsuite": cases}]}),
+            "Testing/Temporary/LastTestsFailed.log": "1:reported\n2:crashed\n",
+        }
+        self.assertEqual(self.run_script("../../tests/support/count.py", files, ".").stdout, "1 2 suite.bad crashed\n")
 
 
 if __name__ == "__main__":
