@@ -153,13 +153,13 @@ function(troupe_test name)
   endforeach()
 endfunction()
 
-# troupe_nightly_test(name program FILTER pattern ENVIRONMENT variables TIMEOUT seconds [LABELS labels])
-# Runs some tests of a program from troupe_test again under the nightly label, usually with more seeds.
-function(troupe_nightly_test name program)
+# troupe_nightly_test(name binary FILTER pattern ENVIRONMENT variables TIMEOUT seconds [LABELS labels])
+# Runs some tests of a binary from troupe_test again under the nightly label, usually with more seeds.
+function(troupe_nightly_test name binary)
   cmake_parse_arguments(ARG "" "FILTER;TIMEOUT" "ENVIRONMENT;LABELS" ${ARGN})
-  add_dependencies(tests_nightly ${program})
+  add_dependencies(tests_nightly ${binary})
   list(APPEND ARG_LABELS nightly)
-  _troupe_add_ctest(${name}_nightly ${ARG_TIMEOUT} "${ARG_LABELS}" ${program} --gtest_filter=${ARG_FILTER})
+  _troupe_add_ctest(${name}_nightly ${ARG_TIMEOUT} "${ARG_LABELS}" ${binary} --gtest_filter=${ARG_FILTER})
   set_property(TEST ${name}_nightly APPEND PROPERTY ENVIRONMENT ${ARG_ENVIRONMENT})
   # GoogleTest succeeds if the filter selects nothing.
   set_property(TEST ${name}_nightly PROPERTY FAIL_REGULAR_EXPRESSION " 0 tests from 0 test suites ran")

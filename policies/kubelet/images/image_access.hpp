@@ -38,12 +38,12 @@ private:
     std::string ns, name, uid, hash;
     friend auto operator<=>(const proof&, const proof&) = default;
   };
-  struct access_rights {
+  struct permissions {
     bool everybody = false;
     std::set<proof> secrets;
   };
   struct image_record {
-    std::map<std::string, access_rights, std::less<>> names; ///< by the image's name without tag
+    std::map<std::string, permissions, std::less<>> names; ///< by the image's name without tag
     std::uint64_t changed = 0;
   };
   std::map<std::string, image_record> images_;   ///< by id
