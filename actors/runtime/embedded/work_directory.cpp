@@ -38,8 +38,9 @@ work_directory::~work_directory() { (void)net::owned::directory(parent_).remove(
 void work_directory::remove_abandoned(const std::string& store) {
   const auto parent = store + "/tmp";
   const auto cleaning = lock_directory(parent, LOCK_EX);
+  const auto prefix = parent + "/";
   for (auto& name : files::names(parent))
-    if (lock_directory(parent + "/" + name, LOCK_EX | LOCK_NB)) (void)net::owned::directory(parent).remove(name);
+    if (lock_directory(prefix + name, LOCK_EX | LOCK_NB)) (void)net::owned::directory(parent).remove(name);
 }
 
 } // namespace troupe::actors::runtime

@@ -29,7 +29,7 @@ struct pull_end {
 /// Fills the pipe from the registry, and checks the digest on the way.
 void download(registry::repository& from, const oci::descriptor& layer, block_pipe& to,
               std::atomic<std::uint64_t>& done) {
-  constexpr std::size_t enough = 64 * 1024; // Small pieces cost more to hand over than to wait for.
+  constexpr std::size_t enough = 64UL * 1024; // Small pieces cost more to hand over than to wait for.
   registry::blob_reader blob(from, layer.digest, layer.size);
   registry::digester sum;
   while (true) {

@@ -37,9 +37,9 @@ api::status denial(std::string_view webhook_name, const json::object& response) 
 } // namespace
 
 admission_review::admission_review(webhook_ptr hook, const subject& of, const schema::descriptor& version,
-                                   const api::object* object, const api::object* old, std::string uid)
+                                   const api::object* object, const api::object* old, const std::string& uid)
     : hook_(std::move(hook)), resource_(of.type->resource), type_(&type_of_object(of, version)),
-      request_(admission_request(of, version, object, old, std::move(uid))) {}
+      request_(admission_request(of, version, object, old, uid)) {}
 
 std::optional<verdict> admission_review::without_call(const cel::access_review& review) const {
   auto wanted = hook_->conditions().hold_for(request_, review);

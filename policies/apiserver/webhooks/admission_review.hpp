@@ -18,7 +18,7 @@ class admission_review {
 public:
   /// The objects are in `version`, and either may be null. `uid` tells the answer from others.
   admission_review(webhook_ptr hook, const subject& of, const schema::descriptor& version, const api::object* object,
-                   const api::object* old, std::string uid);
+                   const api::object* old, const std::string& uid);
 
   /// The verdict where the match conditions say that the webhook is not called.
   [[nodiscard]] std::optional<verdict> without_call(const cel::access_review& review = {}) const;

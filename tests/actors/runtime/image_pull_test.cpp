@@ -50,10 +50,9 @@ TEST_F(image_pull_test, an_image_comes_with_its_layers) {
   EXPECT_EQ(pull(), "5 layers by -1");
   EXPECT_EQ(files::names(store->layer_root()).size(), 4u);
   EXPECT_EQ(origin.count("/blobs/"), 5u) << "each of them once, and the configuration";
-  auto image = store->find(name);
-  ASSERT_TRUE(image);
-  EXPECT_TRUE(fs::exists(store->layer_root() + "/" + image_store::layer_name(image->layers[1]) + "/b"));
-  EXPECT_TRUE(store->find(image->digests.at(0)));
+  const auto image = store->find(name).value();
+  EXPECT_TRUE(fs::exists(store->layer_root() + "/" + image_store::layer_name(image.layers[1]) + "/b"));
+  EXPECT_TRUE(store->find(image.digests.at(0)));
   EXPECT_EQ(store->progress(name).total, 0u);
   // The same again costs one question.
   auto before = origin.asked().size();
