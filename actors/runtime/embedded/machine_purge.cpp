@@ -74,7 +74,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
     note(signal(c, SIGKILL));
   }
   for (auto& conmon : watchers)
-    if (!conmon.wait(kill_timeout)) conmon.signal(SIGKILL);
+    if (!conmon.wait(kill_timeout)) kill_and_wait(conmon);
   for (auto& error : in_parallel(found.containers, [this](const auto& c) { return remove_container(c); }))
     left.push_back(error);
   for (auto& error : external_.detach_orphans(true)) left.push_back("a CNI attachment: " + error);

@@ -74,14 +74,15 @@ void wait_for_plugins(const layout& where) {
   const bool any_name = !files::names(where.attachments()).empty(); // An external network has its own plugins.
   auto is_plugin = [&](const std::string& arguments) {
     const std::string_view program = arguments.c_str();
-    return any_name || program.ends_with("/bridge") || program.ends_with("/portmap");
+    return any_name || program.ends_with("/bridge") || program.ends_with("/host-local") ||
+           program.ends_with("/portmap");
   };
   for (int pid : owned::find_processes(is_plugin)) {
     auto is_ours = [&] {
       return files::read("/proc/" + std::to_string(pid) + "/environ").value_or("").find(mark) != std::string::npos;
     };
     if (auto plugin = owned::process::verified(pid, is_ours); plugin && !plugin->wait(kill_timeout))
-      plugin->signal(SIGKILL);
+      kill_and_wait(*plugin);
   }
 }
 
@@ -130,10 +131,8 @@ void machine::resume_container(const container_record& c) {
       (program == oci::default_program && !is_json_file(state + "/state.json"))) {
     // Exec and exec probes need these files. The restart policy of the pod decides what follows.
     spdlog::warn("runtime: container_state_damaged id={}", id);
-    const auto process = running_process(c.status.pid, c.start_ticks);
-    (void)signal(c, SIGKILL);
-    // The signal is asynchronous, and the caller must not find the container still running.
-    if (process) process->wait(kill_timeout);
+    if (const auto process = running_process(c.status.pid, c.start_ticks)) kill_and_wait(*process);
+    (void)signal(c, SIGKILL); // A shared PID namespace can hold more of its processes.
   } else if (files::exists(state + "/exec.fifo")) {
     // The container was saved as running, but it still waits for the start command.
     (void)net::process::run({.argv = {program, "--root", root, "start", id}});

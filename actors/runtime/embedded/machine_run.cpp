@@ -11,6 +11,7 @@
 #include <csignal>
 #include <fmt/format.h>
 #include <set>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -61,6 +62,11 @@ std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint6
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number) {
   const auto process = running_process(pid, ticks);
   return process && process->signal(number);
+}
+
+void kill_and_wait(const net::owned::process& process) {
+  process.signal(SIGKILL);
+  if (!process.wait(kill_timeout)) spdlog::warn("runtime: kill_timed_out pid={}", process.pid());
 }
 
 backend::result<container_record> machine::start_container(const container_record& c) {

@@ -246,7 +246,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
   // disk is full.
   if (files::exists(directory)) (void)save(stopped);
   if (s.pause_pid != 0 && start_ticks(s.pause_pid) == s.pause_ticks) {
-    signal_process(s.pause_pid, s.pause_ticks, SIGKILL);
+    if (const auto pause = running_process(s.pause_pid, s.pause_ticks)) kill_and_wait(*pause);
     // Also one that ended by itself is reaped here. Fails at once for a child of an earlier process.
     (void)::waitpid(static_cast<pid_t>(s.pause_pid), nullptr, 0);
   }
