@@ -1,4 +1,4 @@
-"""Adds up Google Test's JSON reports: prints passed, failed and the names of failed cases.
+"""Adds up Google Test's JSON reports: prints passed, failed and the names of failed cases and ctest entries.
 
   python3 count.py BUILD [TIMES]      appends "seconds name" of each case to the file TIMES
 """
@@ -10,7 +10,11 @@ build = pathlib.Path(sys.argv[1])
 passed, failed, names, times = 0, 0, [], []
 reported: set[str] = set()
 for report in sorted(build.glob("test-results/*.json")):
-    for suite in json.loads(report.read_text())["testsuites"]:
+    try:
+        suites = json.loads(report.read_text())["testsuites"]
+    except ValueError:  # The binary was killed while it wrote the report. It is counted below.
+        continue
+    for suite in suites:
         for case in suite["testsuite"]:
             if case.get("status") == "NOTRUN" or case.get("result") == "SKIPPED":
                 continue

@@ -101,7 +101,7 @@ endfunction()
 
 # troupe_test(name [ACTORS | OPTIMIZED] [DATA] [SOURCES files] [EXTRA files] LINKS targets [LABELS labels]
 #             [TIMEOUT seconds])
-# Defines a GoogleTest program. If its tests are in several directories, ctest runs each directory in its own process.
+# Defines a GoogleTest binary. If its tests are in several directories, ctest runs each directory in its own process.
 #   OPTIMIZED  A release build optimizes the test code too, because it takes most of the run time.
 #   SOURCES    The default is every .cpp file below this directory that no other CMakeLists.txt covers.
 #   EXTRA      Adds helpers from other directories, by their path from the source directory.

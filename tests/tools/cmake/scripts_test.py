@@ -87,9 +87,10 @@ class BuildScripts(unittest.TestCase):
         cases = [{"classname": "suite", "name": "good"}, {"classname": "suite", "name": "bad", "failures": [{}]}]
         files = {
             "test-results/reported.json": json.dumps({"testsuites": [{"testsuite": cases}]}),
-            "Testing/Temporary/LastTestsFailed.log": "1:reported\n2:crashed\n",
+            "test-results/cut.json": '{"tests',
+            "Testing/Temporary/LastTestsFailed.log": "1:reported\n2:crashed\n3:cut\n",
         }
-        self.assertEqual(self.run_script("../../tests/support/count.py", files, ".").stdout, "1 2 suite.bad crashed\n")
+        self.assertEqual(self.run_script("../../tests/support/count.py", files, ".").stdout, "1 3 suite.bad crashed cut\n")
 
 
 if __name__ == "__main__":
