@@ -1,6 +1,9 @@
 #pragma once
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include <caf/actor.hpp>
+#include <caf/actor_addr.hpp>
+#include <caf/system_messages.hpp>
 #include <exception>
 #include <string>
 #include <tl/expected.hpp>
