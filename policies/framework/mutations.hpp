@@ -23,6 +23,12 @@ enum class bug : std::uint8_t {
   ignored_membership,  ///< an installed snapshot says who the members are, and is not listened to
   unbound_token,       ///< a page of a list begins wherever its token says
   unchecked_route,     ///< a request may have a form that no resource has, and means another one then
+  skipped_events,      ///< A watch cache drops events that do not fit its window, and its watches continue.
+  unfenced_leader,     ///< The store accepts writes from an elected component whose term has ended.
+  emptied_voter,       ///< A member that has lost its store starts empty, and votes under its old ID.
+  unreadable_write,    ///< Text that is not valid UTF-8 is stored, and the caches skip the object.
+  overcommitted_node,  ///< The scheduler and the kubelet ignore a node's capacity and host ports.
+  stale_permissions,   ///< The authorizer ignores the deletion of a binding.
 };
 
 #ifdef TROUPE_MUTATIONS
