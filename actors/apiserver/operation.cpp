@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
 #include <caf/sec.hpp>
@@ -104,7 +105,11 @@ api::result<api::json::object> decode_body(const server_context& context, operat
   auto& c = *op.what;
   auto& kind = op.sub ? op.sub->kind : op.type->gvk;
   auto* type = op.sub && op.sub->type ? op.sub->type : op.type->type;
-  if (c.object) return policies::pipeline::to_stored(*op.type, schema::to_wire(c.object->body(), *type));
+  if (c.object) {
+    auto body = schema::to_wire(c.object->body(), *type);
+    api::replace_invalid_utf8(body);
+    return policies::pipeline::to_stored(*op.type, std::move(body));
+  }
   auto validation = schema::parse_field_validation(query(c, "fieldValidation"));
   if (!validation) return api::failure(validation.error());
   auto format = schema::parse_content_type(c.content_type);

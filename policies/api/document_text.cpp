@@ -1,4 +1,7 @@
 #include "policies/api/document_text.hpp"
+#include "policies/api/stored_json.hpp"
+#include "policies/framework/mutations.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -9,26 +12,37 @@ namespace {
 
 constexpr std::size_t usual_text_size = 1000;
 
+/// Writes a JSON string. As in Go, each byte that is not valid UTF-8 becomes U+FFFD.
 void append_string(std::string& out, std::string_view text) {
+  static constexpr char non_ascii = '+';
   static constexpr auto escapes = [] {
     std::array<char, 256> letters{};
     std::fill_n(letters.begin(), ' ', 'u');
+    std::fill(letters.begin() + 0x80, letters.end(), non_ascii);
     constexpr std::string_view special = "\"\\\b\f\n\r\t", written = "\"\\bfnrt";
     for (std::size_t i = 0; i < special.size(); ++i)
       letters[static_cast<unsigned char>(special[i])] = written[i];
     return letters;
   }();
+  const auto start = out.size();
   out += '"';
+  bool ascii = true;
   std::size_t done = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const auto byte = static_cast<unsigned char>(text[i]);
     if (escapes[byte] == 0) continue;
+    if (escapes[byte] == non_ascii) {
+      ascii = false;
+      continue;
+    }
     out.append(text.substr(done, i - done)).push_back('\\');
     out += escapes[byte];
     if (escapes[byte] == 'u') out += fmt::format("{:04x}", byte);
     done = i + 1;
   }
   out.append(text.substr(done)).push_back('"');
+  if (ascii || text::is_utf8(text) || active(policies::mutations::bug::unreadable_write)) return;
+  out.replace(start, out.npos, text::valid_utf8(std::string_view(out).substr(start)));
 }
 
 void append_key(std::string& out, std::string_view key) {
@@ -147,9 +161,7 @@ void unfold_managed_fields(json::object& document) {
   for (auto& entry : list->get_array()) {
     auto* fields = entry.is_object() ? entry.get_object().if_contains("fieldsV1") : nullptr;
     if (!fields || !is_folded(*fields)) continue;
-    boost::system::error_code error;
-    auto value = json::parse(fields->get_string(), error);
-    if (!error) *fields = std::move(value);
+    if (auto value = parse_stored(fields->get_string()); value.is_object()) *fields = std::move(value);
   }
 }
 

@@ -166,12 +166,6 @@ bool identical(const json::value& a, const json::value& b) noexcept {
   return a == b && (!a.is_double() || std::signbit(a.get_double()) == std::signbit(b.get_double()));
 }
 
-json::parse_options stored_parse_options() noexcept {
-  json::parse_options options;
-  options.max_depth = 128;
-  return options;
-}
-
 bool semantically_equal(const json::value& a, const json::value& b) noexcept {
   if (a.is_number() && b.is_number()) return a == b;
   if (a.kind() != b.kind()) return is_empty(a) && is_empty(b);

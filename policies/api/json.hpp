@@ -48,7 +48,4 @@ bool erase_at(json::object& root, path where) noexcept;
 /// Whether two values have the same JSON text: unlike `==`, this compares the order of members.
 [[nodiscard]] bool identical(const json::value& a, const json::value& b) noexcept;
 
-/// The options for parsing objects that the API server has stored.
-[[nodiscard]] json::parse_options stored_parse_options() noexcept;
-
 } // namespace troupe::api

@@ -1,6 +1,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/document_memory.hpp"
 #include "policies/api/document_text.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
 
@@ -73,15 +74,9 @@ object_ptr object::make(json::object body, std::int64_t revision) {
 }
 
 object_ptr object::parse(std::string_view bytes, std::int64_t revision) {
-  boost::system::error_code error;
   auto memory = std::make_unique<document_memory>(memory_of(bytes));
   const document_memory::filling here(*memory);
-  std::array<unsigned char, 4096> unfinished;
-  json::parser parser(json::storage_ptr(), stored_parse_options(), unfinished.data(), unfinished.size());
-  parser.reset(document_memory::resource());
-  parser.write(bytes, error);
-  if (error) return nullptr;
-  auto value = parser.release();
+  auto value = parse_stored(bytes, document_memory::resource());
   auto* body = value.if_object();
   return body ? std::make_shared<object>(std::move(*body), revision, std::move(memory)) : nullptr;
 }

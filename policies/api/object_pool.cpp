@@ -2,6 +2,7 @@
 #include "policies/api/document_memory.hpp"
 #include "policies/api/document_sharing.hpp"
 #include "policies/api/list_at.hpp"
+#include "policies/api/stored_json.hpp"
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -53,14 +54,8 @@ object_pool::group& object_pool::group_of(const json::object& document, std::siz
 
 object_ptr object_pool::parse(std::string_view text, std::int64_t revision) {
   std::array<unsigned char, 32 << 10> draft_buffer; // NOLINT(cppcoreguidelines-pro-type-member-init)
-  std::array<unsigned char, 4 << 10> parser_buffer; // NOLINT(cppcoreguidelines-pro-type-member-init)
   json::monotonic_resource scratch(draft_buffer.data(), draft_buffer.size());
-  json::parser parser(json::storage_ptr(), stored_parse_options(), parser_buffer.data(), parser_buffer.size());
-  parser.reset(&scratch);
-  boost::system::error_code error;
-  parser.write(text, error);
-  if (error) return nullptr;
-  auto parsed = parser.release();
+  auto parsed = parse_stored(text, &scratch);
   if (!parsed.is_object()) return nullptr;
   auto& draft = parsed.get_object();
   if (revision != 0) ensure_object(draft, {"metadata"})["resourceVersion"] = std::to_string(revision);

@@ -45,6 +45,9 @@ struct object_key {
 [[nodiscard]] std::string storage_prefix(const group_resource& type, std::string_view ns = {});
 /// The inverse of `storage_key` for a key below `storage_prefix(type)`.
 [[nodiscard]] object_key parse_storage_key(const group_resource& type, std::string_view key);
+/// Returns the name in the API for the name in a storage key. They differ only if an earlier release stored invalid
+/// UTF-8. Each such byte becomes U+FFFD, "~" and its hexadecimal value, which `storage_key` reverses.
+[[nodiscard]] std::string served_name(std::string_view stored);
 
 } // namespace troupe::api
 

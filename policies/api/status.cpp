@@ -1,4 +1,5 @@
 #include "policies/api/status.hpp"
+#include "policies/api/stored_json.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <unordered_set>
@@ -67,6 +68,7 @@ json::object status::document() const {
   if (details.retry_after_seconds > 0) d["retryAfterSeconds"] = details.retry_after_seconds;
   if (!d.empty()) out["details"] = std::move(d);
   out["code"] = code;
+  replace_invalid_utf8(out); // Errors quote paths, headers and bodies.
   return out;
 }
 

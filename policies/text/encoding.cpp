@@ -40,6 +40,33 @@ std::size_t find_invalid_utf8(std::string_view input) noexcept {
   return input.npos;
 }
 
+std::string valid_utf8(std::string_view input) {
+  std::string out;
+  for (auto at = find_invalid_utf8(input); at != input.npos; at = find_invalid_utf8(input)) {
+    out.append(input.substr(0, at)).append(replacement_character);
+    input.remove_prefix(at + 1);
+  }
+  out += input;
+  return out;
+}
+
+constexpr int continuation_bytes_max = 3;
+
+std::string_view first_bytes(std::string_view input, std::size_t size) noexcept {
+  if (input.size() <= size) return input;
+  for (int i = 0; i < continuation_bytes_max && size > 0 && is_continuation(input[size]); ++i)
+    --size;
+  return {input.data(), size};
+}
+
+std::string_view last_bytes(std::string_view input, std::size_t size) noexcept {
+  if (input.size() <= size) return input;
+  input.remove_prefix(input.size() - size);
+  for (int i = 0; i < continuation_bytes_max && !input.empty() && is_continuation(input.front()); ++i)
+    input.remove_prefix(1);
+  return input;
+}
+
 char* write_utf8(char* out, char32_t character) noexcept {
   static constexpr unsigned leads[] = {0, 0xC0, 0xE0, 0xF0};
   int more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;

@@ -12,6 +12,13 @@ constexpr bool is_continuation(char byte) noexcept { return (byte & 0xC0) == 0x8
 /// Returns the offset of the first byte that is not well-formed UTF-8 (RFC 3629), or `npos`.
 [[nodiscard]] std::size_t find_invalid_utf8(std::string_view input) noexcept;
 [[nodiscard]] inline bool is_utf8(std::string_view input) noexcept { return find_invalid_utf8(input) == input.npos; }
+/// U+FFFD, which stands for a byte that is not valid UTF-8.
+inline constexpr std::string_view replacement_character = "\xef\xbf\xbd";
+/// Replaces each invalid byte with U+FFFD, as Go's JSON encoder does.
+[[nodiscard]] std::string valid_utf8(std::string_view input);
+/// These return at most `size` bytes, and do not split a character.
+[[nodiscard]] std::string_view first_bytes(std::string_view input, std::size_t size) noexcept;
+[[nodiscard]] std::string_view last_bytes(std::string_view input, std::size_t size) noexcept;
 /// Writes one to four bytes at `out`, and returns their end.
 char* write_utf8(char* out, char32_t character) noexcept;
 void append_utf8(std::string& out, char32_t character);

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/store/interface/error.hpp"
 #include "policies/api/document_text.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
@@ -238,6 +239,10 @@ void committer::on_success(const commitment_ptr& c, std::int64_t revision) {
 
 void committer::attempt(const commitment_ptr& c) {
   auto& [op, intent, then, until] = *c;
+  if (intent.body) {
+    const auto error = api::storage_error(*intent.body, intent.before ? &intent.before->body() : nullptr);
+    if (!error.empty()) return op->fail(api::bad_request("the object cannot be stored: " + error));
+  }
   auto shard = stores_.shard_of(op->type->storage);
   for (std::size_t side = 0; side < op->also.size(); ++side)
     if (stores_.shard_of(op->also[side].type) != shard) return write_other_shard(c, side);

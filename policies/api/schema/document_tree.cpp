@@ -117,9 +117,9 @@ json::value number_to_json(std::string_view text) {
   double number = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   // JSON has no infinity: a number that no double holds becomes the largest one.
-  if (error == std::errc::result_out_of_range)
-    number = text.find("e-") == text.npos && text.find("E-") == text.npos ? 1.7976931348623157e308 : 0.0;
-  return number;
+  if (error != std::errc::result_out_of_range) return number;
+  number = text.find("e-") == text.npos && text.find("E-") == text.npos ? 1.7976931348623157e308 : 0.0;
+  return text.starts_with('-') ? -number : number;
 }
 
 json::value to_json(const node& from) {

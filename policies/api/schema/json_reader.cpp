@@ -15,7 +15,7 @@ using text::is_digit;
 class reader {
 public:
   reader(std::string_view bytes, const decode_limits& limits, document_tree& tree)
-      : at_(bytes.data()), end_(at_ + bytes.size()), limits_(limits), tree_(tree) {}
+      : at_(bytes.data()), end_(at_ + bytes.size()), limits_(limits), tree_(tree), valid_utf8_(text::is_utf8(bytes)) {}
 
   bool document() {
     skip_space();
@@ -142,8 +142,14 @@ private:
     return true;
   }
 
-  /// Reads up to the closing quote; most strings have no escape and need no copy.
   bool string(std::string_view& out) {
+    if (!string_bytes(out)) return false;
+    if (!valid_utf8_) out = tree_.copy(text::valid_utf8(out));
+    return true;
+  }
+
+  /// Reads up to the closing quote; most strings have no escape and need no copy.
+  bool string_bytes(std::string_view& out) {
     const char* first = at_;
     while (at_ != end_ && *at_ != '"' && *at_ != '\\' && static_cast<unsigned char>(*at_) >= 0x20)
       ++at_;
@@ -225,13 +231,12 @@ private:
   const char* end_;
   const decode_limits& limits_;
   document_tree& tree_;
+  bool valid_utf8_;
 };
 
 } // namespace
 
 tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
-  if (auto at = text::find_invalid_utf8(bytes); at != bytes.npos)
-    return tl::unexpected(fmt::format("invalid UTF-8 at byte {}", at));
   reader read(bytes, limits, into);
   if (!read.document()) return tl::unexpected(std::move(read.error));
   return {};

@@ -8,7 +8,7 @@
 namespace troupe::policies::schema {
 
 /// Reads one JSON text (RFC 8259) into a tree. The error is the text of Go's encoding/json:
-/// `invalid character '}' looking for beginning of object key string`. Text that is not UTF-8 is refused.
+/// `invalid character '}' looking for beginning of object key string`. Invalid UTF-8 in a string becomes U+FFFD.
 [[nodiscard]] tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits,
                                                         document_tree& into);
 

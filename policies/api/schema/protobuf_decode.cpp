@@ -9,6 +9,7 @@
 #include "policies/text/encoding.hpp"
 #include <bit>
 #include <fmt/format.h>
+#include <forward_list>
 #include <vector>
 
 namespace troupe::policies::schema {
@@ -187,10 +188,10 @@ private:
     return static_cast<std::int64_t>(raw);
   }
 
+  /// Go accepts any bytes in a string field, and replaces the invalid ones when it writes JSON.
   std::string_view text(std::string_view bytes) {
-    if (text::find_invalid_utf8(bytes) == bytes.npos) return bytes;
-    fail("proto: string field contains invalid UTF-8");
-    return "";
+    if (text::is_utf8(bytes)) return bytes;
+    return replaced_.emplace_front(text::valid_utf8(bytes));
   }
 
   /// One value; false where it stands for "unset" (an empty time).
@@ -292,6 +293,7 @@ private:
 
   const decode_limits& limits_;
   std::vector<slot> slots_;
+  std::forward_list<std::string> replaced_; ///< Owns the strings that `text` has changed.
   std::size_t values_ = 0;
 };
 

@@ -2,6 +2,7 @@
 #include "policies/api/schema/go_text.hpp"
 #include "policies/api/schema/scalar.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
@@ -104,7 +105,7 @@ std::string resolve_yaml_scalar(const std::string& text, std::string_view tag, d
   if (tag == "tag:yaml.org,2002:binary") {
     auto bytes = text::decode_base64(text);
     if (!bytes) return "yaml: !!binary value contains invalid base64 data";
-    set_text(out, *bytes, tree);
+    set_text(out, text::valid_utf8(*bytes), tree);
     return {};
   }
   const bool resolved = plain || (tag.starts_with(standard) && tag != "tag:yaml.org,2002:str");

@@ -1,19 +1,18 @@
 #include "policies/apiserver/managed_fields/manager_name.hpp"
+#include "policies/text/encoding.hpp"
 
 namespace troupe::policies::managed_fields {
 
-std::string manager_of_agent(std::string_view user_agent) {
+std::string stored_manager(std::string_view name) {
   constexpr std::size_t bytes_max = 128;
+  return std::string(text::first_bytes(text::valid_utf8(name), bytes_max));
+}
+
+std::string manager_of_agent(std::string_view user_agent) {
   std::string out;
   for (char c : user_agent.substr(0, user_agent.find('/')))
     if (static_cast<unsigned char>(c) >= 0x20 && c != 0x7f) out += c;
-  if (out.size() > bytes_max) {
-    auto end = bytes_max;
-    while (end > 0 && (static_cast<unsigned char>(out[end]) & 0xc0) == 0x80) // Not inside of a character.
-      --end;
-    out.resize(end);
-  }
-  return out.empty() ? "unknown" : out;
+  return out.empty() ? "unknown" : stored_manager(out);
 }
 
 std::string manager_of_component(std::string_view user) {

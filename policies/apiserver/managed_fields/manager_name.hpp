@@ -10,4 +10,7 @@ namespace troupe::policies::managed_fields {
 /// The part of Kubernetes that acts under this user inside the program: `system:node:n1` is a kubelet.
 [[nodiscard]] std::string manager_of_component(std::string_view user);
 
+/// Returns `name` as managed fields record it: valid UTF-8 of at most 128 bytes.
+[[nodiscard]] std::string stored_manager(std::string_view name);
+
 } // namespace troupe::policies::managed_fields

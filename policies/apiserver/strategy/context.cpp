@@ -1,4 +1,5 @@
 #include "policies/apiserver/strategy/context.hpp"
+#include "policies/text/encoding.hpp"
 
 namespace troupe::policies::strategy {
 
@@ -12,7 +13,7 @@ std::string random_suffix(const random_source& random, std::size_t size) {
 
 std::string generate_name(std::string_view base, const random_source& random) {
   constexpr std::size_t base_max = 58;
-  return std::string(base.substr(0, base_max)) + random_suffix(random);
+  return std::string(text::first_bytes(base, base_max)) + random_suffix(random);
 }
 
 std::string random_uuid(const random_source& random) {

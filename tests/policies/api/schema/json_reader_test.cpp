@@ -57,8 +57,8 @@ TEST(json_reader, explains_syntax_errors_in_gos_words) {
     EXPECT_EQ(read(c.text), "!" + std::string(c.want)) << c.text;
 }
 
-TEST(json_reader, refuses_what_is_not_utf8) {
-  EXPECT_EQ(read("\"ab\xff\""), "!invalid UTF-8 at byte 3");
+TEST(json_reader, replaces_invalid_utf8) {
+  EXPECT_EQ(read("\"ab\xff\""), "\"ab\ufffd\"");
   struct {
     std::string_view text;
     bool valid;
