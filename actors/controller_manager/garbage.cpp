@@ -4,6 +4,7 @@
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/framework/tunable.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
@@ -74,7 +75,7 @@ void garbage_state::pump() {
   pumping = true;
   auto now = self->clock().now();
   std::size_t begun = 0;
-  while (in_work < in_work_max && begun < looks_in_turn) {
+  while (in_work < tunable("garbage.workers", in_work_max) && begun < looks_in_turn) {
     auto uid = queue.take(now);
     if (!uid) break;
     ++in_work;
@@ -104,7 +105,7 @@ void garbage_state::work(const std::string& uid) {
 void garbage_state::verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns) {
   // One object can name thousands of owners, whose lookups must not crowd out the requests of other clients.
   const auto rest = std::make_shared<std::vector<controllers::owner_reference>>(std::exchange(owners, {}));
-  for (; !rest->empty() && owners.size() < lookups_max; rest->pop_back())
+  for (; !rest->empty() && owners.size() < tunable("garbage.lookups", lookups_max); rest->pop_back())
     owners.push_back(std::move(rest->back()));
   auto open = std::make_shared<std::size_t>(owners.size());
   auto failed = std::make_shared<bool>(false);

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
+#include "policies/framework/tunable.hpp"
 
 namespace troupe::actors::scheduler {
 
@@ -76,6 +77,8 @@ api::json::object describe(const scheduler_state& s) {
 
 scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, environment_ptr env,
                                          directory::directory_actor dir, scheduler_config config) {
+  config.writes_max = tunable("scheduler.writes", config.writes_max);
+  config.batch_max = tunable("scheduler.batch", config.batch_max);
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);

@@ -64,6 +64,7 @@ void simulated_run::object_changed(const std::string& key, const std::string* wa
   if (key.starts_with(pod_keys)) {
     hold("bindings", bindings_.changed(key, now));
     auto* object = document(key, now);
+    check_job_pod(object);
     hold("owners", steady_.changed(key, object));
     hold("owners", owners_.changed(key, object));
     hold("surge", sizes_.pod_changed(key, object, now_ms()));
@@ -86,6 +87,7 @@ void simulated_run::object_changed(const std::string& key, const std::string* wa
 }
 
 void simulated_run::runs(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started) {
+  check_short_pod(node, pod, started);
   if (!pod) return identities_.lost(node);
   auto name = pod->ns + "/" + pod->name;
   if (started) hold("identities", identities_.started(node, name, pod->uid));

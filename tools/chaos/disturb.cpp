@@ -25,7 +25,7 @@ fault_kind group_of(fault_kind k) {
 bool ends_once(fault_kind k) {
   auto group = group_of(k);
   return group == fault_kind::crash || group == fault_kind::pause || group == fault_kind::full_disk ||
-         group == fault_kind::skew || group == fault_kind::slow_disk;
+         group == fault_kind::skew || group == fault_kind::slow_disk || group == fault_kind::lost_store;
 }
 } // namespace
 
@@ -42,6 +42,7 @@ void simulated_run::set_fault(const fault& f, bool on) {
     const bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
     if (everywhere || placed_freely_ || f.node <= scenario_.cluster.control_plane) expect_trouble(f.for_ms);
     ++active;
+    check_caches(); // A process that stops loses its health problems.
   } else if (--active > 0 && ends_once(f.what)) {
     return; // Another fault of the same group is still active.
   }
@@ -90,6 +91,7 @@ void simulated_run::set_fault(const fault& f, bool on) {
     case fault_kind::full_disk: return world_.ail(f.node, on ? ailment::full : ailment::none);
     case fault_kind::failing_sync: return world_.ail(f.node, on ? ailment::failing_sync : ailment::none);
     case fault_kind::bit_rot: return world_.ail(f.node, on ? ailment::bit_rot : ailment::none);
+    case fault_kind::lost_store: return on ? world_.lose_store(f.node) : world_.return_store(f.node);
     case fault_kind::slow_actor: return world_.slow(f.node, f.actor, amount);
     case fault_kind::container_kill: return; // Simulated containers have no process; `run` reports this.
     case fault_kind::add_component:
@@ -109,6 +111,7 @@ void simulated_run::heal() {
     world_.skew(n, {});
     world_.ail(n, ailment::none);
     world_.hurry(n);
+    world_.return_store(n);
     world_.start(n);
   }
   for (auto id : owner_.lost) take_out(id); // The owner does not leave it so.

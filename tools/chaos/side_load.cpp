@@ -29,6 +29,21 @@ void simulated_run::prepare_side_load() {
   if (scenario_.load.types.every_ms > 0) at(begin_ms_, [this] { change_types(); });
   place_autoscalers();
   if (scenario_.load.jobs.every_ms > 0) at(begin_ms_ + scenario_.load.jobs.every_ms, [this] { burst(1); });
+  repeat(scenario_.load.bursts, &simulated_run::write_burst);
+  repeat(scenario_.load.competing_pods, &simulated_run::create_competing_pods);
+  repeat(scenario_.load.one_shot_jobs, &simulated_run::create_one_shot_job);
+  repeat(scenario_.load.revocations, &simulated_run::grant_access);
+  repeat(scenario_.load.unusual_values, &simulated_run::write_unusual_text);
+  repeat(scenario_.load.unusual_values, &simulated_run::write_subtle_change);
+}
+
+void simulated_run::repeat(policies::chaos::periodic_load load, void (simulated_run::*action)()) {
+  if (load.every_ms == 0) return;
+  // With a mean of 1 ms, the delay would always be 0 and time would not advance.
+  after_about(std::max<std::uint64_t>(load.every_ms, 2), [=, this] {
+    (this->*action)();
+    repeat(load, action);
+  });
 }
 
 /// To any server that is up; it resumes where it was.

@@ -1,5 +1,6 @@
 #include "tools/chaos/simulated_run.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
+#include "policies/framework/invariant.hpp"
 #include <chrono>
 #include <fmt/format.h>
 #include <limits>
@@ -16,10 +17,13 @@ constexpr std::uint64_t settle_ms = 500;
 constexpr std::uint64_t late_ms = 30'000;
 /// How long hosts may keep what they no longer need, once the cluster has converged.
 constexpr std::uint64_t cleanup_ms = 10'000;
+/// How long informers may lag by then. That of a deleted type stops after ten seconds.
+constexpr std::uint64_t informer_lag_ms = 15'000;
 
 simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, simulation::mutation wrong)
     : scenario_run(what, seed, "default"),
       placed_freely_(what.cluster.random_placement || chaos::changes_placement(what)),
+      limits_(what.cluster.tiny_limits ? std::make_unique<chaos::tiny_limits>(seed) : nullptr),
       world_({.seed = seed, .shape = {what.cluster.control_plane, what.cluster.workers}, .wrong = wrong,
               .pods = [this](auto node, auto* pod, bool started) { runs(node, pod, started); },
               .registrar = what.load.owner.every_ms > 0 || placed_freely_,
@@ -36,6 +40,8 @@ std::uint64_t simulated_run::now_ms() const {
 }
 
 void simulated_run::step() {
+  if (const auto violation = violation_record::take()) violated(*violation);
+  if (now_ms() % 1'000 == 0) check_caches();
   attend();
   run_due_timers();
   work();
@@ -87,6 +93,7 @@ void simulated_run::summarize() {
   report_.terms = leaders_.terms();
   report_.revisions = history_.all().empty() ? 0 : static_cast<std::uint64_t>(history_.all().back().at);
   report_.connections = world_.wires().connections();
+  if (limits_) report_.limits = limits_->lowered();
 }
 
 report simulated_run::run() {
@@ -122,14 +129,22 @@ report simulated_run::run() {
     hold("convergence", "the cluster did not converge after the last fault: " + waiting());
   if (chaos::checks(scenario_, "placement") && !go_on([this] { return misplaced().empty(); }, cleanup_ms))
     hold("placement", misplaced());
+  if (chaos::checks(scenario_, "informers") && !go_on([this] { return outdated_informer().empty(); }, informer_lag_ms))
+    hold("informers", outdated_informer());
   for (std::size_t n = 0; n < watchers_.size(); ++n) follow(n); // Their servers may have ended.
   go_on([] { return false; }, settle_ms);
+  check_caches();
   if (interrupted()) report_.unproven.push_back(fmt::format("the run was interrupted at {} ms", now_ms()));
   else if (report_.violation.empty()) verify();
   if (!world_.stuck().empty()) violated(world_.stuck());
   summarize();
   report_.real_seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - real).count();
-  return report_;
+  // The shutdown fails the open requests, which the report must not count. Its violations still belong to this run.
+  auto result = report_;
+  world_.shut_down();
+  if (const auto violation = violation_record::take(); violation && result.violation.empty())
+    result.violation = "during shutdown: " + *violation;
+  return result;
 }
 
 } // namespace troupe::tools::chaos

@@ -6,6 +6,8 @@
 #include "actors/framework/api_client/client.hpp"
 #include "policies/diagnostics/chaos/history.hpp"
 #include "policies/diagnostics/chaos/objects.hpp"
+#include "policies/diagnostics/chaos/pod_effects.hpp"
+#include "policies/diagnostics/chaos/tiny_limits.hpp"
 #include "policies/text/ip.hpp"
 #include "tools/chaos/scenario_run.hpp"
 
@@ -78,13 +80,37 @@ private:
   void scale_by_hand(const std::string& name);
   void autoscalers_waiting(std::vector<std::string>& out) const;
   /// Asks some API server until it has answered without an error of its own.
-  void insist(actors::apiserver::call_ptr what, std::function<void(const reply&)> then = {});
+  void send_with_retries(const actors::apiserver::call_ptr& what, const std::function<void(const reply&)>& then);
+  /// The same for a valid request, whose rejection is a violation.
+  void insist(const actors::apiserver::call_ptr& what, std::function<void(const reply&)> then = {});
+  /// Schedules a client's next step. The run does not end before it.
+  void continue_after(std::uint64_t delay_ms, std::function<void()> action);
+  void repeat(policies::chaos::periodic_load load, void (simulated_run::*action)());
   void create_object(const actors::apiserver::resource_path& type, json::object object,
                      std::function<void(const reply&)> then = {});
   void patch_spec(const actors::apiserver::resource_path& type, const std::string& name, json::object spec,
                   std::function<void(const reply&)> then = {});
   void delete_object(const actors::apiserver::resource_path& type, const api::object_key& key);
   actors::simulation::host* server();
+
+  // cache_checks.cpp
+  void check_caches();
+  [[nodiscard]] std::string outdated_informer() const;
+  void write_burst();
+  // short_pods.cpp
+  void create_one_shot_job();
+  void create_competing_pods();
+  void check_job_pod(const json::object* object);
+  void check_short_pod(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started);
+  [[nodiscard]] std::int64_t allocatable_milli_cpu(std::uint64_t node) const;
+  // revocations.cpp
+  void grant_access();
+  void expect_denial(const std::string& user, std::uint64_t node);
+  // unusual_values.cpp
+  void write_unusual_text();
+  void write_subtle_change();
+  void read_back(const actors::apiserver::resource_path& type, const std::string& name, std::string_view pointer,
+                 const json::value& expected);
 
   // owner.cpp: who comes to the control plane, and who goes
   void command();
@@ -140,6 +166,10 @@ private:
   policies::chaos::token_record tokens_seen_;
   policies::chaos::handwritten_record handwritten_;
   policies::chaos::steady_record steady_;
+  policies::chaos::job_run_record job_runs_;
+  policies::chaos::capacity_record capacities_;
+  std::map<std::string, policies::chaos::pod_demand> demands_; ///< By the name of the pod
+  std::map<std::pair<std::uint64_t, api::group_resource>, std::int64_t> informers_checked_; ///< The last revisions
   std::map<std::pair<policies::chaos::fault_kind, std::uint64_t>, int> under_way_; ///< faults by kind and node
   std::uint64_t steady_ms_ = 0;  ///< the control plane has been well since then, or will be
   std::uint64_t contents_ = 0;   ///< checksum of the history
@@ -158,6 +188,7 @@ private:
     std::uint32_t wanted = 3;
     std::uint32_t under_way = 0;          ///< commands
   } owner_;
+  std::unique_ptr<policies::chaos::tiny_limits> limits_; ///< Null if the scenario keeps the default limits
   actors::simulation::world world_;  ///< last: its end calls back into the above
 };
 

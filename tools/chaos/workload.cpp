@@ -28,23 +28,32 @@ actors::simulation::host* simulated_run::server() {
   return up.empty() ? nullptr : up[chance_.below(up.size())];
 }
 
-void simulated_run::insist(apiserver::call_ptr what, std::function<void(const reply&)> then) {
+void simulated_run::continue_after(std::uint64_t delay_ms, std::function<void()> action) {
   ++insisting_;
-  auto again = [=, this] {
-    in_any_case_at(now_ms() + 500, [=, this] {
-      --insisting_;
-      insist(what, then);
-    });
-  };
+  in_any_case_at(now_ms() + delay_ms, [this, action = std::move(action)] {
+    --insisting_;
+    action();
+  });
+}
+
+void simulated_run::send_with_retries(const apiserver::call_ptr& what, const std::function<void(const reply&)>& then) {
+  auto again = [=, this] { continue_after(500, [=, this] { send_with_retries(what, then); }); };
   auto* h = server();
   if (!h) return again();
+  ++insisting_;
   h->call(what, call_limit, [=, this](const reply* r) {
-    if (!r || r->code >= 500 || r->code == 429) return again();
     --insisting_;
+    if (!r || r->code >= 500 || r->code == 429) return again();
+    then(*r);
+  });
+}
+
+void simulated_run::insist(const apiserver::call_ptr& what, std::function<void(const reply&)> then) {
+  send_with_retries(what, [this, then = std::move(then)](const reply& r) {
     // What is there, or gone, is what was wanted; a type that is going takes no more objects.
-    if (!r->ok() && r->code != 409 && r->code != 404 && !r->message().ends_with("definition is terminating"))
-      violated(fmt::format("a valid request was rejected with {}: {}", r->code, r->message()));
-    if (then) then(*r);
+    if (!r.ok() && r.code != 409 && r.code != 404 && !r.message().ends_with("definition is terminating"))
+      violated(fmt::format("a valid request was rejected with {}: {}", r.code, r.message()));
+    if (then) then(r);
   });
 }
 

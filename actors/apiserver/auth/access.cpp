@@ -1,4 +1,5 @@
 #include "actors/apiserver/auth/access.hpp"
+#include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <set>
 
@@ -23,7 +24,7 @@ void access_view::apply(const informer::update& update) {
   for (auto& c : update.changes) {
     if (c.after)
       roles.put(update.type.resource, *c.after);
-    else if (c.before)
+    else if (c.before && !active(policies::mutations::bug::stale_permissions))
       roles.erase(update.type.resource, c.before->key());
   }
   known.insert(update.type);

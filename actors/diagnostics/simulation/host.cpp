@@ -8,6 +8,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/io/middleman.hpp>
@@ -72,7 +73,8 @@ apiserver::context_ptr context_of(const environment_ptr& env, const cluster::clu
     .metrics = nullptr,
     .removed = nullptr,
     .audit = nullptr,
-    .cipher = std::make_shared<const storage::encryption::cipher>("simulated")});
+    .cipher = std::make_shared<const storage::encryption::cipher>("simulated"),
+    .waiting_max = tunable("apiserver.waiting_requests", apiserver::server_context{}.waiting_max, 16)});
 }
 
 } // namespace

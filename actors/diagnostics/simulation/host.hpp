@@ -51,6 +51,7 @@ public:
   [[nodiscard]] std::uint64_t id() const noexcept { return config_.cluster.node_id; }
   [[nodiscard]] const std::string& name() const noexcept { return config_.cluster.node_name; }
   [[nodiscard]] bool control_plane() const noexcept { return config_.cluster.control_plane; }
+  [[nodiscard]] bool runs(cluster::component c) const { return config_.cluster.runs(c); }
   /// Returns the last report of the host's placement actor. Its generation is 0 before the first.
   [[nodiscard]] const policies::cluster::placement& applied() const noexcept { return applied_; }
   /// Returns the names of the actors that are alive.

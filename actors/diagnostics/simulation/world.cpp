@@ -1,6 +1,8 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/store/interface/interface.hpp"
+#include "policies/framework/tunable.hpp"
+#include "policies/store/interface/saved_state.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
@@ -78,7 +80,9 @@ world::world(const settings& how)
   for (auto& [id, n] : nodes_) start(id);
 }
 
-world::~world() {
+world::~world() { shut_down(); }
+
+void world::shut_down() {
   for (auto& [id, n] : nodes_) n.process = nullptr;
 }
 
@@ -88,13 +92,23 @@ store::store_config world::store_of(std::uint64_t id) const {
   c.join = !nodes_.at(id).config.founder;
   c.patience = seconds(2);
   // Small bounds, so that runs of minutes meet what others meet in days.
-  c.page_events_max = 16;
-  c.flush_entries = 100;
-  c.trim_entries = 20;
-  c.keep_entries = 20;
-  c.log_cache_bytes = 4'096;
+  c.page_events_max = tunable("store.page_events", 16U, 2);
+  c.flush_entries = tunable("store.flush_entries", 100U, 4);
+  c.trim_entries = tunable("store.trim_entries", 20U);
+  c.keep_entries = tunable("store.keep_entries", 20U, 4);
+  c.log_cache_bytes = tunable("store.log_cache_bytes", 4'096U, 64);
+  c.waiting_max = tunable("store.waiting_requests", c.waiting_max, 8);
+  c.subscriber_lag_max = tunable("store.subscriber_lag", c.subscriber_lag_max, 16);
+  // The checks need one member to report each revision before it is compacted.
+  c.history_revisions_max = tunable("store.history_revisions", c.history_revisions_max, 128);
+  c.compact_interval = seconds(tunable("store.compact_seconds", c.compact_interval.count()));
   c.history_window = seconds(30);
   return c;
+}
+
+store::shard_files* world::files(std::uint64_t id) const {
+  const auto& n = nodes_.at(id);
+  return (n.disk ? n.disk : n.lost_disk)->files().get();
 }
 
 host* world::any_control_plane() const {
@@ -140,6 +154,7 @@ void world::purge(std::uint64_t id, bool silent) {
   auto& n = nodes_.at(id);
   n.gone = true;
   n.disk = nullptr;
+  n.lost_disk = nullptr;
 }
 
 void world::start(std::uint64_t id) {
@@ -150,6 +165,9 @@ void world::start(std::uint64_t id) {
     n.restart = now_ + restart_delay;
     return;
   }
+  using policies::cluster::action_for, policies::cluster::replica_action;
+  if (n.lost_disk && action_for({.created_before = true, .present = false}) == replica_action::reject) return;
+  n.lost_disk = nullptr;
   adopt_placement(id);
   if (!n.config.runs(cluster::component::store)) {
     // If the node gets the store again, it joins with an empty member.
@@ -179,6 +197,22 @@ void world::start(std::uint64_t id) {
 
 void world::ail(std::uint64_t id, ailment a) {
   if (auto& n = nodes_.at(id); n.disk) n.disk->ail(a);
+}
+
+void world::lose_store(std::uint64_t id) {
+  auto& n = nodes_.at(id);
+  if (!n.disk) return;
+  crash(id, false);
+  n.disk->ail(ailment::none);
+  n.lost_disk = std::move(n.disk);
+  start(id);
+}
+
+void world::return_store(std::uint64_t id) {
+  auto& n = nodes_.at(id);
+  if (!n.lost_disk) return;
+  n.disk = std::move(n.lost_disk);
+  start(id);
 }
 
 void world::slow(std::uint64_t id, const std::string& actor, moment each) {

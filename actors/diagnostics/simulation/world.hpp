@@ -44,6 +44,9 @@ public:
   world(const world&) = delete;
   world& operator=(const world&) = delete;
 
+  /// Kills all processes.
+  void shut_down();
+
   /// Lets time pass, in steps of a millisecond. Those in which nothing would happen are left out.
   void pass(moment duration);
   /// Until the condition holds, asked every 10 ms; false if it does not within the limit.
@@ -74,7 +77,8 @@ public:
   [[nodiscard]] host* any_control_plane() const;
   /// Counts the starts of a node: what was asked of an earlier life is never answered.
   [[nodiscard]] std::uint64_t life(std::uint64_t node) const { return nodes_.at(node).life; }
-  [[nodiscard]] store::shard_files* files(std::uint64_t node) const { return nodes_.at(node).disk->files().get(); }
+  /// The node must be one of `masters`.
+  [[nodiscard]] store::shard_files* files(std::uint64_t node) const;
 
   /// The volumes on a node.
   [[nodiscard]] const std::set<std::string>& volumes(std::uint64_t node) const { return *nodes_.at(node).volumes; }
@@ -87,6 +91,10 @@ public:
   /// Of a node with the store. A process whose disk fails ends, and is started again every five seconds; with a disk
   /// that can't be read, it does not even start.
   void ail(std::uint64_t node, ailment a);
+  /// Restarts the node without its store, as if the volume had not been mounted.
+  void lose_store(std::uint64_t node);
+  /// Gives the store back, unless the node has created a new one.
+  void return_store(std::uint64_t node);
   /// Actors of that name need so long for each message; 0: no longer.
   void slow(std::uint64_t node, const std::string& actor, moment each);
   /// Nothing of that node is slow any more.
@@ -107,6 +115,7 @@ private:
     roster_file roster;
     cluster::component_set certified;          ///< The trusted components that its certificate and keys allow
     std::unique_ptr<member_disk> disk;         ///< of a node with the store
+    std::unique_ptr<member_disk> lost_disk;    ///< Set instead of `disk` while the store is missing
     kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
     std::shared_ptr<kubelet::state_disk> offline_state = std::make_shared<kubelet::memory_state_disk>();
     std::unique_ptr<host> process;             ///< null: down

@@ -3,6 +3,7 @@
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
@@ -106,7 +107,7 @@ void controller_state::pump() {
   if (pumping || !synced() || !api) return;
   pumping = true;
   std::size_t begun = 0;
-  while (jobs.size() < what.in_work_max && begun < plans_in_turn) {
+  while (jobs.size() < tunable("controller.workers", what.in_work_max) && begun < plans_in_turn) {
     auto key = queue.take(self->clock().now());
     if (!key) break;
     if (auto since = added.extract(*key)) {

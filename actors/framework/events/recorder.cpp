@@ -4,6 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/framework/tunable.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::events {
@@ -26,7 +27,7 @@ void recorder_state::record_audit(const report& r) {
 
 void recorder_state::record(const report& r) {
   if (policies::node::is_audit(r.what)) return record_audit(r);
-  if (waiting.size() >= config.waiting_max) {
+  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2)) {
     ++dropped;
     return;
   }
@@ -43,7 +44,7 @@ void recorder_state::push() {
     audit_under_way = true;
     send(std::move(next));
   }
-  while (api && in_flight < config.in_flight_max && !waiting.empty() && !retry_armed) {
+  while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() && !retry_armed) {
     auto next = std::move(waiting.front());
     waiting.pop_front();
     send(std::move(next));
@@ -93,7 +94,7 @@ void recorder_state::failed(pending& p) {
     audits.push_front(std::move(p));
     return wait_a_while();
   }
-  if (++p.tries >= config.tries_max) {
+  if (++p.tries >= tunable("events.retries", config.tries_max)) {
     ++dropped;
     return;
   }

@@ -1,6 +1,7 @@
 #include "actors/store/interface/error.hpp"
 #include "actors/store/member/backup_reader.hpp"
 #include "actors/store/member/shard.hpp"
+#include "policies/framework/tunable.hpp"
 
 namespace troupe::actors::store {
 
@@ -18,6 +19,13 @@ tl::expected<std::unique_ptr<raft::fsm>, std::string> start_raft(const store_dep
   settings.election_spread_ticks = config.election_spread_ticks;
   settings.max_entry_bytes = config.request_bytes_max;
   settings.log_cache_bytes = config.log_cache_bytes;
+  settings.max_message_bytes = tunable("raft.message_bytes", settings.max_message_bytes, 256);
+  settings.max_inflight_messages = tunable("raft.inflight_messages", settings.max_inflight_messages, 1);
+  settings.max_inflight_bytes = tunable("raft.inflight_bytes", settings.max_inflight_bytes, 1024);
+  settings.max_uncommitted_bytes = tunable("raft.uncommitted_bytes", settings.max_uncommitted_bytes, 16'384);
+  settings.max_apply_bytes = tunable("raft.apply_bytes", settings.max_apply_bytes, 1024);
+  settings.max_unapplied_bytes = tunable("raft.unapplied_bytes", settings.max_unapplied_bytes, 4096);
+  settings.max_waiting_reads = tunable("raft.waiting_reads", settings.max_waiting_reads, 4);
   auto source = std::make_shared<random_source>(with.environment->random());
   auto random = [source](std::uint64_t bound) {
     return std::uniform_int_distribution<std::uint64_t>(0, bound - 1)(*source);

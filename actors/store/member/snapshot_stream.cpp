@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/store/member/shard_files.hpp"
+#include "policies/framework/tunable.hpp"
 #include "storage/raft/encoding.hpp"
 #include <caf/typed_event_based_actor.hpp>
 
@@ -17,7 +18,7 @@ constexpr std::uint32_t failures_max = 40; ///< some twelve seconds without the 
 } // namespace
 
 void snapshot_sender_state::fill() {
-  while (!complete && unanswered.size() < window) {
+  while (!complete && unanswered.size() < tunable("snapshot.window", window)) {
     auto chunk = source->next();
     if (!chunk) return finish(chunk.error().text());
     snapshot_piece p;
@@ -53,7 +54,7 @@ void snapshot_sender_state::answered(std::uint32_t wanted) {
 void snapshot_sender_state::failed(caf::error why) {
   --in_flight;
   if (code_of(why) != errc::none) return finish(text_of(why)); // The member refuses it.
-  if (++failures > failures_max) return finish("the member did not respond");
+  if (++failures > tunable("snapshot.retries", failures_max, 2)) return finish("the member did not respond");
   if (in_flight == 0) self->delayed_send(self, caf::timespan{retry_pause}, retry_atom::value);
 }
 
@@ -89,7 +90,8 @@ caf::behavior snapshot_sender(snapshot_sender_state::self_pointer self, snapshot
   s.peer = std::move(peer);
   s.shard = std::move(shard);
   s.source = std::make_unique<storage::snapshot::exporter>(job.view, storage::mvcc::state::families(),
-                                                           storage::raft::encode(job.meta), piece_bytes);
+                                                           storage::raft::encode(job.meta),
+                                                           tunable("snapshot.piece_bytes", piece_bytes, 4096));
   s.job = std::move(job);
   self->send(self, start_atom::value);
   tell_state(self, [self] { return describe(self->state); });

@@ -34,11 +34,35 @@ fault_kind pick(const fault_mix& mix, pod_kind pods, chance& c) {
   return mix.weights.begin()->first;
 }
 
+constexpr std::uint64_t timeouts_ms[] = {
+    500,     // The handover of a Lease
+    1'000,   // The shortest Raft election timeout
+    1'500,   // The longest one
+    2'000,   // A silent link, and a write that waits for a leader
+    2'500,   // A silent link, and then the handover of a Lease
+    3'000,   // A read from a watch cache, and the write of a Lease
+    4'000,   // A read by the API server
+    5'000,   // A read from the store, a binding, and a controller's wait for its own write
+    10'000,  // The renewal of a Lease, and a write to the store
+    15'000,  // A Lease, and a controller's request
+    20'000,  // A node's request
+    50'000,  // The grace period of a silent node
+    300'000, // The toleration of an unreachable node
+};
+
+std::uint64_t pick_duration(const fault_mix& mix, chance& c) {
+  const auto first = std::ranges::lower_bound(timeouts_ms, mix.for_min_ms),
+             end = std::ranges::upper_bound(timeouts_ms, mix.for_max_ms);
+  if (!mix.near_timeouts || first >= end) return c.between(mix.for_min_ms, mix.for_max_ms);
+  const auto timeout = first[c.below(static_cast<std::uint64_t>(end - first))];
+  return std::clamp(c.between(timeout - timeout / 10, timeout + timeout / 10), mix.for_min_ms, mix.for_max_ms);
+}
+
 fault one(const scenario& s, chance& c) {
   const auto masters = s.cluster.control_plane, all = masters + s.cluster.workers;
   fault f;
   f.what = pick(s.random, s.cluster.pods, c);
-  f.for_ms = c.between(s.random.for_min_ms, s.random.for_max_ms);
+  f.for_ms = pick_duration(s.random, c);
   bool master = s.cluster.workers == 0 || c.percent(s.random.control_plane_percent);
   f.node = master ? c.between(1, masters) : c.between(masters + 1, all);
   // Workers meet masters only.

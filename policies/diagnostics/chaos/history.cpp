@@ -78,6 +78,13 @@ std::vector<const change*> store_history::below(const std::string& prefix) const
   return out;
 }
 
+std::vector<const change*> store_history::below(const std::string& prefix, revision r) const {
+  std::vector<const change*> out;
+  for (auto i = by_key_.lower_bound(prefix); i != by_key_.end() && i->first.starts_with(prefix); ++i)
+    if (auto* c = before(i->first, r + 1); c && c->value) out.push_back(c);
+  return out;
+}
+
 const change* store_history::before(const std::string& key, revision r) const {
   auto found = by_key_.find(key);
   if (found == by_key_.end()) return nullptr;

@@ -35,6 +35,8 @@ public:
   [[nodiscard]] const change* last(const std::string& key) const;
   /// The keys below a prefix that are there as of the end, in their order.
   [[nodiscard]] std::vector<const change*> below(const std::string& prefix) const;
+  /// The same as of revision `r`.
+  [[nodiscard]] std::vector<const change*> below(const std::string& prefix, revision r) const;
   /// The last change of the key before that revision.
   [[nodiscard]] const change* before(const std::string& key, revision r) const;
   /// The change of the key at that revision.

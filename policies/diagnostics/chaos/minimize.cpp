@@ -30,6 +30,21 @@ json::object document_of(const fault& f, const shape& nodes) {
   return out;
 }
 
+void add_periodic_loads(const workload& load, json::object& out) {
+  const auto add = [&out](std::string_view name, const periodic_load& part, std::string_view count = {}) {
+    if (part.every_ms == 0) return;
+    auto& fields = out[name].emplace_object();
+    fields["every"] = duration(part.every_ms);
+    if (!count.empty()) fields[count] = part.objects;
+  };
+  add("guards", load.guards);
+  add("bursts", load.bursts, "objects");
+  add("competingPods", load.competing_pods, "pods");
+  add("oneShotJobs", load.one_shot_jobs);
+  add("revocations", load.revocations);
+  add("unusualValues", load.unusual_values);
+}
+
 } // namespace
 
 scenario minimize(const scenario& s, std::uint64_t seed, const std::function<bool(const scenario&)>& fails,
@@ -87,12 +102,12 @@ json::object document_of(const scenario& s) {
     work["namespaces"] = {{"every", duration(load.namespaces.every_ms)}, {"objects", load.namespaces.objects}};
   if (load.watches.clients > 0)
     work["watches"] = {{"clients", load.watches.clients}, {"every", duration(load.watches.every_ms)}};
-  if (load.guards.every_ms > 0) work["guards"] = {{"every", duration(load.guards.every_ms)}};
   if (load.strangers.pods > 0) work["strangers"] = {{"pods", load.strangers.pods}};
   if (load.owner.every_ms > 0) work["owner"] = {{"every", duration(load.owner.every_ms)}, {"most", load.owner.most}};
   if (load.handwritten.sets > 0) work["handwritten"] = {{"sets", load.handwritten.sets}};
   if (load.steady.deployments > 0)
     work["steady"] = {{"deployments", load.steady.deployments}, {"replicas", load.steady.replicas}};
+  add_periodic_loads(load, work);
   if (!s.schedule.empty()) {
     json::array all;
     for (auto& f : s.schedule) all.emplace_back(document_of(f, s.cluster));
@@ -106,10 +121,12 @@ json::object document_of(const scenario& s) {
                         {"longest", duration(s.random.for_max_ms)},
                         {"controlPlanePercent", s.random.control_plane_percent},
                         {"kinds", std::move(kinds)}};
+    if (s.random.near_timeouts) faults["random"].as_object()["durations"] = "timeouts";
   }
   json::object nodes{{"controlPlane", s.cluster.control_plane}, {"workers", s.cluster.workers}};
   if (s.cluster.pods != pod_kind::hollow) nodes["runtime"] = text(s.cluster.pods);
   if (s.cluster.random_placement) nodes["placement"] = "random";
+  if (s.cluster.tiny_limits) nodes["limits"] = "tiny";
   json::object out{{"name", s.name},
                    {"description", s.description},
                    {"cluster", std::move(nodes)},

@@ -25,7 +25,7 @@ constexpr std::pair<fault_kind, std::string_view> names[] = {
   {fault_kind::failing_sync, "failingSync"}, {fault_kind::bit_rot, "bitRot"}, {fault_kind::slow_actor, "slowActor"},
   {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"},
   {fault_kind::add_component, "addComponent"}, {fault_kind::remove_component, "removeComponent"},
-  {fault_kind::move_component, "moveComponent"}};
+  {fault_kind::move_component, "moveComponent"}, {fault_kind::lost_store, "lostStore"}};
 
 std::vector<std::string> kinds_of_faults() {
   std::vector<std::string> out;
@@ -57,6 +57,14 @@ reader::field component_field(reader& r, std::optional<cluster::component>& to) 
       if (row.name == name) to = row.id;
     }
     if (!to) r.fail(path, "is not a component", documents::advice_for(name, known));
+  };
+}
+
+/// Reads a field that has two valid values.
+reader::field switch_field(reader& r, bool& to, const char* off, const char* on) {
+  return [&r, &to, off, on](const std::string& path, const json::value& v) {
+    to = v == on;
+    if (!to && v != off) r.fail(path, fmt::format("is neither {} nor {}", off, on));
   };
 }
 
@@ -115,6 +123,7 @@ void read_random(reader& r, const std::string& path, const json::value& v, fault
            {{"every", r.duration(out.every_ms)},
             {"shortest", r.duration(out.for_min_ms)},
             {"longest", r.duration(out.for_max_ms)},
+            {"durations", switch_field(r, out.near_timeouts, "uniform", "timeouts")},
             {"controlPlanePercent", r.number(out.control_plane_percent)},
             {"kinds", [&](const std::string& at, const json::value& kinds) {
                if (!kinds.is_object()) return r.fail(at, "is not a mapping");
@@ -158,8 +167,17 @@ void read_workload(reader& r, const std::string& path, const json::value& v, wor
       {{"every", r.duration(out.namespaces.every_ms)}, {"objects", r.number(out.namespaces.objects)}});
   parts["watches"] = r.load(out.watches.clients, 4,
       {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
-  parts["guards"] = r.load(out.guards.every_ms, 5'000, {{"every", r.duration(out.guards.every_ms)}});
   parts["strangers"] = r.load(out.strangers.pods, 1, {{"pods", r.number(out.strangers.pods)}});
+  const auto periodic = [&r](periodic_load& load, reader::field_map fields = {}) {
+    fields["every"] = r.duration(load.every_ms);
+    return r.load(load.every_ms, 5'000, std::move(fields));
+  };
+  parts["guards"] = periodic(out.guards);
+  parts["bursts"] = periodic(out.bursts, {{"objects", r.number(out.bursts.objects, 1)}});
+  parts["competingPods"] = periodic(out.competing_pods, {{"pods", r.number(out.competing_pods.objects, 1)}});
+  parts["oneShotJobs"] = periodic(out.one_shot_jobs);
+  parts["revocations"] = periodic(out.revocations);
+  parts["unusualValues"] = periodic(out.unusual_values);
   r.object(path, v, parts);
 }
 
@@ -187,13 +205,13 @@ std::optional<pod_kind> read_pod_kind(std::string_view name) noexcept {
 
 bool of_disk(fault_kind k) noexcept {
   return k == fault_kind::slow_disk || k == fault_kind::full_disk || k == fault_kind::failing_sync ||
-         k == fault_kind::bit_rot;
+         k == fault_kind::bit_rot || k == fault_kind::lost_store;
 }
 
 const std::set<std::string>& known_checks() {
   static const std::set<std::string> all{"writes",     "watches", "leaders", "members", "bindings",
                                          "identities", "finalizers", "owners", "surge", "leaks", "convergence",
-                                         "autoscaling", "placement"};
+                                         "autoscaling", "placement", "informers", "jobs", "capacity", "access"};
   return all;
 }
 
@@ -206,10 +224,8 @@ scenario read_all(reader& r, const json::object& document) {
     r.object("cluster", *c,
              {{"controlPlane", r.number(out.cluster.control_plane, 1)},
               {"workers", r.number(out.cluster.workers)},
-              {"placement", [&](const std::string& at, const json::value& v) {
-                 out.cluster.random_placement = v == "random";
-                 if (v != "random" && v != "roles") r.fail(at, "is neither roles nor random");
-               }},
+              {"placement", switch_field(r, out.cluster.random_placement, "roles", "random")},
+              {"limits", switch_field(r, out.cluster.tiny_limits, "default", "tiny")},
               {"runtime", [&](const std::string& at, const json::value& v) {
                  auto kind = v.is_string() ? read_pod_kind(v.get_string()) : std::nullopt;
                  if (kind) out.cluster.pods = *kind;

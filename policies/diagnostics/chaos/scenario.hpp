@@ -24,6 +24,7 @@ struct shape {
   std::uint32_t control_plane = 3, workers = 5;
   pod_kind pods = pod_kind::hollow;
   bool random_placement = false; ///< The seed chooses the components of each node.
+  bool tiny_limits = false;      ///< The seed lowers the `tunable` limits.
 };
 /// "hollow" and "embedded", as `troupe up --runtime` has them.
 [[nodiscard]] std::string_view text(pod_kind k) noexcept;
@@ -84,13 +85,14 @@ struct watch_load {
   std::uint32_t clients = 0;
   std::uint64_t every_ms = 5'000; ///< about, of one client
 };
-/// Objects with a finalizer that are deleted and released a while later.
-struct guard_load {
-  std::uint64_t every_ms = 0; ///< 0: none
-};
 /// Pods with somebody else's controller, which a replica set would select.
 struct stranger_load {
   std::uint32_t pods = 0;
+};
+/// An action that repeats at random intervals.
+struct periodic_load {
+  std::uint64_t every_ms = 0; ///< The mean interval, or 0 for never
+  std::uint32_t objects = 1;  ///< How many objects each action writes
 };
 struct workload {
   owner_load owner;
@@ -105,8 +107,9 @@ struct workload {
   job_load jobs;
   namespace_load namespaces;
   watch_load watches;
-  guard_load guards;
+  periodic_load guards; ///< Objects with a finalizer are deleted, and released a while later.
   stranger_load strangers;
+  periodic_load bursts{.objects = 16}, competing_pods{.objects = 3}, one_shot_jobs, revocations, unusual_values;
 };
 
 enum class fault_kind : std::uint8_t {
@@ -130,6 +133,7 @@ enum class fault_kind : std::uint8_t {
   add_component,    ///< `node` starts a component
   remove_component, ///< `node` stops a component
   move_component,   ///< a component moves from `other` to `node`
+  lost_store,       ///< The process restarts, and its store is missing until the fault ends.
 };
 [[nodiscard]] std::string_view text(fault_kind k) noexcept;
 [[nodiscard]] std::optional<fault_kind> read_fault_kind(std::string_view name) noexcept;
@@ -152,6 +156,7 @@ struct fault_mix {
   std::uint64_t for_min_ms = 500, for_max_ms = 15'000;
   std::map<fault_kind, std::uint32_t> weights; ///< of the kinds that may be; empty: all alike
   std::uint32_t control_plane_percent = 60;    ///< how often a node of the control plane is the victim
+  bool near_timeouts = false;                  ///< Each fault lasts about as long as one of the cluster's timeouts.
 };
 
 struct scenario {
@@ -166,8 +171,6 @@ struct scenario {
   std::set<std::string> checks; ///< names of `known_checks`; empty: all
 };
 
-/// "writes", "watches", "leaders", "members", "bindings", "identities", "finalizers", "owners", "surge",
-/// "autoscaling", "leaks", "convergence", "placement".
 [[nodiscard]] const std::set<std::string>& known_checks();
 [[nodiscard]] inline bool checks(const scenario& s, const std::string& name) {
   return s.checks.empty() || s.checks.contains(name);

@@ -1,3 +1,4 @@
+#include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <cstdlib>
@@ -26,6 +27,9 @@ policies::chaos::scenario stormy(const weights& kinds, std::uint64_t every_ms = 
   s.random.for_max_ms = longest_ms;
   s.random.weights = kinds;
   s.random.control_plane_percent = 100;
+  // Many bugs also corrupt an informer, and each test must show that its own check works.
+  s.checks = policies::chaos::known_checks();
+  s.checks.erase("informers");
   return s;
 }
 
@@ -48,6 +52,11 @@ TEST(simulated_run, notices_disks_that_say_that_they_have_synced_and_have_not) {
 TEST(simulated_run, holds_where_nothing_is_wrong_and_where_connections_lose_or_swap_what_they_carry) {
   for (auto wrong : {mutation::none, mutation::loses_packets, mutation::swaps_packets})
     EXPECT_EQ(noticed(stormy({{fault_kind::power, 1}}), wrong, 1, 1).said, "") << static_cast<int>(wrong);
+}
+
+TEST(simulated_run, fails_if_an_invariant_is_violated) {
+  violation_record::add("invariant violated on purpose");
+  EXPECT_TRUE(noticed(stormy({}), mutation::none, 1, 1).said.ends_with("invariant violated on purpose"));
 }
 
 #ifdef TROUPE_MUTATIONS
@@ -135,6 +144,43 @@ std::vector<known_bug> known_bugs() {
   };
 }
 
+policies::chaos::scenario parsed_scenario(const std::string& fields) {
+  return policies::chaos::read_scenario(json::parse(R"({"name":"bug",)" + fields + "}").as_object()).value();
+}
+
+/// Bugs that leave the store linearizable or need a lost disk. Each scenario sets up its bug, so most seeds find it.
+std::vector<known_bug> silent_bugs() {
+  const std::string small = R"("cluster":{"controlPlane":1,"workers":1},"run":"3s",)";
+  return {
+      // A member that catches up passes more events to its caches than their windows hold.
+      {"skipped_events", bug::skipped_events, parsed_scenario(R"(
+         "cluster":{"controlPlane":3,"workers":0,"limits":"tiny"},"run":"5s","checks":["informers"],
+         "workload":{"bursts":{"objects":12,"every":"1s"},"revocations":{"every":"200ms"}},
+         "faults":{"schedule":[{"at":"1s","for":"1500ms","fault":"pause","node":"master3"}]})"),
+       1, "informer"},
+      // The old leader sees new Jobs before it notices that it has lost the Lease.
+      {"unfenced_leader", bug::unfenced_leader, parsed_scenario(R"(
+         "cluster":{"controlPlane":3,"workers":1},"run":"9s","workload":{"oneShotJobs":{"every":"700ms"}},
+         "faults":{"schedule":[{"at":"2s","for":"4s","fault":"pause","node":"master1"},
+           {"at":"2s","for":"7s","fault":"slowActor","node":"master1","actor":"election","by":"3s"}]})"),
+       1, "two pods"},
+      // Only master1 and master2 have the latest writes. Then master3 and an empty master2 form a majority.
+      {"emptied_voter", bug::emptied_voter, parsed_scenario(R"(
+         "cluster":{"controlPlane":3,"workers":0},"run":"9s","workload":{"registers":{"clients":2}},
+         "faults":{"schedule":[{"at":"3s","for":"1s","fault":"crash","node":"master3"},
+           {"at":"3900ms","for":"5s","fault":"crash","node":"master1"},
+           {"at":"3900ms","for":"5s","fault":"lostStore","node":"master2"}]})"),
+       1, "member"},
+      {"unreadable_write", bug::unreadable_write,
+       parsed_scenario(small + R"("workload":{"unusualValues":{"every":"100ms"}},"checks":["writes"])"), 1,
+       "does not read back"},
+      {"overcommitted_node", bug::overcommitted_node,
+       parsed_scenario(small + R"("workload":{"competingPods":{"every":"1s"}})"), 1, "overcommitted"},
+      {"stale_permissions", bug::stale_permissions,
+       parsed_scenario(small + R"("workload":{"revocations":{"every":"1s"}})"), 1, "read Secrets"},
+  };
+}
+
 constexpr std::uint64_t usual_tries = 25;
 
 class mutations : public testing::TestWithParam<known_bug> {
@@ -150,13 +196,16 @@ TEST_P(mutations, are_found) {
   const char* many = std::getenv("TROUPE_SEEDS");
   auto [seed, said] = noticed(b.where, mutation::none, b.seed, many ? std::strtoull(many, nullptr, 10) : usual_tries);
   EXPECT_NE(said, "") << b.name;
-  EXPECT_NE(said.find(b.said), std::string::npos) << said;
+  // An invariant in the product may detect the bug before a check sees its effect.
+  EXPECT_TRUE(said.find(b.said) != said.npos || said.find("invariant violated") != said.npos) << said;
   std::printf("%s: seed %llu %s\n", b.name, static_cast<unsigned long long>(seed), said.c_str());
   policies::mutations::switched_on = bug::none;
   EXPECT_EQ(noticed(b.where, mutation::none, seed, 1).said, "") << "it is the bug that was noticed";
 }
 
 INSTANTIATE_TEST_SUITE_P(all, mutations, testing::ValuesIn(known_bugs()),
+                         [](auto& x) { return std::string(x.param.name); });
+INSTANTIATE_TEST_SUITE_P(silent, mutations, testing::ValuesIn(silent_bugs()),
                          [](auto& x) { return std::string(x.param.name); });
 
 #endif

@@ -38,7 +38,7 @@ class shipped_scenario : public testing::TestWithParam<std::string> {};
 
 /// Of each scenario; together more than 200.
 constexpr std::uint64_t usual_seeds = 7, usual_run_ms = 20'000;
-constexpr std::uint64_t placement_seeds = 2;
+constexpr std::uint64_t few_seeds = 2;
 
 /// TROUPE_SEED=n replays one seed, TROUPE_SEEDS=n sets how many are tried, both in full length; TROUPE_LOG shows what
 /// components log.
@@ -47,7 +47,7 @@ TEST_P(shipped_scenario, holds) {
   auto what = load(GetParam());
   auto first = number_from_environment("TROUPE_SEED", 1);
   const bool one = std::getenv("TROUPE_SEED"), many = std::getenv("TROUPE_SEEDS");
-  const auto usual = what.cluster.random_placement ? placement_seeds : usual_seeds;
+  const auto usual = what.cluster.random_placement || what.cluster.tiny_limits ? few_seeds : usual_seeds;
   auto seeds = number_from_environment("TROUPE_SEEDS", one ? 1 : usual);
   if (!one && !many) what.run_ms = std::min(what.run_ms, usual_run_ms);
   std::uint64_t placement_changes = 0;

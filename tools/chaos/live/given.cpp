@@ -79,6 +79,7 @@ tl::expected<std::vector<node_order>, std::string> orders_of(const policies::cha
     case fault_kind::slow:
     case fault_kind::reset:
     case fault_kind::full_disk:
+    case fault_kind::lost_store:
     case fault_kind::bit_rot: break;
     case fault_kind::add_component:
     case fault_kind::remove_component:

@@ -111,6 +111,12 @@ done live_run::add_server(std::uint64_t node) {
 done live_run::start_cluster() {
   if (scenario_.cluster.random_placement)
     return failure("the live engine cannot start a random placement: use --engine sim, or remove cluster.placement");
+  if (scenario_.cluster.tiny_limits)
+    return failure("the live engine cannot lower limits: use --engine sim, or remove cluster.limits");
+  const auto described = chaos::document_of(scenario_);
+  for (const auto* name : {"bursts", "competingPods", "oneShotJobs", "revocations", "unusualValues"})
+    if (api::find(described, {"workload", name}))
+      return failure(fmt::format("the live engine cannot run workload.{}: use --engine sim, or remove it", name));
   if (containers() && options_.image.empty())
     return failure("containers need an image: pass it with --image, or create one with tools/sample/make-image");
   if (!options_.kubeconfig.empty()) return find_cluster();

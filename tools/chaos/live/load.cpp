@@ -53,6 +53,8 @@ void live_run::prepare_load() {
   for (auto name : {"members", "leaks"})
     if (policies::chaos::checks(scenario_, name))
       skip(fmt::format("the check {}: it needs access to the store's internals", name));
+  for (auto name : {"informers", "jobs", "capacity", "access"})
+    if (scenario_.checks.contains(name)) skip(fmt::format("the check {}: only the simulation has it", name));
   ask_who_leads();
   place_services();
   if (load.guards.every_ms > 0) at(report_.begin_ms + load.guards.every_ms, [this] { guard(1); });

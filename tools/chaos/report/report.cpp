@@ -47,6 +47,7 @@ std::string text_of(const report& r, const std::string& scenario) {
   if (r.placement_changes > 0) out += fmt::format("  {} changes of placement accepted\n", r.placement_changes);
   out += left_open(r);
   if (r.violation.empty()) return out;
+  for (auto& limit : r.limits) out += "  limit " + limit + "\n";
   for (auto& line : r.placement) out += "  " + line + "\n";
   for (auto& line : r.timeline) out += "  " + line + "\n";
   return out + "  " + r.violation + "\n";
@@ -76,6 +77,7 @@ api::json::object document_of(const report& r) {
           {"virtualMilliseconds", r.virtual_ms},
           {"realSeconds", r.real_seconds},
           {"placement", list(r.placement)},
+          {"limits", list(r.limits)},
           {"timeline", list(r.timeline)},
           {"skipped", list(r.skipped)},
           {"restMilliseconds", r.rest_ms},

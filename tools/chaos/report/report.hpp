@@ -63,6 +63,7 @@ struct report {
   double real_seconds = 0;            ///< differs from run to run
   std::uint64_t begin_ms = 0, end_ms = 0; ///< of workload and faults
   std::vector<std::string> placement; ///< of each node at the start, if the seed chose it
+  std::vector<std::string> limits;    ///< "name=value" of each limit that the seed lowered
   std::vector<std::string> timeline;  ///< faults, in their order
   std::vector<mark> faults;
   std::vector<second> seconds;        ///< since the start of the simulation

@@ -63,5 +63,15 @@ TEST(describe, says_what_people_need) {
             "at 0 ms for 0 ms: loss host1 host4 of 5%");
 }
 
+TEST(chaos_fault_durations, fall_on_both_sides_of_each_timeout_within_the_bounds) {
+  scenario s;
+  s.run_ms = 1'000'000;
+  s.random = {.every_ms = 5'000, .for_min_ms = 6'000, .for_max_ms = 18'000, .weights = {}, .near_timeouts = true};
+  std::set<std::uint64_t> seconds;
+  for (const auto& f : plan_faults(s, 1))
+    if (f.at_ms + f.for_ms < s.run_ms) seconds.insert(f.for_ms / 1'000);
+  EXPECT_EQ(seconds, (std::set<std::uint64_t>{9, 10, 13, 14, 15, 16}));
+}
+
 } // namespace
 } // namespace troupe::policies::chaos

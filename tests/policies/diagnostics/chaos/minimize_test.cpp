@@ -69,5 +69,17 @@ TEST(document_of, keeps_every_part_of_the_workload) {
   for (const auto& part : parts) EXPECT_NE(api::find(written, {"workload", part.key()}), nullptr) << part.key();
 }
 
+TEST(chaos_scenario_document, keeps_limits_durations_and_periodic_workloads) {
+  const auto original = api::json::parse(R"({"name":"n","description":"","run":"1ms","ready":"2ms","converge":"3ms",
+    "cluster":{"controlPlane":3,"workers":1,"limits":"tiny"},
+    "workload":{"bursts":{"every":"4ms","objects":5},"competingPods":{"every":"6ms","pods":7},"guards":{"every":"8ms"},
+      "oneShotJobs":{"every":"9ms"},"revocations":{"every":"10ms"},"unusualValues":{"every":"11ms"}},
+    "faults":{"random":{"every":"1ms","shortest":"2ms","longest":"3ms","controlPlanePercent":4,
+      "durations":"timeouts","kinds":{"lostStore":1}}}})");
+  const auto parsed = read_scenario(original.as_object());
+  ASSERT_TRUE(parsed) << parsed.error();
+  EXPECT_EQ(document_of(*parsed), original.as_object());
+}
+
 } // namespace
 } // namespace troupe::policies::chaos
