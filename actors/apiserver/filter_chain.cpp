@@ -73,6 +73,16 @@ api::result<authorization::attributes> attributes_of_extension(const http_exchan
   return wanted;
 }
 
+/// A JSON response ends with a newline. The cached text of an object has none, because lists and watches embed it.
+std::shared_ptr<const std::string> json_body(std::shared_ptr<const std::string> text, bool pretty) {
+  if (pretty) text = std::make_shared<const std::string>(policies::routing::indent_json(*text));
+  if (text->ends_with('\n')) return text;
+  auto line = std::make_shared<std::string>();
+  line->reserve(text->size() + 1);
+  line->append(*text).push_back('\n');
+  return line;
+}
+
 } // namespace
 
 filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_client& providers,
@@ -260,8 +270,7 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
       return;
     }
     auto body = render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, env_.now());
-    if (how.pretty && (!r.ok() || how.form.bytes != representation::encoding::protobuf))
-      body = std::make_shared<const std::string>(policies::routing::indent_json(*body));
+    if (!r.ok() || how.form.bytes != representation::encoding::protobuf) body = json_body(std::move(body), how.pretty);
     const bool is_long = release_seats && body->size() > short_response_max;
     x->responder.respond(r.code, std::move(fields), is_long ? release_when_sent(body, release_seats) : std::move(body));
     if (release_seats && !is_long) release_seats();
@@ -301,7 +310,7 @@ void filter_chain::await_seats(const http_exchange_ptr& x, http_call&& c, const 
     auto fields = answer_headers("application/json");
     name_flow(fields, held->flow);
     set_retry_after(fields, rejection.code, rejection.details.retry_after_seconds);
-    x->responder.respond(rejection.code, std::move(fields), api::json::serialize(rejection.document()));
+    x->responder.respond(rejection.code, std::move(fields), api::json::serialize(rejection.document()) + '\n');
   });
   schedule_queue_expiry();
 }

@@ -126,7 +126,7 @@ void set_retry_after(net::http::headers& fields, int code, std::int64_t seconds)
 void respond_status(const net::http::responder& to, const api::status& s) {
   auto fields = answer_headers("application/json");
   set_retry_after(fields, s.code, s.details.retry_after_seconds);
-  to.respond(s.code, std::move(fields), api::json::serialize(s.document()));
+  to.respond(s.code, std::move(fields), api::json::serialize(s.document()) + '\n');
 }
 
 } // namespace troupe::actors::apiserver

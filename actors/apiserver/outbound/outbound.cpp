@@ -94,7 +94,8 @@ void outbound_state::pass_on(call what, const http::responder& to) {
   auto unavailable = [to](std::string_view why) {
     to.respond(503, {{"Content-Type", "application/json"}},
                api::json::serialize(
-                   api::service_unavailable(fmt::format("error trying to reach service: {}", why)).document()));
+                   api::service_unavailable(fmt::format("error trying to reach service: {}", why)).document()) +
+                   '\n');
   };
   auto gone = [id, me = self->address()] { report_end(me, id, {}); };
   auto& j = jobs.at(id);

@@ -59,7 +59,7 @@ void session_factory::connect(http_call&& c, const policies::schema::descriptor_
   op->trail = x->trail;
   op->done = [this, x, c = std::move(c)](const reply& r) {
     if (r.ok()) return spawn_stream(c, x);
-    x->responder.respond(r.code, answer_headers("application/json"), r.object->encoded());
+    x->responder.respond(r.code, answer_headers("application/json"), *r.object->encoded() + '\n');
   };
   registry_.admit_connect(op);
 }

@@ -206,7 +206,7 @@ void proxy_session_state::fail(const api::status& s) {
     stream.abort();
   else // Without Retry-After, at which kubectl would ask ten times: it is not this server that is busy.
     config.session.exchange->responder.respond(s.code, answer_headers("application/json"),
-                                               api::json::serialize(s.document()));
+                                               api::json::serialize(s.document()) + '\n');
   self->quit();
 }
 
