@@ -162,7 +162,8 @@ private:
     for (std::size_t i = 0; i < families.size() && errors_.empty() && !full_; ++i) {
       const auto family = families[i] == "IPv6" ? text::ip_family::ipv6 : text::ip_family::ipv4;
       addresses.emplace_back(wanted[i].empty() ? new_address(family) : std::string(wanted[i]));
-      if (!wanted[i].empty() && !kept.contains(wanted[i])) take_address(wanted[i]);
+      // An address that replaces another one is not allocated, so that validation reports the forbidden change.
+      if (i >= kept.size() && !wanted[i].empty() && !kept.contains(wanted[i])) take_address(wanted[i]);
     }
     if (addresses.empty()) return;
     spec_["clusterIP"] = addresses.front();
