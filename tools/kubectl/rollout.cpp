@@ -1,6 +1,7 @@
 #include "policies/api/cli/tab_writer.hpp"
 #include "policies/api/cli/three_way.hpp"
 #include "tools/kubectl/describe/page.hpp"
+#include "tools/kubectl/same_template.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 namespace troupe::tools::kubectl {
@@ -159,7 +160,7 @@ std::string roll_back(session& s, item& workload) {
   if (workload["spec.paused"].truth())
     fail("you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again");
   if (deployment) erase(pod, "metadata.labels.pod-template-hash");
-  if (api::semantically_equal(pod, workload["spec.template"].value()))
+  if (same_template(pod, workload["spec.template"].value()))
     return fmt::format("skipped rollback (current template already matches revision {})", number);
   json::array patch;
   patch.push_back(json::object{{"op", "replace"}, {"path", "/spec/template"}, {"value", pod}});

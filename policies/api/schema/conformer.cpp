@@ -315,7 +315,7 @@ void conformer::emit(const field_info& field, const type_info& owner, const node
   const bool set = value && convert(*value, field.value, made);
   path_.pop_back();
   // A list or map without entries is stored as none at all.
-  if (set && field.zero == zero_form::null && !field.pointer &&
+  if (set && field.zero == zero_form::null && !field.pointer && field.value.kind != value_kind::any &&
       (made.is_array() ? made.get_array().empty() : made.is_object() && made.get_object().empty()))
     made = nullptr;
   // No entries at all is a wish: nobody shall own anything.

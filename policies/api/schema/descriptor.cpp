@@ -1,5 +1,6 @@
 #include "policies/api/schema/descriptor.hpp"
 #include "policies/api/schema/custom_schema.hpp"
+#include "policies/api/schema/equality.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -39,27 +40,16 @@ std::string_view read(const json::object& body, const selectable_field& field, s
   return text.empty() ? std::string_view(field.missing) : text;
 }
 
-bool member_changed(const json::object& before, const json::object& after, std::string_view name) {
-  static const json::value none;
-  auto *a = before.if_contains(name), *b = after.if_contains(name);
-  return !api::semantically_equal(a ? *a : none, b ? *b : none);
-}
-
-bool metadata_changed(const json::object& before, const json::object& after, std::string_view name) {
-  static const json::object none;
-  auto *a = api::object_at(before, {"metadata"}), *b = api::object_at(after, {"metadata"});
-  return member_changed(a ? *a : none, b ? *b : none, name);
-}
-
 /// Whether a member other than those of every object and `except` changed.
-bool other_changed(const json::object& before, const json::object& after, std::string_view except) {
+bool other_changed(const type_info& type, const json::object& before, const json::object& after,
+                   std::string_view except) {
   auto skipped = [&](std::string_view name) {
     return name == "metadata" || name == "kind" || name == "apiVersion" || name == except;
   };
   for (auto& member : after)
-    if (!skipped(member.key()) && member_changed(before, after, member.key())) return true;
+    if (!skipped(member.key()) && !equal_at(type, before, after, {member.key()})) return true;
   for (auto& member : before)
-    if (!skipped(member.key()) && !after.contains(member.key()) && member_changed(before, after, member.key()))
+    if (!skipped(member.key()) && !after.contains(member.key()) && !equal_at(type, before, after, {member.key()}))
       return true;
   return false;
 }
@@ -139,18 +129,19 @@ bool descriptor::matches(const json::object& body, const api::field_selector& se
 }
 
 bool descriptor::raises_generation(const json::object& before, const json::object& after) const {
+  const auto changed = [&](api::path where) { return !equal_at(stored_type(*this), before, after, where); };
   switch (generation) {
   case generation_rule::none:
   case generation_rule::fixed:
     return false;
   case generation_rule::spec:
-    return member_changed(before, after, "spec");
+    return changed({"spec"});
   case generation_rule::spec_or_annotations:
-    return member_changed(before, after, "spec") || metadata_changed(before, after, "annotations");
+    return changed({"spec"}) || changed({"metadata", "annotations"});
   case generation_rule::not_metadata:
-    return other_changed(before, after, {}) || metadata_changed(before, after, "labels");
+    return other_changed(stored_type(*this), before, after, {}) || changed({"metadata", "labels"});
   case generation_rule::body:
-    return other_changed(before, after, "status");
+    return other_changed(stored_type(*this), before, after, "status");
   case generation_rule::exact:
     return before.size() != after.size() || !has_content_of(before, after);
   }

@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -77,9 +78,8 @@ std::map<std::string, json::array> device_statuses_by_driver(const json::object&
 /// Allocating a claim and reporting the status of a driver's devices each need their own permission.
 outcome check_status_permissions(const request& req) {
   const auto changes = [&](std::string_view field) {
-    const auto* before = api::find(*req.old, {"status", field});
-    const auto* after = api::find(*req.object, {"status", field});
-    return !api::semantically_equal(before ? *before : json::value(), after ? *after : json::value());
+    return !schema::equal_at(schema::builtin_type("resource.v1.ResourceClaim"), *req.old, *req.object,
+                             {"status", field});
   };
   if ((changes("allocation") || changes("reservedFor")) && !may_write(req, "", "binding", "", ""))
     return forbid_change(req, "allocation", "update", "binding");

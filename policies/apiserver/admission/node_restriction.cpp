@@ -1,5 +1,6 @@
 #include "policies/apiserver/admission/node_restriction.hpp"
 #include "policies/api/pod_references.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
@@ -151,7 +152,8 @@ outcome check_node(const request& req, std::string_view node) {
     return {};
   }
   if (req.what != operation::update || !req.old) return {};
-  if (configured && !same_at(*req.object, *req.old, {"spec", "configSource"}))
+  if (configured &&
+      !schema::equal_at(schema::builtin_type("core.v1.Node"), *req.object, *req.old, {"spec", "configSource"}))
     return refuse(req,
                   fmt::format("node \"{}\" is not allowed to update configSource to a new non-nil configSource", node));
   if (!same_at(*req.object, *req.old, {"spec", "taints"}))
@@ -176,10 +178,11 @@ outcome check_claim(const request& req, std::string_view node) {
     return out;
   };
   auto now = stripped(*req.object), before = stripped(*req.old);
-  if (api::semantically_equal(now, before)) return {};
+  const auto& type = schema::builtin_type("core.v1.PersistentVolumeClaim");
+  if (schema::equal(type, now, before)) return {};
   std::vector<std::string_view> fields;
   for (std::string_view field : {"metadata", "spec", "status"})
-    if (!same_at(now, before, {field})) fields.push_back(field);
+    if (!schema::equal_at(type, now, before, {field})) fields.push_back(field);
   return refuse(req, fmt::format("node \"{}\" is not allowed to update fields other than status.capacity and "
                                  "status.conditions: {}",
                                  node, fmt::join(fields, ", ")));

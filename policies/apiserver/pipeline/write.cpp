@@ -240,9 +240,7 @@ api::result<update_outcome> check(const write_context& ctx, json::object& body, 
   advise(ctx, body, before);
   if (!old) return update_outcome::store;
   if (strategy::finished(ctx.type.storage_kind, body)) return update_outcome::remove;
-  const bool differs =
-      ctx.type.generation == schema::generation_rule::exact && ctx.type.raises_generation(*before, body);
-  return !differs && strategy::unchanged(body, *before) ? update_outcome::unchanged : update_outcome::store;
+  return strategy::unchanged(ctx.type, body, *before) ? update_outcome::unchanged : update_outcome::store;
 }
 
 api::result<std::vector<admission::quota_charge>> charge(const write_context& ctx, json::object& body,

@@ -1,5 +1,6 @@
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/api/schema/disabled.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/validation/fields.hpp"
 #include <algorithm>
 #include <utility>
@@ -131,11 +132,15 @@ bool same_metadata(const json::object& a, const json::object& b) {
 
 } // namespace
 
-bool unchanged(const json::object& body, const json::object& old) {
+bool unchanged(const schema::descriptor& type, const json::object& body, const json::object& old) {
+  const auto& stored = schema::stored_type(type);
+  const auto differs = [&](std::string_view name) {
+    return name != "metadata" && !schema::equal_at(stored, body, old, {name}, schema::equality::stored);
+  };
   for (auto& member : body)
-    if (member.key() != "metadata" && !same(body, old, member.key())) return false;
+    if (differs(member.key())) return false;
   for (auto& member : old)
-    if (member.key() != "metadata" && !same(body, old, member.key())) return false;
+    if (!body.contains(member.key()) && differs(member.key())) return false;
   return same_metadata(metadata_of(body), metadata_of(old));
 }
 

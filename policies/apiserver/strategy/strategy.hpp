@@ -18,7 +18,7 @@ struct hooks {
 
 /// Copies a field from `from`, or removes it if `from` does not have it.
 void take(json::object& body, const json::object& from, std::string_view name);
-/// Whether a field is semantically equal in both documents. A missing field equals null.
+/// Whether a field is equal in both documents, ignoring empty values. Compare structs with `schema::equal_at`.
 [[nodiscard]] bool same(const json::object& a, const json::object& b, std::string_view name);
 
 /// What a new object must not carry: fails with 500 for a resourceVersion, in Kubernetes' words.
@@ -37,6 +37,7 @@ void prepare_for_update(const schema::descriptor& type, const hooks& kind, std::
 
 /// True if writing `body` would change nothing but `metadata.managedFields` times and `resourceVersion`, so that the
 /// write can be answered without one.
-[[nodiscard]] bool unchanged(const api::json::object& body, const api::json::object& old);
+[[nodiscard]] bool unchanged(const schema::descriptor& type, const api::json::object& body,
+                             const api::json::object& old);
 
 } // namespace troupe::policies::strategy

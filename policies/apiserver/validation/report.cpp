@@ -1,5 +1,6 @@
 #include "policies/apiserver/validation/report.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/schema/internal_form.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/validation/difference.hpp"
@@ -188,7 +189,10 @@ void check_not_negative(report& out, const field_path& at, const json::object& i
 
 void check_immutable(report& out, const field_path& at, const json::value* now, const json::value* before,
                      std::string_view type) {
-  if (!same_value(now, before)) out.invalid_shown(at, type.empty() ? shown(now) : shown_as(type, now), immutable);
+  const auto *a = now ? now->if_object() : nullptr, *b = before ? before->if_object() : nullptr;
+  const bool is_struct = !type.empty() && (a || b);
+  const bool same = is_struct ? a && b && schema::equal(schema::builtin_type(type), *a, *b) : same_value(now, before);
+  if (!same) out.invalid_shown(at, type.empty() ? shown(now) : shown_as(type, now), immutable);
 }
 
 void check_one_of(report& out, const field_path& at, std::string_view value,

@@ -4,6 +4,7 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include <algorithm>
 #include <tuple>
 
@@ -89,7 +90,7 @@ revision_draft draft_revision(const claimant& who, const json::object& pod_templ
     auto hash = template_hash(pod_template, collisions, pods);
     revision_draft out{new_revision(who, pod_template, data, hash_label, hash, number), collisions};
     auto taken = revisions.find(api::object_view(out.body).key());
-    out.is_there = taken && api::semantically_equal(data_of_revision(*taken), data);
+    out.is_there = taken && matches_template(*taken, pod_template);
     if (!taken || out.is_there) return out;
   }
 }

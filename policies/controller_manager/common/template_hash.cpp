@@ -1,5 +1,6 @@
 #include "policies/controller_manager/common/template_hash.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include <algorithm>
@@ -95,7 +96,7 @@ std::string name_with_hash(std::string_view owner, std::string_view hash) {
 }
 
 bool same_template(const json::object& a, const json::object& b) {
-  return api::semantically_equal(without_hash(a), without_hash(b));
+  return schema::equal(schema::builtin_type("core.v1.PodTemplateSpec"), without_hash(a), without_hash(b));
 }
 
 } // namespace troupe::policies::controllers

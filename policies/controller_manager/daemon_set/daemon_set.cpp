@@ -4,6 +4,7 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
@@ -238,6 +239,8 @@ plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, da
     out.reason = "adopts and releases";
     return out;
   }
+  out.then(record_equivalent_templates(set, revisions_type, revisions.all));
+  if (!out.batches.empty()) return out;
   auto known = daemon_revisions_of(*set, revisions.all, pods.owned, view.revisions);
   if (known.changes.empty()) return daemon_turn(view, set, known, pods.owned, backoff, now).run();
   // Pods are made when their revision is there.

@@ -2,6 +2,7 @@
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include <algorithm>
 #include <set>
 
@@ -35,14 +36,13 @@ void merge_into(const api::object& kept, const std::vector<api::object_ptr>& sam
 daemon_revisions daemon_revisions_of(const api::object& set, const std::vector<api::object_ptr>& own,
                                      const std::vector<api::object_ptr>& pods, const api::object_table& revisions) {
   auto& pod_template = appsv1::daemon_set(set).spec().template_().document();
-  auto data = revision_data(pod_template);
   daemon_revisions out;
   out.collisions = appsv1::daemon_set(set).status().collision_count().value_or(0);
   std::vector<api::object_ptr> same;
   for (auto& r : own) {
     // What somebody else has written may lack the label by which pods are told apart.
     if (hash_of(*r).empty()) out.changes.push_back(with_hash(revisions_type, *r, r->name()));
-    (api::semantically_equal(data_of_revision(*r), data) ? same : out.old).push_back(r);
+    (matches_template(*r, pod_template) ? same : out.old).push_back(r);
   }
   if (!out.changes.empty()) return out;
   auto next = out.old.empty() ? 1 : number_of_revision(*out.old.back()) + 1;
@@ -70,8 +70,7 @@ bool is_copy(const api::object& revision, const api::object_table& revisions) {
   if (!owner) return false;
   auto own = revisions.controlled_by(revision.ns(), owner.uid());
   return std::ranges::any_of(own, [&](auto& other) {
-    return other->uid() != revision.uid() &&
-           api::semantically_equal(data_of_revision(*other), data_of_revision(revision));
+    return other->uid() != revision.uid() && matches_template(*other, pod_template_of(revision));
   });
 }
 

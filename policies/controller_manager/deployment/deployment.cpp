@@ -4,6 +4,7 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/controller_manager/deployment/deployment_conditions.hpp"
 #include "policies/controller_manager/deployment/deployment_history.hpp"
 #include "policies/controller_manager/deployment/deployment_rollout.hpp"
@@ -180,6 +181,7 @@ plan plan_deployment(const deployment_view& view, const api::object_key& key, ap
   if (selector->selects_everything()) return refuse(deployment);
   auto claimed =
     claim({*deployment, "apps/v1", "Deployment"}, sets_type, *selector, candidates(view.replica_sets, *deployment));
+  if (claimed.changes.empty()) claimed.changes = record_equivalent_templates(deployment, sets_type, claimed.owned);
   if (claimed.changes.empty()) return turn(view, read_deployment(deployment, std::move(claimed.owned), now)).run();
   // Sets that change hands are not scaled with the same breath: the second update would find a newer version.
   plan out;

@@ -2,6 +2,7 @@
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/controller_manager/deployment/deployment_rollout.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
@@ -20,6 +21,7 @@ bool stays_on_deployment(std::string_view annotation) {
                                       revision_history_annotation,
                                       desired_replicas_annotation,
                                       max_replicas_annotation,
+                                      equivalent_template_annotation,
                                       "deprecated.deployment.rollback.revision"};
   return std::ranges::find(own, annotation) != std::end(own);
 }

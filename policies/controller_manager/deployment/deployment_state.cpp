@@ -2,6 +2,7 @@
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <limits>
@@ -43,8 +44,14 @@ void read_strategy(deployment_state& s) {
 std::optional<std::size_t> find_newest(const deployment_state& s) {
   auto& wanted = s.spec().template_().document();
   for (std::size_t i = 0; i < s.sets.size(); ++i)
-    if (same_template(wanted, appsv1::replica_set(s.sets[i].body).spec().template_().document())) return i;
-  return std::nullopt;
+    if (matches_template(*s.sets[i].object, wanted)) return i;
+  // Another notation for the same quantity starts no rollout. Earlier releases created a set for each notation.
+  std::optional<std::size_t> latest;
+  for (std::size_t i = 0; i < s.sets.size(); ++i)
+    if (same_template(wanted, appsv1::replica_set(s.sets[i].body).spec().template_().document()) &&
+        (!latest || s.sets[i].revision() > s.sets[*latest].revision()))
+      latest = i;
+  return latest;
 }
 
 } // namespace

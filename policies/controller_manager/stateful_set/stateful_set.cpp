@@ -3,6 +3,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
@@ -268,6 +269,8 @@ plan plan_stateful_set(const stateful_set_view& view, const api::object_key& key
     out.reason = "adopts and releases";
     return out;
   }
+  out.then(record_equivalent_templates(set, revisions_type, revisions.all));
+  if (!out.batches.empty()) return out;
   auto choice = choose_revisions(*set, revisions.all, view.revisions, pods.owned);
   if (choice.changes.empty())
     return stateful_turn(view, set, std::move(choice), std::move(pods.owned), now).run(revisions.all);

@@ -1,5 +1,6 @@
 #include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
 #include "policies/api/editors/apps_v1.hpp"
+#include "policies/controller_manager/common/template_match.hpp"
 #include <algorithm>
 #include <iterator>
 
@@ -8,12 +9,6 @@ namespace troupe::policies::controllers {
 namespace {
 
 constexpr std::string_view content_hash_label = "controller.kubernetes.io/hash";
-
-json::object template_in(const api::object& revision) {
-  json::object out(appsv1::stateful_set(data_of_revision(revision)).spec().template_().document(), json::storage_ptr());
-  out.erase("$patch");
-  return out;
-}
 
 } // namespace
 
@@ -24,9 +19,8 @@ revision_choice choose_revisions(const api::object& set, const std::vector<api::
   auto next = own.empty() ? 1 : number_of_revision(*own.back()) + 1;
   revision_choice out;
   out.collisions = status.collision_count().value_or(0);
-  auto data = revision_data(pod_template);
-  auto newest_first = std::ranges::find_if(
-      own.rbegin(), own.rend(), [&](auto& r) { return api::semantically_equal(data_of_revision(*r), data); });
+  auto newest_first =
+      std::ranges::find_if(own.rbegin(), own.rend(), [&](auto& r) { return matches_template(*r, pod_template); });
   if (newest_first == own.rend()) {
     auto draft = draft_revision({set, "apps/v1", "StatefulSet"}, pod_template, content_hash_label, next, out.collisions,
                                 revisions, pods);
@@ -45,7 +39,7 @@ revision_choice choose_revisions(const api::object& set, const std::vector<api::
   auto current = std::ranges::find_if(own, [&](auto& r) { return r->name() == before; });
   out.current = current == own.end() ? out.update : std::string(before);
   out.current_template =
-      current == own.end() ? json::object(pod_template, json::storage_ptr()) : template_in(**current);
+      current == own.end() ? json::object(pod_template, json::storage_ptr()) : pod_template_of(**current);
   return out;
 }
 

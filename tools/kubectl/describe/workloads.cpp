@@ -1,4 +1,5 @@
 #include "tools/kubectl/describe/page.hpp"
+#include "tools/kubectl/same_template.hpp"
 
 namespace troupe::tools::kubectl {
 
@@ -35,7 +36,7 @@ void write_replica_sets(page& to, session& s, const item& deployment) {
     erase(pod, "metadata.labels.pod-template-hash");
     auto text = fmt::format("{} ({}/{} replicas created)", set.name, set["status.replicas"].number(),
                             set["spec.replicas"].number());
-    if (new_set.empty() && api::semantically_equal(pod, deployment["spec.template"].value()))
+    if (new_set.empty() && same_template(pod, deployment["spec.template"].value()))
       new_set = text;
     else
       old_sets.push_back(text);

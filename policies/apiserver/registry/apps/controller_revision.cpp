@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/strings.hpp"
@@ -15,7 +16,8 @@ void check_controller_revision(report& out, const json::object& body) {
 }
 
 void check_controller_revision_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, field_path("data"), body.if_contains("data"), old.if_contains("data"));
+  if (!schema::equal_at(schema::builtin_type("apps.v1.ControllerRevision"), body, old, {"data"}))
+    out.invalid_shown(field_path("data"), shown(api::find(body, {"data"})), immutable);
 }
 
 json::value controller_cell(const row& r) {

@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
@@ -48,7 +49,7 @@ void create_daemon_set(json::object& body, const context&) {
 }
 
 void update_daemon_set(std::string_view, json::object& body, const json::object& old, const context&) {
-  const bool changed = !same_at(body, old, {"spec", "template"});
+  const bool changed = !schema::equal_at(schema::builtin_type("apps.v1.DaemonSet"), body, old, {"spec", "template"});
   set_template_generation(body, std::max<std::int64_t>(1, read_template_generation(old)) + (changed ? 1 : 0));
 }
 

@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -124,7 +125,7 @@ void check_stateful_set_update(report& out, const json::object& body, const json
   for (auto name : {"replicas", "template", "updateStrategy", "minReadySeconds", "ordinals", "revisionHistoryLimit",
                     "persistentVolumeClaimRetentionPolicy"})
     take(rest, before, name);
-  if (!api::semantically_equal(rest, before))
+  if (!schema::equal(schema::builtin_type("apps.v1.StatefulSetSpec"), rest, before))
     out.forbidden(spec_at, "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
                            "'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and "
                            "'minReadySeconds' are forbidden");

@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -72,7 +73,7 @@ void check_new_event_create(report& out, const json::object& body) {
 }
 
 void check_new_event_update(report& out, const json::object& body, const json::object& old) {
-  if (!same(body, old, "series")) check_series(out, body);
+  if (!schema::equal_at(schema::builtin_type("events.v1.Event"), body, old, {"series"})) check_series(out, body);
   for (auto [name, field] : {std::pair{"regarding", "involvedObject"},
                              {"reason", "reason"},
                              {"note", "message"},
@@ -86,7 +87,8 @@ void check_new_event_update(report& out, const json::object& body, const json::o
                              {"related", "related"},
                              {"reportingController", "reportingController"},
                              {"reportingInstance", "reportingInstance"}})
-    check_immutable(out, field_path(field), body.if_contains(name), old.if_contains(name));
+    if (!schema::equal_at(schema::builtin_type("events.v1.Event"), body, old, {name}))
+      out.invalid_shown(field_path(field), shown(api::find(body, {name})), immutable);
 }
 
 /// Core events and events.k8s.io name the same things differently; the first one that is there counts.

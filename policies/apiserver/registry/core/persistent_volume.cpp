@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
@@ -114,8 +115,8 @@ void check_source(report& out, const json::object& spec, std::string_view name) 
 }
 
 void check_node_affinity_update(report& out, const json::object& spec, const json::object& old) {
-  auto *now = spec.if_contains("nodeAffinity"), *before = old.if_contains("nodeAffinity");
-  if (!now || !api::semantically_equal(*now, *before))
+  auto* now = spec.if_contains("nodeAffinity");
+  if (!schema::equal_at(schema::builtin_type("core.v1.PersistentVolumeSpec"), spec, old, {"nodeAffinity"}))
     out.invalid_shown(field_path("nodeAffinity"), shown_as("core.v1.VolumeNodeAffinity", now),
                       std::string(immutable) + ", except for updating from beta label to GA");
 }
@@ -158,7 +159,7 @@ void check_persistent_volume_update(report& out, const json::object& body, const
   // A secret for growing the volume may be added later.
   if (api::object_at(old_source, {"csi"}) && !api::find(old_source, {"csi", "controllerExpandSecretRef"}))
     api::erase_at(source, {"csi", "controllerExpandSecretRef"});
-  if (!api::semantically_equal(source, old_source))
+  if (!schema::equal(schema::builtin_type("core.v1.PersistentVolumeSpec"), source, old_source))
     out.forbidden(spec_at / "persistentvolumesource",
                   "spec.persistentvolumesource is immutable after creation\n" +
                       difference_of("core.v1.PersistentVolumeSource", json::value(old_source), json::value(source)));

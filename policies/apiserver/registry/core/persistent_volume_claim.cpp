@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
@@ -53,7 +54,7 @@ void check_persistent_volume_claim_update(report& out, const json::object& body,
     if (before) api::set_at(rest, {"resources", "requests", "storage"}, *before);
     take(rest, *old, "volumeAttributesClassName");
   }
-  if (!api::semantically_equal(rest, was))
+  if (!schema::equal(schema::builtin_type("core.v1.PersistentVolumeClaimSpec"), rest, was))
     out.forbidden(
         spec_at,
         "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n" +

@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <fmt/format.h>
 
@@ -15,7 +16,8 @@ void check_storage_capacity(report& out, const json::object& body) {
 
 void check_storage_capacity_update(report& out, const json::object& body, const json::object& old) {
   for (std::string_view name : {"nodeTopology", "storageClassName"})
-    check_immutable(out, field_path(name), body.if_contains(name), old.if_contains(name));
+    if (!schema::equal_at(schema::builtin_type("storage.v1.CSIStorageCapacity"), body, old, {name}))
+      out.invalid_shown(field_path(name), shown(api::find(body, {name})), immutable);
 }
 
 void warn_storage_capacity(texts& out, const change& c) {

@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
@@ -34,7 +35,8 @@ void check_volume_attachment(report& out, const json::object& body) {
 }
 
 void check_volume_attachment_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, spec_at, body.if_contains("spec"), old.if_contains("spec"));
+  if (!schema::equal_at(schema::builtin_type("storage.v1.VolumeAttachment"), body, old, {"spec"}))
+    out.invalid_shown(spec_at, shown(api::find(body, {"spec"})), immutable);
 }
 
 void check_volume_attachment_status(report& out, const json::object& body, const json::object&) {

@@ -1,3 +1,4 @@
+#include "policies/api/schema/registry.hpp"
 #include "tests/policies/apiserver/strategy/documents.hpp"
 
 namespace troupe::policies::strategy {
@@ -86,9 +87,12 @@ TEST(strategy, slices_count_everything_but_metadata) {
 TEST(strategy, a_write_that_changes_nothing_is_seen) {
   auto old = parse(R"({"metadata":{"name":"a","resourceVersion":"5","managedFields":[{"manager":"m","time":"1"}]},
 "data":{"a":"b"}})");
+  const auto unchanged = [](const json::object& body, const json::object& stored) {
+    return strategy::unchanged(*schema::registry::builtin().find("", "v1", "configmaps"), body, stored);
+  };
   EXPECT_TRUE(
       unchanged(parse(R"({"metadata":{"name":"a","resourceVersion":"6","managedFields":[{"manager":"m","time":"2"}]},
-"data":{"a":"b"},"spec":{}})"),
+"data":{"a":"b"},"binaryData":{}})"),
                 old));
   EXPECT_FALSE(unchanged(
       parse(R"({"metadata":{"name":"a","managedFields":[{"manager":"n","time":"1"}]},"data":{"a":"b"}})"), old));

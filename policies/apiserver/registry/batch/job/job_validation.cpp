@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/apiserver/registry/batch/job/job.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
@@ -143,23 +144,25 @@ void check_job_update(report& out, const json::object& body, const json::object&
   else if (completions != old_completions && completions != api::int_at(spec, {"parallelism"}))
     out.invalid(spec_at / "completions", completions, "can only be modified in tandem with spec.parallelism");
   check_immutable(out, spec_at / "selector", spec.if_contains("selector"), before.if_contains("selector"));
-  auto now_pod = spec.contains("template") ? spec.at("template") : json::value(),
-       old_pod = before.contains("template") ? before.at("template") : json::value();
-  if (rests(old) && now_pod.is_object() && old_pod.is_object()) {
+  auto now_pod = object_or_empty(spec, {"template"}), old_pod = object_or_empty(before, {"template"});
+  if (rests(old)) {
     auto forget = [&](api::path where) {
-      api::erase_at(now_pod.get_object(), where);
-      api::erase_at(old_pod.get_object(), where);
+      api::erase_at(now_pod, where);
+      api::erase_at(old_pod, where);
     };
     forget({"spec", "nodeSelector"});
     forget({"spec", "tolerations"});
     forget({"spec", "affinity", "nodeAffinity"});
+    // The affinity may be added or removed together with its node affinity.
+    for (auto* pod : {&now_pod, &old_pod})
+      api::ensure_object(*pod, {"spec", "affinity"});
     forget({"spec", "schedulingGates"});
     forget({"metadata", "labels"});
     forget({"metadata", "annotations"});
-    forget_resources(now_pod.get_object());
-    forget_resources(old_pod.get_object());
+    forget_resources(now_pod);
+    forget_resources(old_pod);
   }
-  if (!api::semantically_equal(now_pod, old_pod)) {
+  if (!schema::equal(schema::builtin_type("core.v1.PodTemplateSpec"), now_pod, old_pod)) {
     if (rests(old))
       out.invalid_shown(spec_at / "template.spec", shown_as("core.v1.PodSpec", api::find(spec, {"template", "spec"})),
                         immutable);

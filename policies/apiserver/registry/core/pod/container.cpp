@@ -1,3 +1,4 @@
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include <algorithm>
@@ -163,7 +164,8 @@ void check_ephemeral_container_list(report& out, const field_path& list, const p
     constexpr std::string_view why = "cannot be set for an Ephemeral Container";
     for (auto member : {"ports", "resources", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
                         "restartPolicy", "restartPolicyRules", "resizePolicy"})
-      if (!same_value(container.if_contains(member), nullptr)) out.forbidden(at / member, why);
+      if (!schema::equal_at(schema::builtin_type("core.v1.EphemeralContainer"), container, no_object, {member}))
+        out.forbidden(at / member, why);
     for (const auto& [entry, mount] : objects_in(at, container, "volumeMounts"))
       for (auto member : {"subPath", "subPathExpr"})
         if (!api::string_at(mount, {member}).empty()) out.forbidden(entry / member, why);

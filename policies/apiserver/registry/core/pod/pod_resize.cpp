@@ -1,4 +1,5 @@
 #include "policies/api/list_at.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
@@ -52,21 +53,26 @@ json::value with_old_amounts(json::value owner, const json::value& old) {
   return owner;
 }
 
+bool same_container(const json::value& a, const json::value& b) {
+  if (!a.is_object() || !b.is_object()) return a == b;
+  return schema::equal(schema::builtin_type("core.v1.Container"), a.get_object(), b.get_object());
+}
+
 void check_container(report& out, const field_path& at, const json::value& container, const json::value& old,
                      bool ends) {
   auto resources_at = at / "resources";
   for (auto list : {"requests", "limits"})
     if (removed(resources_of(container), resources_of(old), list))
       out.forbidden(resources_at / list, fmt::format("resource {} cannot be removed", list));
-  bool changed = !api::semantically_equal(container, old);
-  if (changed && !api::semantically_equal(with_old_amounts(container, old), old))
+  bool changed = !same_container(container, old);
+  if (changed && !same_container(with_old_amounts(container, old), old))
     out.forbidden(ends ? at : spec_at, ends ? "only cpu and memory resources for init or sidecar containers are mutable"
                                             : "only cpu and memory resources are mutable");
 }
 
 /// An init container that is not restarted cannot take new amounts by a restart.
 void check_no_restart(report& out, const field_path& at, const json::value& container, const json::value& old) {
-  if (api::string_at(container, {"restartPolicy"}) == "Always" || api::semantically_equal(container, old)) return;
+  if (api::string_at(container, {"restartPolicy"}) == "Always" || same_container(container, old)) return;
   for (const auto& policy : objects_in(api::array_at(container, {"resizePolicy"})))
     if (api::string_at(policy, {"restartPolicy"}) == "RestartContainer")
       out.forbidden(at, "non-sidecar init containers with a resize policy of RestartContainer cannot be resized");
@@ -80,7 +86,8 @@ void check_whole_pod(report& out, const json::object& spec, const json::object& 
   for (auto list : {"requests", "limits"})
     if (removed(resources_of(now), resources_of(before), list))
       out.forbidden(at / list, fmt::format("pod-level resource {} cannot be removed", list));
-  if (!api::semantically_equal(resources_of(with_old_amounts(now, before)), resources_of(before)))
+  if (!schema::equal(schema::builtin_type("core.v1.ResourceRequirements"), resources_of(with_old_amounts(now, before)),
+                     resources_of(before)))
     out.forbidden(spec_at, "only cpu and memory resources are mutable at pod-level");
 }
 

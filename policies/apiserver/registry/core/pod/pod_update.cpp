@@ -1,4 +1,5 @@
 #include "policies/api/list_index.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include <algorithm>
@@ -110,6 +111,9 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
     api::set_at(spec, {"affinity", "nodeAffinity"}, *affinity);
   else
     api::erase_at(spec, {"affinity", "nodeAffinity"});
+  // The affinity may be added or removed together with its node affinity.
+  if (object_or_empty(spec, {"affinity"}).empty() && object_or_empty(old, {"affinity"}).empty())
+    strategy::take(spec, old, "affinity");
 }
 
 } // namespace
@@ -122,7 +126,8 @@ void check_pod_update(report& out, const json::object& body, const json::object&
   if (!check_deadline(out, *spec, *old)) return;
   check_added_tolerations(out, *spec, *old);
   check_removed_gates(out, *spec, *old);
-  if (api::semantically_equal(*spec, *old)) return;
+  static const auto& spec_type = schema::builtin_type("core.v1.PodSpec");
+  if (schema::equal(spec_type, *spec, *old)) return;
   auto rest = *spec;
   for (auto list : {"containers", "initContainers"})
     take_old_images(rest, *old, list);
@@ -132,7 +137,7 @@ void check_pod_update(report& out, const json::object& body, const json::object&
       api::int_at(rest, {"terminationGracePeriodSeconds"}) == 1)
     strategy::take(rest, *old, "terminationGracePeriodSeconds");
   if (has_items(*old, {"schedulingGates"})) check_gated_placement(out, rest, *old);
-  if (!api::semantically_equal(rest, *old))
+  if (!schema::equal(spec_type, rest, *old))
     out.forbidden(spec_at,
                   "pod updates may not change fields other than "
                   "`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec."

@@ -1,5 +1,6 @@
 #include "policies/api/list_at.hpp"
 #include "policies/api/list_index.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
@@ -113,7 +114,7 @@ api::field_errors validate_ephemeral_containers(const json::object& pod, const j
     const auto* found = now.find(name);
     if (!found)
       out.forbidden(at, "existing ephemeral containers \"" + std::string(name) + "\" may not be removed\n");
-    else if (!api::semantically_equal(*found, before))
+    else if (!schema::equal(schema::builtin_type("core.v1.EphemeralContainer"), *found, before))
       out.forbidden(at, "existing ephemeral containers \"" + std::string(name) + "\" may not be changed\n");
   }
   return errors;

@@ -1,5 +1,6 @@
 #include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 #include "policies/api/devices/selector.hpp"
+#include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
@@ -164,7 +165,13 @@ void check_resource_claim(report& out, const json::object& body) {
 }
 
 void check_resource_claim_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, spec_at, body.if_contains("spec"), old.if_contains("spec"));
+  if (!schema::equal_at(schema::builtin_type("resource.v1.ResourceClaim"), body, old, {"spec"}))
+    out.invalid_shown(spec_at, shown(api::find(body, {"spec"})), immutable);
+}
+
+void check_resource_claim_template_update(report& out, const json::object& body, const json::object& old) {
+  if (!schema::equal_at(schema::builtin_type("resource.v1.ResourceClaimTemplate"), body, old, {"spec"}))
+    out.invalid_shown(spec_at, shown(api::find(body, {"spec"})), immutable);
 }
 
 void check_resource_claim_template(report& out, const json::object& body) {

@@ -26,6 +26,7 @@ void check_device_config(report& out, const field_path& at, const json::object& 
 void check_device_class(report& out, const json::object& body);
 void check_resource_claim(report& out, const json::object& body);
 void check_resource_claim_update(report& out, const json::object& body, const json::object& old);
+void check_resource_claim_template_update(report& out, const json::object& body, const json::object& old);
 void check_resource_claim_template(report& out, const json::object& body);
 void check_resource_claim_status(report& out, const json::object& body, const json::object& old);
 

@@ -110,7 +110,8 @@ void check_resource_claim_status(report& out, const json::object& body, const js
   }
   if (!allocation) return;
   if (before && before->is_object())
-    check_immutable(out, status_at / "allocation", api::find(body, {"status", "allocation"}), before);
+    check_immutable(out, status_at / "allocation", api::find(body, {"status", "allocation"}), before,
+                    "resource.v1.AllocationResult");
   else
     check_allocation(out, status_at / "allocation", *allocation, known);
 }

@@ -81,7 +81,7 @@ kind resource_claim_kind() {
 
 kind resource_claim_template_kind() {
   return {.defaults = set_resource_claim_template,
-          .valid = {.always = check_resource_claim_template, .update = check_resource_claim_update},
+          .valid = {.always = check_resource_claim_template, .update = check_resource_claim_template_update},
           .columns = table_columns<name_and_age>};
 }
 
