@@ -128,12 +128,22 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   caches_.when_ready(op->type->storage, [this, op] { operations_.enqueue(op); });
 }
 
+bool resource_registry::awaits_admission(const operation_ptr& op) {
+  const bool lacks_limits = op->type->namespaced && op->what->what == verb::create && !op->sub && !view_.has_limits();
+  if (admitters().complete() && !lacks_limits) return false;
+  if (++op->collisions <= startup_polls_max)
+    env_.after(startup_poll_interval, [this, op] { dispatch(op); });
+  else if (!admitters().complete())
+    op->fail(webhooks_unread());
+  else
+    op->fail(api::service_unavailable("ResourceQuotas and LimitRanges are not loaded yet; retry in a moment"));
+  return true;
+}
+
 /// Runs once for each attempt.
 void resource_registry::dispatch(const operation_ptr& op) {
-  if (is_write(op->what->what) && op->type->stored() && !admitters().complete()) {
-    if (++op->collisions > startup_polls_max) return op->fail(webhooks_unread());
-    return env_.after(startup_poll_interval, [this, op] { dispatch(op); });
-  }
+  // A deletion waits later, so that an unreadable webhook configuration can be deleted.
+  if (is_write(op->what->what) && op->what->what != verb::remove && op->type->stored() && awaits_admission(op)) return;
   op->also.clear();
   op->notes = {};
   op->owners_noted = false;

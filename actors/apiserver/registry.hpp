@@ -29,6 +29,8 @@ public:
 
 private:
   void dispatch(const operation_ptr& op);
+  /// Returns true if admission lacks its configuration. The operation is then retried later, or has failed.
+  [[nodiscard]] bool awaits_admission(const operation_ptr& op);
 
   // Each of these ends the operation.
   void create(const operation_ptr& op);
@@ -36,6 +38,9 @@ private:
   void patch(const operation_ptr& op);
   void server_side_apply(const operation_ptr& op);
   void remove(const operation_ptr& op);
+  void remove_readable(const operation_ptr& op);
+  /// Deletes an object that cannot be decrypted or decoded. Any other object is deleted as usual.
+  task<> remove_unreadable(operation_ptr op);
   void remove_current(const operation_ptr& op, const object_handle& current);
   void remove_admitted(const operation_ptr& op, const object_handle& current, const api::json::object& options);
   void remove_collection(const operation_ptr& op);

@@ -1,4 +1,5 @@
 #include "actors/apiserver/handlers/write_pipeline.hpp"
+#include "actors/framework/base/error.hpp"
 #include <set>
 
 namespace troupe::actors::apiserver {
@@ -20,6 +21,7 @@ struct write_pipeline::search {
   bool again = false;                                               ///< This is the retry.
   bool unsure = false;                                              ///< A cache did not respond.
   std::size_t open = 0;                                             ///< The number of pending reads.
+  caf::error unreadable{};                                          ///< Set if a referenced object is unreadable.
 };
 
 /// The objects that were found may refer to further objects.
@@ -35,6 +37,7 @@ void write_pipeline::follow_references(const std::shared_ptr<search>& s) {
 
 void write_pipeline::on_reference_read(const std::shared_ptr<search>& s) {
   if (--s->open > 0) return;
+  if (s->unreadable) return s->x->op->fail(s->unreadable);
   std::erase_if(s->left, [&](auto& one) { return !one.required || s->x->found.find(one.type, one.key); });
   if (s->left.empty()) return follow_references(s);
   if (!s->again) {
@@ -67,7 +70,8 @@ void write_pipeline::read_references(const std::shared_ptr<search>& s) {
                 }
                 on_reference_read(s);
               },
-              [s, this](caf::error&) {
+              [s, this](caf::error& error) {
+                if (code_of(error) == errc::storage_failed) s->unreadable = error;
                 s->unsure = true;
                 on_reference_read(s);
               });

@@ -63,7 +63,7 @@ void object_reader::take_chunk(const operation_ptr& op, const std::shared_ptr<pa
   if (p->whole < 0 && p->all()) p->whole = found.count;
   bool another = false; ///< selected object behind a full page
   for (auto& item : items) {
-    if (!item || !p->filter.matches(*op->type, *item)) continue;
+    if (!p->filter.matches(*op->type, *item)) continue;
     if ((another = p->full())) break;
     p->r.items.push_back(std::move(item));
   }
@@ -94,8 +94,11 @@ void object_reader::read_chunk(const operation_ptr& op, const std::shared_ptr<pa
           [=, this](const shared<store::mvcc::range_response>& found) {
             std::vector<object_handle> stored;
             stored.reserve(found->kvs.size());
-            for (auto& kv : found->kvs)
-              stored.emplace_back(shards::object_of(env_.config().cipher, *kv));
+            for (auto& kv : found->kvs) {
+              auto object = shards::object_of(env_.config().cipher, *kv);
+              if (!object) return op->fail(make_error(errc::storage_failed, std::move(object.error())));
+              stored.emplace_back(std::move(*object));
+            }
             convert(op, op->type, std::move(stored),
                     [=, this](std::vector<object_handle> items) { take_chunk(op, p, *found, std::move(items)); });
           },

@@ -103,7 +103,15 @@ void resource_registry::remove_current(const operation_ptr& op, const object_han
 
 void resource_registry::remove(const operation_ptr& op) {
   // Invalid options are rejected even if the object does not exist.
-  if (auto options = delete_options_of(env_, op); !options) return op->fail(options.error());
+  const auto options = delete_options_of(env_, op);
+  if (!options) return op->fail(options.error());
+  if (api::bool_at(*options, {"ignoreStoreReadErrorWithClusterBreakingPotential"}))
+    return run_task(op, remove_unreadable(op));
+  remove_readable(op);
+}
+
+void resource_registry::remove_readable(const operation_ptr& op) {
+  if (awaits_admission(op)) return;
   reader_.fetch_current(op, [=, this](const object_handle& current) { remove_current(op, current); });
 }
 

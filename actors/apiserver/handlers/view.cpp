@@ -23,6 +23,8 @@ bool admission_view::follows(const api::group_resource& type) {
 
 void admission_view::apply(const informer::update& update) {
   auto& table = tables_[update.type];
+  if (update.type == quota_type) has_quotas_ = true;
+  if (update.type.resource == "limitranges") has_limit_ranges_ = true;
   // What this worker read or wrote itself may be newer than what the informer tells.
   std::vector<api::object_ptr> newer;
   for (auto& c : update.changes)

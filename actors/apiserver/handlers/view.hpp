@@ -18,6 +18,8 @@ public:
   [[nodiscard]] static const std::vector<api::group_resource>& types();
   [[nodiscard]] static bool follows(const api::group_resource& type);
   void apply(const informer::update& update);
+  /// Whether ResourceQuotas and LimitRanges are loaded. Until then, a namespace only appears to have no limits.
+  [[nodiscard]] bool has_limits() const { return has_quotas_ && has_limit_ranges_; }
   /// Takes in one object that was read directly.
   void put(const api::group_resource& type, api::object_ptr object);
   void forget(const api::group_resource& type, const api::object_key& key);
@@ -28,6 +30,7 @@ public:
 
 private:
   std::map<api::group_resource, api::object_table> tables_;
+  bool has_quotas_ = false, has_limit_ranges_ = false;
 };
 
 } // namespace troupe::actors::apiserver

@@ -7,6 +7,10 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/dated.hpp"
+#include "actors/framework/informer/difference.hpp"
+#include "actors/framework/watch/checksum.hpp"
+#include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <utility>
@@ -44,14 +48,8 @@ void filtered_cache_state::changed(const informer::update& u) {
   } else if (u.replace) {
     api::object_table next;
     informer::apply(next, u);
-    std::vector<object_handle> gone;
-    for (auto& before : objects)
-      if (!next.find(before->key())) gone.emplace_back(before);
-    for (auto& before : gone)
-      record({before, {}});
-    for (auto& after : next)
-      if (auto before = objects.find(after->key()); !before || before->revision() != after->revision())
-        record({before, after});
+    for (const auto& c : informer::difference(objects, next))
+      record(c);
   } else {
     for (auto& c : u.changes)
       record(c);
@@ -86,7 +84,7 @@ void filtered_cache_state::record(const informer::change& c) {
     objects.put(c.after);
   else
     objects.erase(any->key());
-  while (events.size() > config.limits.history_max) {
+  while (events.size() > tunable("node_api.history_events", config.limits.history_max)) {
     oldest = events.front()->revision;
     events.pop_front();
   }
@@ -107,6 +105,15 @@ void filtered_cache_state::expire_all() {
   }
 }
 
+void filtered_cache_state::send_checksums() {
+  constexpr std::chrono::minutes interval{5};
+  for (const auto& s : subscriptions)
+    if (s.where.is_all() && s.sent >= (events.empty() ? oldest : events.back()->revision))
+      actors::notify(s.subscriber, event_atom::value,
+                     share(watch_cache::checksum_batch(s.id, policies::checksum_of(objects))));
+  self->delayed_send(self, policies::cache_check_delay(interval, config.node), tick_atom::value);
+}
+
 void filtered_cache_state::when_reached(std::int64_t at_least, std::function<void()> serve, on_failure fail) {
   if (!available()) return fail(unavailable());
   if (at_least == 0) return serve();
@@ -119,9 +126,9 @@ void filtered_cache_state::when_reached(std::int64_t at_least, std::function<voi
     if (at_least > revision) return fail(make_error(errc::future_revision, config.type.text()));
     serve();
   };
-  auto failed = [=, this](caf::error&) {
+  auto failed = [=, this](caf::error& e) {
     --waiting;
-    fail(unavailable());
+    fail(make_error(errc::unavailable, config.type.text() + ": " + text_of(e)));
   };
   // Whatever is asked for: what is committed now is enough, or the revision does not exist. All updates up to it have
   // come by the time of the answer.
@@ -171,6 +178,7 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
       if (!cache) s.expire_all();
     });
   needs.watch(s.source_role(), [&s](const caf::strong_actor_ptr& source) { s.source_changed(source); });
+  s.send_checksums();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
@@ -187,7 +195,7 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
         self->state.credit(id, subscriber.address(), batches);
       },
       [=](event_atom, const shared<store::event_batch>&) {},
-      [=](tick_atom) {},
+      [=](tick_atom) { self->state.send_checksums(); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
   };
 }

@@ -61,6 +61,8 @@ struct filtered_cache_state {
   void bookmark(std::uint64_t id, const caf::actor& subscriber);
   void expire(const subscription& s);
   void expire_all();
+  /// Lets the node's informers compare their objects with this cache, and schedules the next check.
+  void send_checksums();
   void leave(const caf::actor& subscriber);
   void when_reached(std::int64_t at_least, std::function<void()> serve, on_failure fail);
   [[nodiscard]] std::vector<watch_cache::cached_event_ptr> after(std::int64_t& number,

@@ -7,6 +7,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "policies/framework/grants.hpp"
+#include "policies/framework/tunable.hpp"
 #include <caf/actor_cast.hpp>
 
 namespace troupe::actors::node_api {
@@ -166,7 +167,7 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
     return api::json::object{{"node", node}, {"type", type}};
   });
   // A proxy without its filtered cache would be of no use, nor a filtered cache that nobody reaches.
-  self->state.page_bytes = config.limits.page_bytes;
+  self->state.page_bytes = tunable("node_api.page_bytes", config.limits.page_bytes);
   if (config.sees == sight::everything && !is_excerpt(config.type))
     self->state.behind = spawn_whole_cache(*self, config, directory);
   else

@@ -6,6 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/dated.hpp"
+#include "actors/framework/informer/difference.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <chrono>
@@ -64,11 +65,7 @@ void references_state::objects_changed(const informer::update& u) {
     // A new informer brings everything: what is different is a change.
     api::object_table next;
     informer::apply(next, u);
-    for (auto& before : entry.objects)
-      if (!next.find(before->key())) fresh.push_back({before, {}});
-    for (auto& after : next)
-      if (auto before = entry.objects.find(after->key()); !before || before->revision() != after->revision())
-        fresh.push_back({before, after});
+    fresh = informer::difference(entry.objects, next);
     entry.objects = std::move(next);
   } else {
     informer::apply(entry.objects, u);

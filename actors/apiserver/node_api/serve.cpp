@@ -1,6 +1,8 @@
 #include "actors/apiserver/node_api/filtered_cache.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/framework/invariant.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -56,12 +58,14 @@ caf::result<std::int64_t> filtered_cache_state::watch(const watch_cache::watch_q
 
 std::vector<watch_cache::cached_event_ptr> filtered_cache_state::after(std::int64_t& number,
                                                                        const watch_cache::scope& where) const {
+  invariant(number >= oldest, "a node's watch continues only within the history");
   std::vector<watch_cache::cached_event_ptr> out;
+  std::size_t bytes = 0; // A batch must fit into a frame of the link.
   auto at = std::ranges::upper_bound(events, number, {}, [](auto& e) { return e->revision; });
   for (; at != events.end(); ++at) {
-    if (out.size() >= batch_limit) return out;
+    if (out.size() >= tunable("node_api.batch_events", batch_limit) || bytes >= config.limits.page_bytes) return out;
     number = (*at)->revision;
-    if (where.contains(*(*at)->after)) out.push_back(*at);
+    if (where.contains(*(*at)->after)) bytes += out.emplace_back(*at)->after->encoded()->size();
   }
   number = newest;
   return out;
@@ -99,7 +103,7 @@ void filtered_cache_state::credit(std::uint64_t id, const caf::actor_addr& subsc
 void filtered_cache_state::bookmark(std::uint64_t id, const caf::actor& subscriber) {
   auto tell = [=, this] {
     auto s = std::ranges::find_if(subscriptions, [&](auto& x) { return x.id == id && x.subscriber == subscriber; });
-    if (s == subscriptions.end()) return;
+    if (s == subscriptions.end() || s->sent < oldest) return; // The next credit ends a watch that is behind.
     send_events(*s);
     auto sent = s->sent;
     if (!after(sent, s->where).empty()) return; // Out of credit: events come first.

@@ -115,7 +115,9 @@ watch_cache_actor::behavior_type whole_cache(whole_cache_state::self_pointer sel
         return s.forward<object_handle>(read, ns, name, at_least);
       },
       [&s](list_atom list, const shared<watch_cache::list_query>& query) {
-        return s.forward<shared<watch_cache::list_result>>(list, query);
+        auto own = *query;
+        own.for_informer = true;
+        return s.forward<shared<watch_cache::list_result>>(list, share(std::move(own)));
       },
       [&s](watch_atom, const shared<watch_cache::watch_query>& query, const caf::actor& subscriber) {
         return s.watch(*query, subscriber);

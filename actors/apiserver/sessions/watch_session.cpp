@@ -64,7 +64,9 @@ void watch_session_state::open() {
             from_now ? follow(found->revision) : show_initial(found);
           },
           [this](caf::error& e) {
-            respond_status(config.exchange->responder, api::timeout(text_of(e), 1));
+            const bool unreadable = code_of(e) == errc::storage_failed;
+            respond_status(config.exchange->responder,
+                           unreadable ? api::internal_error(text_of(e)) : api::timeout(text_of(e), 1));
             self->quit();
           });
 }
@@ -83,10 +85,15 @@ void watch_session_state::follow(std::int64_t after) {
   query.where = {config.type->namespaced ? config.request.what.ns : "", config.request.what.name};
   query.after = after;
   query.credit = batches_max;
+  query.for_client = true;
   self->request(config.cache, config.context->read_timeout, watch_atom::value, share(std::move(query)),
                 caf::actor_cast<caf::actor>(self))
       .then([this](std::int64_t) { open_stream(); },
             [this](caf::error& e) {
+              if (!stream && code_of(e) == errc::unavailable) {
+                respond_status(config.exchange->responder, api::service_unavailable(text_of(e)));
+                return self->quit();
+              }
               if (!open_stream()) return;
               if (code_of(e) != errc::compacted) return error(api::timeout(text_of(e), 1));
               auto context = text_of(e);
@@ -115,6 +122,7 @@ void watch_session_state::next_initial() {
 
 void watch_session_state::next_event() {
   auto batch = batches.front();
+  if (batch->ended == watch_cache::event_batch::end::closed) return close();
   if (batch->ended != watch_cache::event_batch::end::open)
     return error(api::expired("The resourceVersion for the provided watch is too old."));
   if (told < batch->events.size()) return event(*batch->events[told++]);
@@ -278,6 +286,12 @@ caf::behavior watch_session(watch_session_state::self_pointer self, watch_config
   auto& s = self->state;
   s.config = std::move(config);
   s.open();
+  // A cache that is killed sends no last batch.
+  self->monitor(s.config.cache);
+  self->set_down_handler([&s](caf::down_msg&) {
+    s.batches.push_back(share(watch_cache::event_batch{watch_number, 0, {}, watch_cache::event_batch::end::closed}));
+    s.go_on();
+  });
   self->delayed_send(self, s.config.timeout, stop_atom::value);
   if (s.config.bookmarks) self->delayed_send(self, bookmark_interval, tick_atom::value);
   tell_state(self, [self] { return describe(self->state); });

@@ -1,6 +1,7 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "policies/framework/tunable.hpp"
 #include <caf/actor_cast.hpp>
 
 namespace troupe::actors::watch_cache {
@@ -29,7 +30,8 @@ api::json::object describe(const watch_cache_state& s) {
 watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer self, watch_cache_config config,
                                              directory::directory_actor directory) {
   auto& s = self->state;
-  s.data = history(config.type, config.history_capacity, config.cipher);
+  s.data = history(config.type, tunable("watch_cache.history_events", config.history_capacity), config.cipher);
+  s.health = health::reporter(*self);
   s.config = std::move(config);
   s.directory = directory;
   s.objects = metrics::instruments::instance().count(
@@ -55,6 +57,7 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
       s.shards = caf::actor_cast<shards::shards_actor>(provider);
     });
   s.forget_old();
+  s.schedule_check();
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
@@ -72,6 +75,8 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
     [=](tick_atom) { self->state.tick(); },
     [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
     [=](retry_atom, std::uint64_t of) { self->state.retry(of); },
+    [=](run_atom) { start_task(self->state.check_consistency()); },
+    [=](status_atom) { self->state.probe_quorum(); },
     [=](remove_atom) { self->state.forget_old(); },
   };
 }

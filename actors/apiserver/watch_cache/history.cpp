@@ -1,29 +1,53 @@
 #include "actors/apiserver/watch_cache/history.hpp"
+#include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/invariant.hpp"
+#include "policies/framework/mutations.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 
 namespace troupe::actors::watch_cache {
 
 namespace mvcc = storage::mvcc;
+using policies::mutations::bug;
 
 void history::load(const std::vector<mvcc::key_value_ptr>& kvs, std::int64_t revision) {
   objects_.clear();
   sizes_.clear();
-  events_.clear();
-  earlier_bytes_ = 0;
-  for (auto& kv : kvs)
+  unreadable_.clear();
+  has_gap_ = false;
+  for (auto& kv : kvs) {
+    auto key = api::parse_storage_key(type_, kv->key);
     if (auto object = shards::object_of(cipher_, *kv, &pool_))
-      objects_.insert_or_assign(objects_.end(), api::parse_storage_key(type_, kv->key),
-                                stored{{std::move(object)}, kv->value->size()});
+      objects_.insert_or_assign(objects_.end(), std::move(key), stored{{std::move(*object)}, kv->value->size()});
+    else if (!active(bug::unreadable_write))
+      unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error())};
+  }
   for (auto& each : objects_) ++sizes_[each.first.ns];
-  revision_ = oldest_ = revision;
+  revision_ = revision;
+  restart_after(revision);
 }
 
 void history::apply(const std::vector<mvcc::event>& events, std::int64_t revision) {
-  // Before the new ones come, so that all who keep up get them.
-  while (earlier_bytes_ > earlier_bytes_max && events_.size() > events_spared) drop_oldest();
+  // The limits spare the new events, so that watchers that keep up receive all of them.
+  const auto bytes_max = tunable("watch_cache.history_bytes", earlier_bytes_max);
+  while (earlier_bytes_ > bytes_max && events_.size() > events_spared) drop_oldest();
   for (auto& e : events) apply_one(e);
   revision_ = std::max(revision_, revision);
-  while (events_.size() > capacity_) drop_oldest();
+  const auto kept = active(bug::skipped_events) ? capacity_ : std::max(capacity_, events.size());
+  while (events_.size() > kept) drop_oldest();
+}
+
+void history::restart_after(std::int64_t revision) {
+  events_.clear();
+  earlier_bytes_ = 0;
+  oldest_ = revision;
+}
+
+void history::erase(std::map<api::object_key, stored>::iterator at) {
+  const auto size = sizes_.find(at->first.ns);
+  invariant(size != sizes_.end(), "every cached object is counted in its namespace");
+  if (--size->second == 0) sizes_.erase(size);
+  objects_.erase(at);
 }
 
 void history::forget(std::int64_t revision) {
@@ -45,19 +69,28 @@ void history::apply_one(const mvcc::event& e) {
   auto key = api::parse_storage_key(type_, e.kv->key);
   auto at = objects_.find(key);
   auto [before, bytes_before] = at == objects_.end() ? stored{} : at->second;
+  const bool was_unreadable = unreadable_.erase(key) > 0;
+  if (was_unreadable) restart_after(e.kv->mod_revision);
+  if (e.kv->mod_revision <= revision_) has_gap_ = true;
   if (e.type == mvcc::event_type::removal) {
+    if (!before && !was_unreadable) has_gap_ = true;
     if (!before) return;
     // Watchers see the last state under the revision of its removal (API concepts, watch).
     object_handle last{api::object::make(api::json::object(before->body()), e.kv->mod_revision)};
-    objects_.erase(at);
-    if (auto size = sizes_.find(key.ns); --size->second == 0) sizes_.erase(size);
+    erase(at);
     keep(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last),
                                               e.kv->mod_revision),
          2 * bytes_before);
     return;
   }
-  object_handle after{shards::object_of(cipher_, *e.kv, &pool_)};
-  if (!after) return; // Not written by an API server; nothing can be shown of it.
+  auto decoded = shards::object_of(cipher_, *e.kv, &pool_);
+  if (!decoded) {
+    if (active(bug::unreadable_write)) return;
+    if (before) erase(at);
+    unreadable_[std::move(key)] = {e.kv->mod_revision, std::move(decoded.error())};
+    return restart_after(e.kv->mod_revision);
+  }
+  object_handle after{std::move(*decoded)};
   auto kind = before ? event_type::modified : event_type::added;
   if (at == objects_.end()) {
     ++sizes_[key.ns];
@@ -67,6 +100,28 @@ void history::apply_one(const mvcc::event& e) {
   }
   keep(std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision),
        bytes_before);
+}
+
+const history::unreadable_object* history::unreadable_in(const scope& where) const {
+  if (unreadable_.empty()) return nullptr;
+  for (auto at = unreadable_.lower_bound({where.ns, ""}); at != unreadable_.end(); ++at) {
+    if (!where.ns.empty() && at->first.ns != where.ns) break;
+    if (where.name.empty() || at->first.name == where.name) return &at->second;
+  }
+  return nullptr;
+}
+
+std::uint64_t history::stored_checksum() const {
+  policies::cache_checksum sum;
+  for (const auto& [key, each] : objects_) sum.add(key.ns, key.name, each.object->revision());
+  for (const auto& [key, each] : unreadable_) sum.add(key.ns, key.name, each.revision);
+  return sum.value();
+}
+
+std::uint64_t history::served_checksum() const {
+  policies::cache_checksum sum;
+  for (const auto& [key, each] : objects_) sum.add(each.object->ns(), each.object->name(), each.object->revision());
+  return sum.value();
 }
 
 object_handle history::find(const api::object_key& key) const {
@@ -101,6 +156,7 @@ std::pair<std::vector<object_handle>, std::size_t> history::list(const scope& wh
 
 std::vector<cached_event_ptr> history::after(std::int64_t& revision, const scope& where, std::size_t limit,
                                              std::size_t bytes_max) const {
+  invariant(revision >= oldest_ || active(bug::skipped_events), "a watch continues only within the history");
   std::vector<cached_event_ptr> out;
   std::size_t bytes = 0;
   auto at = std::upper_bound(events_.begin(), events_.end(), revision,

@@ -15,14 +15,33 @@ public:
   /// much. It spares the latest events, so that watchers of large objects need not list again and again.
   static constexpr std::size_t earlier_bytes_max = 32 << 20, events_spared = 32;
 
-  /// At most `capacity` events are kept.
+  /// A stored value that cannot be decrypted or decoded.
+  struct unreadable_object {
+    std::int64_t revision = 0;
+    std::string cause;
+  };
+  using unreadable_map = std::map<api::object_key, unreadable_object>;
+
+  /// Keeps `capacity` events, or all of the latest batch if that is longer.
   explicit history(api::group_resource type, std::size_t capacity, shards::cipher_ptr cipher = nullptr)
     : type_(std::move(type)), capacity_(capacity), cipher_(std::move(cipher)) {}
 
   /// Starts anew from a range read at `revision`: older events are forgotten.
   void load(const std::vector<storage::mvcc::key_value_ptr>& kvs, std::int64_t revision);
-  /// Takes over the store's events up to `revision`, in order.
+  /// Applies the store's events up to `revision`, in order. No event can describe a change to or from an unreadable
+  /// value, so the history restarts after it.
   void apply(const std::vector<storage::mvcc::event>& events, std::int64_t revision);
+  /// Whether an event since the last `load` was out of order or deleted an unknown object.
+  [[nodiscard]] bool has_gap() const noexcept { return has_gap_; }
+
+  /// `find`, `list` and `size` do not include these.
+  [[nodiscard]] const unreadable_map& unreadable() const noexcept { return unreadable_; }
+  /// Returns the first unreadable object in the scope, or null.
+  [[nodiscard]] const unreadable_object* unreadable_in(const scope& where) const;
+  /// The `cache_checksum` of all keys, as the store has them.
+  [[nodiscard]] std::uint64_t stored_checksum() const;
+  /// The `cache_checksum` of the readable objects, as an informer has them.
+  [[nodiscard]] std::uint64_t served_checksum() const;
 
   /// Drops the events up to `revision`; the objects stay.
   void forget(std::int64_t revision);
@@ -55,6 +74,8 @@ private:
   void apply_one(const storage::mvcc::event& e);
   void keep(cached_event_ptr event, std::size_t earlier_bytes);
   void drop_oldest();
+  void erase(std::map<api::object_key, stored>::iterator at);
+  void restart_after(std::int64_t revision);
 
   api::group_resource type_;
   std::size_t capacity_;
@@ -66,6 +87,8 @@ private:
   std::size_t earlier_bytes_ = 0; ///< of all events
   std::int64_t revision_ = 0;
   std::int64_t oldest_ = 0;
+  unreadable_map unreadable_;
+  bool has_gap_ = false;
 };
 
 } // namespace troupe::actors::watch_cache

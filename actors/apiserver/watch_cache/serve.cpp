@@ -1,7 +1,9 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/apiserver/pipeline/unreadable.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 
@@ -17,11 +19,25 @@ constexpr std::size_t remote_batch_bytes = 4 << 20;
 constexpr auto tick_interval = caf::timespan{std::chrono::milliseconds(250)};
 } // namespace
 
+caf::error watch_cache_state::read_error(const api::object_key& key) const {
+  const auto found = data.unreadable().find(key);
+  return found == data.unreadable().end() ? caf::error() : make_error(errc::storage_failed, found->second.cause);
+}
+
+caf::error watch_cache_state::list_error(const list_query& query) const {
+  const auto* found = data.unreadable_in(query.where);
+  if (!found || (query.for_informer && policies::pipeline::informers_may_omit_unreadable(config.type))) return {};
+  return make_error(errc::storage_failed, found->cause);
+}
+
 caf::result<object_handle> watch_cache_state::read(const api::object_key& key, std::int64_t at_least) {
-  if (loaded && at_least == 0) return data.find(key);
+  if (loaded && at_least == 0 && data.unreadable().empty()) return data.find(key);
   auto promise = self->make_promise<object_handle>();
-  wait({at_least, {}, [=, this]() mutable { promise.deliver(data.find(key)); },
-        [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
+  auto serve = [=, this]() mutable {
+    if (auto error = read_error(key)) promise.deliver(std::move(error));
+    else promise.deliver(data.find(key));
+  };
+  wait({at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
 }
 
@@ -31,10 +47,13 @@ shared<list_result> watch_cache_state::result_of(const list_query& query) const 
 }
 
 caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query>& query) {
-  if (loaded && query->at_least == 0) return result_of(*query);
+  if (loaded && query->at_least == 0 && data.unreadable().empty()) return result_of(*query);
   auto promise = self->make_promise<shared<list_result>>();
-  wait({query->at_least, {}, [=, this]() mutable { promise.deliver(result_of(*query)); },
-        [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
+  auto serve = [=, this]() mutable {
+    if (auto error = list_error(*query)) promise.deliver(std::move(error));
+    else promise.deliver(result_of(*query));
+  };
+  wait({query->at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
 }
 
@@ -90,7 +109,7 @@ void watch_cache_state::tick() {
 
 void watch_cache_state::forget_old() {
   constexpr std::size_t parts = 5; // Of the age, so that an event lives a fifth longer at the most.
-  for (auto& s : subscriptions) send_events(s); // Who has nothing to be told of is up to date, and stays.
+  send_to_all(); // Who has nothing to be told of is up to date, and stays.
   ages.push_back(data.revision());
   if (ages.size() > parts) {
     data.forget(ages.front());
@@ -101,21 +120,40 @@ void watch_cache_state::forget_old() {
 
 caf::result<std::int64_t> watch_cache_state::watch(const watch_query& query, const caf::actor& subscriber) {
   if (!loaded) return make_error(errc::unavailable, config.type.text());
+  if (query.for_client && quorum.lost())
+    return make_error(errc::unavailable, "this host cannot reach a quorum of the store");
   if (query.after < data.oldest())
     return make_error(errc::compacted, fmt::format("{} ({})", query.after, data.oldest()));
   self->monitor(subscriber);
   auto sent = active(bug::late_resume) ? query.after + 1 : query.after;
-  subscriptions.push_back({subscriber, query.id, query.where, sent, query.credit});
+  subscriptions.push_back({subscriber, query.id, query.where, sent, query.credit, query.for_client});
+  if (query.for_client) schedule_probe();
   send_events(subscriptions.back());
   return data.oldest();
 }
 
+void watch_cache_state::end_watch(subscription& s, event_batch::end reason) {
+  s.ended = true;
+  actors::notify(s.subscriber, event_atom::value, share(event_batch{s.id, s.sent, {}, reason}));
+}
+
+void watch_cache_state::remove_ended() {
+  std::erase_if(subscriptions, [](const subscription& s) { return s.ended; });
+}
+
+void watch_cache_state::send_to_all() {
+  for (auto& s : subscriptions) send_events(s);
+  remove_ended();
+}
+
 void watch_cache_state::send_events(subscription& s) {
+  if (s.sent < data.oldest() && !active(bug::skipped_events)) return end_watch(s, event_batch::end::expired);
   while (s.credit > 0 && s.sent < data.revision()) {
     event_batch batch;
     batch.id = s.id;
     auto sent = s.sent;
-    batch.events = data.after(sent, s.where, batch_limit, s.subscriber.node() == self->node() ? 0 : remote_batch_bytes);
+    const auto bytes = s.subscriber.node() == self->node() ? 0 : tunable("watch_cache.batch_bytes", remote_batch_bytes);
+    batch.events = data.after(sent, s.where, tunable("watch_cache.batch_events", batch_limit), bytes);
     s.sent = sent;
     if (batch.events.empty()) return; // Nothing in scope: told with the next batch, or when it is asked for.
     batch.revision = sent;
@@ -130,32 +168,22 @@ void watch_cache_state::credit(std::uint64_t id, const caf::actor_addr& subscrib
   if (s == subscriptions.end()) return;
   if (batches > 0) {
     s->credit += batches;
-    if (s->sent < data.oldest()) {
-      event_batch last;
-      last.id = id;
-      last.revision = s->sent;
-      last.ended = event_batch::end::expired;
-      actors::notify(s->subscriber, event_atom::value, share(std::move(last)));
-      subscriptions.erase(s);
-      return;
-    }
-    return send_events(*s);
+    send_events(*s);
+    if (s->ended) remove_ended();
+    return;
   }
-  // A bookmark: it must not overtake what the store has committed before the question.
-  auto who = s->subscriber;
-  wait({-1, {},
-        [=, this]() {
-          auto at = std::find_if(subscriptions.begin(), subscriptions.end(),
-                                 [&](auto& x) { return x.id == id && x.subscriber == who; });
-          if (at == subscriptions.end()) return;
-          send_events(*at);
-          if (at->sent < data.revision()) return; // Out of credit: events come first.
-          event_batch progress;
-          progress.id = id;
-          progress.revision = at->sent;
-          actors::notify(who, event_atom::value, share(std::move(progress)));
-        },
-        [](caf::error) {}});
+  // A bookmark must include all that the store has committed. Without a quorum there is none, and the subscriber asks
+  // again later.
+  wait({-1, {}, [this, id, to = s->subscriber] { send_bookmark(id, to); }, [](const caf::error&) {}});
+}
+
+void watch_cache_state::send_bookmark(std::uint64_t id, const caf::actor& subscriber) {
+  const auto s = std::ranges::find_if(subscriptions, [&](auto& x) { return x.id == id && x.subscriber == subscriber; });
+  if (s == subscriptions.end()) return;
+  send_events(*s);
+  if (s->ended) return remove_ended();
+  if (s->sent < data.revision()) return; // Out of credit: events come first.
+  actors::notify(subscriber, event_atom::value, share(event_batch{id, s->sent, {}}));
 }
 
 void watch_cache_state::cancel(std::uint64_t id, const caf::actor_addr& subscriber) {

@@ -151,6 +151,7 @@ void watch_cache_state::anchor_failed(const caf::error& e) {
 
 void watch_cache_state::anchored(std::int64_t revision) {
   anchoring = false;
+  quorum.confirm();
   revision = capped(revision);
   bool behind = !loaded || data.revision() < revision;
   for (auto& r : waiting)

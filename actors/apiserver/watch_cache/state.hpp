@@ -4,7 +4,9 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "actors/store/interface/quorum_probe.hpp"
 #include "actors/store/interface/stores.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -25,6 +27,7 @@ struct watch_cache_config {
   caf::timespan retry_delay{std::chrono::milliseconds(100)};
   environment_ptr env = nullptr; ///< where it notes what it has heard; may be null
   shards::cipher_ptr cipher = nullptr; ///< for encrypted values; null: there are none
+  std::chrono::seconds check_interval{300}; ///< How often the cache is compared with the store.
 };
 
 /// With what reaches it from inside the process.
@@ -33,6 +36,10 @@ using watch_cache_shell = watch_cache_actor::extend<
     caf::reacts_to<changed_atom, shared<shards::shard_map>>,
     /// Its own timer: tries to load or to follow again.
     caf::reacts_to<retry_atom, std::uint64_t>,
+    /// Its own timer: compares the cache with the store.
+    caf::reacts_to<run_atom>,
+    /// Its own timer: checks that the store has a quorum.
+    caf::reacts_to<status_atom>,
     /// Its own timer: forgets old events.
     caf::reacts_to<remove_atom>>;
 
@@ -44,6 +51,9 @@ struct watch_cache_state {
   // From the store (feed.cpp).
   void store_changed();
   void load();
+  using page_handler = std::function<void(const store::mvcc::range_response&)>;
+  /// Reads all keys of the type at one revision, and returns that. Stops early if `feed` changes.
+  task<std::int64_t> read_pages(const store::mvcc::range_request& options, const page_handler& handle);
   task<> load_pages(std::uint64_t attempt);
   void loaded_at(const store::mvcc::range_response& found);
   void load_failed(std::uint64_t attempt, const caf::error& e);
@@ -52,6 +62,20 @@ struct watch_cache_state {
   void events(const store::event_batch& batch);
   void retry(std::uint64_t of);
   void lose_store();
+  void report_store_error(const caf::error& e) const;
+  void report_contents();
+
+  // The periodic check (consistency.cpp).
+  void schedule_check();
+  task<> check_consistency();
+  task<> compare_with_store();
+  response_of<object_handle> catch_up();
+  void send_checksums();
+  void rebuild(const std::string& cause);
+
+  // Loss of the quorum (quorum.cpp).
+  void schedule_probe();
+  void probe_quorum();
 
   // Where the type is (shard.cpp).
   void member_changed(std::uint32_t shard);
@@ -90,13 +114,23 @@ struct watch_cache_state {
     scope where;
     std::int64_t sent; ///< revision up to which the subscriber has been served
     std::uint32_t credit;
+    bool for_client = false;
+    bool ended = false; ///< It has received its last batch, and `remove_ended` follows.
   };
 
   void wait(waiting_read r);
   void fail_late(std::vector<waiting_read>& reads);
   void ask_revision();
   void serve_ready();
+  /// Ends the watch if it has fallen behind the history.
   void send_events(subscription& s);
+  void send_to_all();
+  void send_bookmark(std::uint64_t id, const caf::actor& subscriber);
+  static void end_watch(subscription& s, event_batch::end reason);
+  void remove_ended();
+  /// These return no error unless the response would lack an unreadable object.
+  [[nodiscard]] caf::error read_error(const api::object_key& key) const;
+  [[nodiscard]] caf::error list_error(const list_query& query) const;
   void expire_all();
   shared<list_result> result_of(const list_query& query) const;
 
@@ -123,6 +157,10 @@ struct watch_cache_state {
   bool ticking = false;
   std::deque<std::int64_t> ages; ///< revisions that were the newest at the latest calls of `forget_old`
   std::vector<subscription> subscriptions;
+  store::quorum_probe quorum;
+  bool probe_scheduled = false;
+  actors::health::reporter health;
+  std::vector<std::string> reported_unreadable; ///< The subjects of the raised problems.
 };
 
 /// `watch_cache(self, config, directory)`. Offers itself to the directory once it is loaded.

@@ -3,7 +3,10 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/difference.hpp"
 #include "actors/framework/informer/state.hpp"
+#include "actors/framework/watch/checksum.hpp"
+#include "policies/framework/cache_checksum.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -12,6 +15,8 @@
 namespace troupe::actors::informer {
 
 namespace {
+
+constexpr auto stale_reason = "InformerStale";
 
 std::string_view node_of(const object_handle& pod) {
   return pod ? api::string_at(pod->spec(), {"nodeName"}) : std::string_view{};
@@ -31,15 +36,10 @@ void index_by_node(tables_by_node& tables, const change& c) {
   if (left->second.empty()) tables.erase(left);
 }
 
-std::vector<change> difference(const api::object_table& old, const api::object_table& fresh) {
-  std::vector<change> out;
-  for (auto& after : fresh) {
-    auto before = old.find(after->key());
-    if (!before || before->revision() != after->revision()) out.push_back({before, after});
-  }
-  for (auto& before : old)
-    if (!fresh.find(before->key())) out.push_back({before, {}});
-  return out;
+/// Whether the event follows the known version of its object. Events from another host lack the previous version.
+bool follows(const watch_cache::cached_event& event, const object_handle& known) {
+  if (event.type == watch_cache::event_type::added) return !known;
+  return known && (!event.before || event.before->revision() == known->revision());
 }
 
 } // namespace
@@ -54,6 +54,7 @@ void informer_state::cache_changed(const caf::strong_actor_ptr& player) {
   next_watch();
   cache = caf::actor_cast<watch_cache::watch_cache_actor>(player);
   failures = 0;
+  health.clear_all(stale_reason);
   fail_readers(make_error(errc::unavailable, "the watch cache of " + config.type.text()));
   if (cache) reconnect();
 }
@@ -70,11 +71,29 @@ void informer_state::retry() {
   self->delayed_send(self, std::min(delay, config.retry_max), retry_atom::value, watch);
 }
 
+void informer_state::report_failure(const caf::error& e) {
+  constexpr std::chrono::seconds grace{60};
+  health.raise({stale_reason, config.type.text(), "this node does not receive changes of the type: " + text_of(e),
+                "Run `troupe doctor` on a control-plane node."},
+               grace);
+}
+
+void informer_state::rebuild(const std::string& cause) {
+  health.record({"InformerInconsistent", config.type.text(), "the informer was rebuilt because " + cause,
+                 "Its subscribers receive the missed changes. Report this as a bug, with the node's log."});
+  list();
+}
+
+void informer_state::request_bookmark() {
+  self->send(cache, credit_atom::value, watch, caf::actor_cast<caf::actor>(self), std::uint32_t{0});
+}
+
 void informer_state::list() {
   resumable = false;
   auto asked = next_watch();
   if (config.paged) return list_page(asked, std::make_shared<watch_cache::list_result>());
-  self->request(cache, config.timeout, list_atom::value, share(watch_cache::list_query{}))
+  self->request(cache, config.timeout, list_atom::value,
+                share(watch_cache::list_query{.where = {}, .for_informer = true}))
       .then(
           [=, this](const shared<watch_cache::list_result>& fresh) {
             if (asked == watch) replace(*fresh);
@@ -101,13 +120,18 @@ void informer_state::list_failed(std::uint64_t asked, const caf::error& e) {
   if (asked != watch) return;
   // A cache that was just created needs a moment to load.
   if (failures == 1) spdlog::warn("informer: list_failed type={} error=\"{}\"", config.type.text(), text_of(e));
+  report_failure(e);
+  // An unreadable object can block the list for long, and reads would pile up.
+  if (code_of(e) == errc::storage_failed) fail_readers(e);
   retry();
 }
 
 void informer_state::replace(const watch_cache::list_result& fresh) {
   api::object_table next;
-  for (auto& o : fresh.items)
+  for (auto& o : fresh.items) {
+    if (!o) return list_failed(watch, make_error(errc::storage_failed, "an object from another host can't be decoded"));
     next.put(o);
+  }
   // Subscribers that have a table already get the difference, which costs them what changed and not the whole type.
   auto changes = synced ? difference(objects, next) : std::vector<change>();
   bool first = !synced;
@@ -148,27 +172,40 @@ void informer_state::follow() {
   query.after = revision;
   auto asked = watch;
   self->request(cache, config.timeout, watch_atom::value, share(std::move(query)), caf::actor_cast<caf::actor>(self))
-      .then([](std::int64_t) {},
-            [=, this](caf::error& e) {
-              if (asked != watch) return;
-              if (code_of(e) == errc::compacted || code_of(e) == errc::future_revision) resumable = false;
-              retry();
-            });
+      .then(
+          [=, this](std::int64_t) {
+            if (asked != watch) return;
+            health.clear_all(stale_reason);
+            if (!readers.empty()) request_bookmark(); // Their request may have ended with the previous watch.
+          },
+          [=, this](caf::error& e) {
+            if (asked != watch) return;
+            if (code_of(e) == errc::compacted || code_of(e) == errc::future_revision) resumable = false;
+            report_failure(e);
+            retry();
+          });
 }
 
 void informer_state::events(const watch_cache::event_batch& batch) {
-  if (batch.id != watch || !cache || !synced) return;
+  if (!cache || !synced) return;
+  if (const auto wanted = watch_cache::checksum_in(batch, watch); wanted && *wanted != policies::checksum_of(objects))
+    return rebuild("its objects differed from those of the watch cache");
+  if (batch.id != watch) return;
   if (batch.ended != watch_cache::event_batch::end::open) return list();
-  revision = std::max(revision, batch.revision);
+  const auto previous = std::exchange(revision, std::max(revision, batch.revision));
   if (batch.events.empty()) return answer_readers();
+  auto published = objects;
   std::vector<change> changes;
   changes.reserve(batch.events.size());
   for (auto& e : batch.events) {
-    if (!e->after) continue;
-    // What was there before is known here, and does not come over a wire.
-    auto before = e->before ? e->before : object_handle{objects.find(e->after->key())};
+    object_handle before{e->after ? objects.find(e->after->key()) : nullptr};
+    if (!e->after || !follows(*e, before)) {
+      objects = std::move(published);
+      revision = previous;
+      pods_by_node.reset();
+      return rebuild(fmt::format("an event up to revision {} was missing or unreadable", e->revision));
+    }
     if (e->type == watch_cache::event_type::removed) {
-      if (!before) continue;
       objects.erase(e->after->key());
       changes.push_back({std::move(before), {}});
     } else {
@@ -187,9 +224,10 @@ caf::result<std::int64_t> informer_state::read(std::int64_t at_least) {
   if (!cache) return make_error(errc::unavailable, "the watch cache of " + config.type.text());
   auto promise = self->make_promise<std::int64_t>();
   auto wait_for = [=, this](std::int64_t wanted) {
+    constexpr std::size_t readers_max = 65536;
+    if (readers.size() >= readers_max) fail_readers(make_error(errc::overloaded, config.type.text()));
     readers.push_back({wanted, promise});
-    if (synced && revision < wanted)
-      self->send(cache, credit_atom::value, watch, caf::actor_cast<caf::actor>(self), std::uint32_t{0});
+    if (synced && revision < wanted) request_bookmark();
     answer_readers();
   };
   if (at_least >= 0) {
@@ -307,6 +345,7 @@ api::json::object describe(const informer_state& s) {
 dated_informer_actor::behavior_type informer(informer_state::self_pointer self, informer_config config,
                                              const directory::directory_actor& directory) {
   self->state.config = std::move(config);
+  self->state.health = health::reporter(*self);
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
@@ -329,8 +368,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       },
       [=](tick_atom) {
         auto& s = self->state;
-        if (s.cache && s.resumable)
-          self->send(s.cache, credit_atom::value, s.watch, caf::actor_cast<caf::actor>(self), std::uint32_t{0});
+        if (s.cache && s.resumable) s.request_bookmark();
         self->delayed_send(self, s.config.bookmark_interval, tick_atom::value);
       },
   };

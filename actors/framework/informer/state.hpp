@@ -2,6 +2,7 @@
 #include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/dated.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/object_table.hpp"
@@ -48,6 +49,10 @@ struct informer_state {
   void down(const caf::actor_addr& who);
   void publish(std::vector<change> changes);
   void retry();
+  void report_failure(const caf::error& e);
+  /// Records that the objects differ from those of the cache, and lists again.
+  void rebuild(const std::string& cause);
+  void request_bookmark();
   caf::result<std::int64_t> read(std::int64_t at_least);
   void answer_readers();
   void fail_readers(const caf::error& e);
@@ -76,6 +81,7 @@ struct informer_state {
   /// `objects` by node. The first subscription for a node builds it, so that the others need no search.
   std::optional<tables_by_node> pods_by_node;
   std::vector<reader> readers;
+  actors::health::reporter health;
 };
 
 /// `informer(self, config, directory)`. Offers itself to the directory at once; subscribers get their first update when

@@ -41,16 +41,21 @@ using cached_event_ptr = std::shared_ptr<const cached_event>;
 
 /// What a subscriber gets as `(event_atom, shared<event_batch>)`.
 struct event_batch {
-  enum class end : std::uint8_t { open, expired };
+  enum class end : std::uint8_t {
+    open,
+    expired, ///< The next events are not in the history, so the subscriber must list again.
+    closed,  ///< The client can resume on another host. Only for watches with `for_client`.
+  };
   std::uint64_t id = 0;                 ///< the subscriber's own number of the watch
   std::int64_t revision = 0;            ///< everything in scope up to here has been sent
   std::vector<cached_event_ptr> events; ///< empty: tells the revision only
-  end ended = end::open;                ///< expired: the subscriber fell behind the history: list again
+  end ended = end::open;
 };
 
 /// Part of a type: all of it, a namespace, or one object.
 struct scope {
   std::string ns, name;
+  [[nodiscard]] bool is_all() const noexcept { return ns.empty() && name.empty(); }
   [[nodiscard]] bool contains(const api::object& o) const noexcept {
     return (ns.empty() || o.ns() == ns) && (name.empty() || o.name() == name);
   }
@@ -61,6 +66,8 @@ struct list_query {
   /// 0: what the cache has now. -1: not older than anything acknowledged before the question. Else: at least this.
   std::int64_t at_least = -1;
   std::size_t limit = 0; ///< of items; 0: all. Does not travel between hosts: who asks from there gets all
+  /// Omits unreadable objects if that is safe for the type, instead of failing. Not sent between hosts.
+  bool for_informer = false;
 };
 struct list_result {
   std::int64_t revision = 0;
@@ -73,13 +80,14 @@ struct watch_query {
   scope where;
   std::int64_t after = 0; ///< events with higher revisions follow
   std::uint32_t credit = 64; ///< batches under way before the subscriber grants more
+  bool for_client = false;   ///< The watch ends when the host loses the quorum. Not sent between hosts.
 };
 
 /// All objects of one resource type in memory, with a window of their history. Directory role: "watch_cache/" + type.
 using watch_cache_actor = caf::typed_actor<
   /// One object, null if there is none; `at_least` as in `list_query`. Fails with `future_revision` if that is not
   /// reached in three seconds, `unavailable` while the store is away, and CAF's `request_timeout` if the store does not
-  /// say what is newest.
+  /// say what is newest. A read or list that includes an unreadable object fails with `storage_failed`.
   caf::replies_to<read_atom, std::string, std::string, std::int64_t>::with<object_handle>,
   caf::replies_to<list_atom, shared<list_query>>::with<shared<list_result>>,
   /// Subscribes the actor; answers the oldest revision that can be resumed. Fails with `compacted` if `after` is older.

@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "policies/kubelet/pod/references.hpp"
 #include <fmt/format.h>
@@ -41,12 +42,16 @@ task<> pod_sources::fetch_missing(const char* resource, const std::vector<std::s
     if (found.contains(name) || not_in_api_.contains(key)) continue;
     const auto call =
         apiserver::get(context_.node_user(), {"", "v1", resource}, {std::string(context_.pod->ns()), name});
+    caf::error unreadable;
     try {
       const auto reply = co_await context_.call_api(call);
       if (reply->ok() && reply->object) found.emplace(name, reply->object);
+      if (reply->code == 500) unreadable = make_error(errc::storage_failed, "the API server cannot read " + key);
     } catch (const request_error&) { // NOLINT(bugprone-empty-catch)
       // An unreachable API server must not delay the pod at every attempt.
     }
+    // Informers omit an unreadable object. It exists, so even an optional volume must keep its files.
+    if (unreadable) throw request_error(std::move(unreadable));
     if (!found.contains(name)) not_in_api_.insert(key);
   }
 }

@@ -198,6 +198,16 @@ void watches::tick() {
   self_->delayed_send(self_, with_.config.progress_interval, tick_atom::value);
 }
 
+void watches::probe_quorum() {
+  quorum_.tick(self_->core(), with_.store);
+  if (quorum_.lost()) {
+    // etcd's clients give up after "no leader". After any other message, they resume on the next endpoint.
+    stream_->finish({net::etcd::code::unavailable, "etcdserver: the member has lost the quorum"});
+    return self_->quit();
+  }
+  self_->delayed_send(self_, store::quorum_probe::interval, status_atom::value);
+}
+
 void watches::read_next() {
   want_read_ = queue_.size() >= answers_waiting_max;
   if (!want_read_) stream_->read();
@@ -249,13 +259,15 @@ watch_session_actor::behavior_type watch_session(watches::pointer self, session_
   self->state.core = std::make_unique<watches>(self, std::move(with), stream);
   auto* core = self->state.core.get();
   self->delayed_send(self, interval, tick_atom::value);
+  self->delayed_send(self, store::quorum_probe::interval, status_atom::value);
   stream->read();
   tell_state(self, [core] { return core->describe(); });
   return {[core](data_atom, const std::shared_ptr<const pb::WatchRequest>& r) { core->received(*r); },
           [core](written_atom) { core->written(); },
           [self](close_atom) { self->quit(); },
           [core](event_atom, const shared<store::event_batch>& b) { core->event(*b); },
-          [core](tick_atom) { core->tick(); }};
+          [core](tick_atom) { core->tick(); },
+          [core](status_atom) { core->probe_quorum(); }};
 }
 
 } // namespace troupe::actors::etcd

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/store/etcd/sessions.hpp"
+#include "actors/store/interface/quorum_probe.hpp"
 #include "actors/store/member/slab.hpp"
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <deque>
@@ -20,6 +21,8 @@ public:
   void written();
   /// Asks for the revision of the watches that were quiet since the last time and want to be told.
   void tick();
+  /// Ends the stream if the member has lost the quorum.
+  void probe_quorum();
   [[nodiscard]] api::json::object describe() const;
 
 private:
@@ -88,6 +91,7 @@ private:
   std::size_t asked_ = 0;
   mvcc::revision lowest_ = 0;
   bool asking_ = false;
+  store::quorum_probe quorum_;
 };
 
 } // namespace troupe::actors::etcd

@@ -1,21 +1,20 @@
 #include "actors/store/interface/values.hpp"
-#include <spdlog/spdlog.h>
 
 namespace troupe::actors::shards {
 
 namespace encryption = storage::encryption;
 namespace mvcc = store::mvcc;
 
-api::object_ptr object_of(const cipher_ptr& with, const mvcc::key_value& from, api::object_pool* pool) {
-  if (!from.value) return nullptr;
-  const auto parse = [&](std::string_view text) {
-    return pool ? pool->parse(text, from.mod_revision) : api::object::parse(text, from.mod_revision);
+tl::expected<api::object_ptr, std::string> object_of(const cipher_ptr& with, const mvcc::key_value& from,
+                                                     api::object_pool* pool) {
+  const auto parse = [&](std::string_view text) -> tl::expected<api::object_ptr, std::string> {
+    auto object = pool ? pool->parse(text, from.mod_revision) : api::object::parse(text, from.mod_revision);
+    if (!object) return tl::make_unexpected(from.key + " can't be decoded as a JSON object");
+    return object;
   };
+  if (!from.value) return parse("");
   if (!with || encryption::key_of(*from.value).empty()) return parse(*from.value);
-  auto plain = with->open(from.key, *from.value);
-  if (plain) return parse(*plain);
-  spdlog::error("store: value_unreadable key={} why=\"{}\"", from.key, plain.error());
-  return nullptr;
+  return with->open(from.key, *from.value).and_then(parse);
 }
 
 mvcc::bytes value_of(const cipher_ptr& with, const policies::cluster::shard_map* map, std::string_view type,

@@ -12,10 +12,10 @@ namespace troupe::actors::shards {
 
 using storage::encryption::cipher_ptr;
 
-/// Null if the value is none, or can't be decrypted; the latter is logged. Objects that are kept for long should
-/// come from a `pool`.
-[[nodiscard]] api::object_ptr object_of(const cipher_ptr& with, const store::mvcc::key_value& from,
-                                        api::object_pool* pool = nullptr);
+/// Fails with a sentence if the value cannot be decrypted or decoded. Objects that are kept for long should come from
+/// a `pool`.
+[[nodiscard]] tl::expected<api::object_ptr, std::string>
+object_of(const cipher_ptr& with, const store::mvcc::key_value& from, api::object_pool* pool = nullptr);
 
 /// What is stored under `key` for an object of that type; `map` may be null where there is no cipher.
 [[nodiscard]] store::mvcc::bytes value_of(const cipher_ptr& with, const policies::cluster::shard_map* map,

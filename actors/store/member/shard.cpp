@@ -1,5 +1,6 @@
 #include "actors/store/member/shard.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
 #include <caf/actor_cast.hpp>
@@ -48,10 +49,26 @@ shard_actor::behavior_type shard::start() {
 void shard::tick() {
   if (member_.stopped() || timer_.drop_duplicate()) return;
   member_.fsm().tick();
+  report_quorum();
   maintain();
   member_.wake();
   const bool alone = member_.is_leader() && raft::members(member_.fsm().members()).size() == 1;
   timer_.schedule(alone && trimmer_.idle() && !compactor_.scrubbing());
+}
+
+void shard::report_quorum() {
+  constexpr auto reason = "QuorumLost";
+  const auto ticks_max = std::chrono::seconds(10) / config_.tick;
+  const auto& fsm = member_.fsm();
+  // A learner never campaigns, so it keeps a silent leader. A member without entries is still joining.
+  if ((fsm.leader() && fsm.leader_silence() < config_.election_ticks) || member_.kv().applied_index() == 0) {
+    if (std::exchange(leaderless_ticks_, 0) >= ticks_max) health::reporter(*self_).clear_all(reason);
+  } else if (++leaderless_ticks_ == ticks_max) {
+    health::reporter(*self_).raise(
+        {reason, fmt::format("shard {}", config_.shard),
+         "this member of the store has no leader, so it can serve neither writes nor watches",
+         "Run `troupe store members`, and start or reconnect the members that are down."});
+  }
 }
 
 void shard::maintain() {

@@ -31,6 +31,7 @@ private:
   // Events (shard.cpp).
   void tick();
   void maintain();
+  void report_quorum();
   void role_changed(const raft::role_change& change);
   void peer_changed(std::uint64_t id, const member_actor& peer);
   caf::result<mvcc::revision> watch(const shared<watch_request>& request, const subscriber_actor& subscriber);
@@ -68,6 +69,7 @@ private:
   log_trimmer trimmer_{member_, config_, log_, snapshots_, timer_};
   watch_table watches_;
   bool catch_up_scheduled_ = false;
+  std::int64_t leaderless_ticks_ = 0;
 };
 
 } // namespace troupe::actors::store

@@ -243,7 +243,9 @@ storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv) {
     if (it == due_.end()) it = due_.begin();
     auto at = *it;
     turn_ = at + 1;
-    if (watches_[at].next < kv.compacted()) end_watch(at, event_batch::end::compacted, kv.compacted());
+    // The history of a type that has moved here begins later than that of the shard.
+    const auto first = kv.readable_from(ranges_.keys(watches_[at].range));
+    if (watches_[at].next < first) end_watch(at, event_batch::end::compacted, first);
     else if (auto ok = read_page(at, kv); !ok) return ok;
   }
   return {};

@@ -14,7 +14,7 @@ store::mvcc::key_value stored(store::mvcc::bytes value) { return {key, 1, 7, 1, 
 TEST(values, types_that_are_encrypted_can_be_read_again) {
   auto secret = value_of(cipher, &map, "secrets", key, text);
   EXPECT_EQ(secret->find("Secret"), std::string::npos);
-  auto read = object_of(cipher, stored(secret));
+  auto read = object_of(cipher, stored(secret)).value();
   ASSERT_TRUE(read);
   EXPECT_EQ(read->name(), "x");
   EXPECT_EQ(read->revision(), 7);
@@ -22,7 +22,7 @@ TEST(values, types_that_are_encrypted_can_be_read_again) {
   EXPECT_TRUE(object_of(cipher, stored(store::mvcc::make_bytes(text)))) << "from before it was encrypted";
 }
 
-TEST(values, what_cannot_be_decrypted_is_no_object) {
+TEST(values, what_cannot_be_decrypted_is_an_error) {
   auto other = std::make_shared<const storage::encryption::cipher>("another");
   EXPECT_FALSE(object_of(cipher, stored(value_of(other, &map, "secrets", key, text))));
 }
