@@ -6,8 +6,6 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/kubelet/pod/pod.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/kubelet/node/shutdown.hpp"
-#include "policies/kubelet/pod/placement.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
@@ -24,7 +22,8 @@ constexpr auto revive_pause = std::chrono::seconds(1);
 }
 
 kubelet_state::~kubelet_state() {
-  for (auto& [uid, e] : pods) caf::anon_send_exit(e.actor, caf::exit_reason::user_shutdown);
+  for (auto& [uid, e] : pods)
+    if (e.actor) caf::anon_send_exit(e.actor, caf::exit_reason::user_shutdown);
   // A timer of a request may keep the memory of a pod, and so the handle, long after the end of the pod.
   if (!ctx) return;
   caf::anon_send_exit(ctx->puller, caf::exit_reason::user_shutdown);
@@ -89,6 +88,7 @@ void kubelet_state::pods_changed(const informer::update& all) {
     return take_inventory();
   }
   for (auto& pod : fresh) spawn_pod(pod, inventory);
+  admit_pods();
 }
 
 std::vector<object_handle> kubelet_state::forward_changes(const informer::update& u) {
@@ -111,7 +111,7 @@ std::vector<object_handle> kubelet_state::forward_changes(const informer::update
       forget(uid); // One update may tell several changes of a pod.
       if (now_there) fresh.push_back(now_there);
     } else if (now_there) {
-      if (now_there->revision() < found->second.pod->revision()) {
+      if (found->second.actor && now_there->revision() < found->second.pod->revision()) {
         // A backup was restored. The actor accepts only newer versions, so a new one must adopt the containers.
         found->second.pod = now_there;
         found->second.gone = false;
@@ -130,19 +130,10 @@ std::vector<object_handle> kubelet_state::forward_changes(const informer::update
   return fresh;
 }
 
-/// Why a pod that comes anew cannot be here, beside those that have not ended.
-std::optional<policies::node::refusal> kubelet_state::misplaced(const object_handle& pod) const {
-  if (going_down) return policies::node::refusal{std::string(policies::node::too_late_reason),
-                                                 std::string(policies::node::too_late_message)};
-  if (auto refused = pressure.refuse(*pod)) return refused;
-  if (!node) return std::nullopt;
-  return node_rules::misplaced(pod, node, active(pod->uid()));
-}
-
 pod_list kubelet_state::active(std::string_view except_uid) const {
   pod_list out;
   for (auto& [uid, e] : pods)
-    if (uid != except_uid && !e.gone && !api::is_terminal(*e.pod)) out.push_back(e.pod);
+    if (uid != except_uid && e.actor && !e.gone && !api::is_terminal(*e.pod)) out.push_back(e.pod);
   return out;
 }
 
@@ -162,6 +153,7 @@ void kubelet_state::settle() {
   }
   desired.clear();
   inventory = {};
+  admit_pods();
 }
 
 void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime::inventory>& existing) {
@@ -178,11 +170,17 @@ void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime:
         runs.push_back(c);
   }
   if (api::is_terminal(*object) && sandboxes.empty() && !object->deleting()) return;
-  auto misfit = sandboxes.empty() ? misplaced(object) : std::nullopt;
-  auto actor = self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), object, std::move(sandboxes),
-                                           std::move(runs), std::move(misfit), checkpoints);
-  pods[uid] = {actor, object, false};
-  subscribe_to_trust_bundles(pods[uid]);
+  auto& added = pods[uid] = {{}, object};
+  if (!sandboxes.empty()) start_pod_actor(added, {}, {std::move(sandboxes), std::move(runs)});
+}
+
+void kubelet_state::start_pod_actor(entry& target, const std::optional<node_rules::refusal>& rejection,
+                                    runtime::inventory existing) {
+  target.stage = rejection ? admission_stage::rejected : admission_stage::admitted;
+  target.actor =
+      self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), target.pod,
+                                  std::move(existing.sandboxes), std::move(existing.containers), rejection, checkpoints);
+  subscribe_to_trust_bundles(target);
 }
 
 void kubelet_state::remove_orphans() {
@@ -236,6 +234,7 @@ void kubelet_state::pod_down(const caf::down_msg& down) {
     ctx->users->give_back(uid);
     checkpoints.erase({"", uid});
     pods.erase(found);
+    admit_pods();
     return static_ended(uid);
   }
   // It failed: a new one rebuilds its state from the API and the runtime.
@@ -253,7 +252,9 @@ void kubelet_state::revive(const std::string& uid) {
         if (found == pods.end()) return;
         const bool was_gone = std::exchange(found->second.gone, false);
         spawn_pod(found->second.pod, all);
+        if (was_gone && !found->second.actor) start_pod_actor(found->second, {}); // It removes the pod's files.
         if (was_gone) found->second.mark_gone();
+        admit_pods();
       },
       [this, uid](caf::error&) { self->delayed_send(self, revive_pause, restart_atom::value, uid); });
 }
@@ -390,6 +391,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         s.retrying = false;
         if (!s.adopted && s.listed) s.take_inventory();
         if (!s.node) start_task(s.register_node());
+        s.admit_pods();
       },
   };
 }

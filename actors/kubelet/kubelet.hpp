@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/kubelet/context.hpp"
@@ -73,9 +74,8 @@ struct kubelet_state {
   /// Notifies the actors of existing pods, and returns the pods that have no actor.
   std::vector<object_handle> forward_changes(const informer::update& u);
   void settle();
-  /// `existing` lists what the runtime already has, and may be null.
+  /// `existing` lists what the runtime already has, and may be null. A pod without a sandbox waits for `admit_pods`.
   void spawn_pod(const object_handle& pod, const shared<runtime::inventory>& existing);
-  [[nodiscard]] std::optional<policies::node::refusal> misplaced(const object_handle& pod) const;
   [[nodiscard]] pod_list active(std::string_view except_uid = {}) const;
   void happened(const shared<runtime::container_event>& event);
   void pod_down(const caf::down_msg& down);
@@ -109,8 +109,8 @@ struct kubelet_state {
 
   // kubelet_node.cpp: the node
   [[nodiscard]] apiserver::user node_user() const { return apiserver::node(ctx->config.facts.name); }
-  /// Returns null if the API server does not respond.
-  task<shared<apiserver::reply>> try_call(apiserver::call_ptr call);
+  /// Returns null if the API server does not respond. A lasting failure raises the health problem `reason`.
+  task<shared<apiserver::reply>> try_call(apiserver::call_ptr call, const char* reason);
   task<> register_node();
   void registered(const object_handle& node);
   void pressure_changed(const policies::node::node_pressure& now);
@@ -120,18 +120,29 @@ struct kubelet_state {
   task<> renew_lease();
   void retry_later();
 
+  /// From `reserved` on, a pod holds resources and ports. A reserved pod waits for terminating pods to stop.
+  enum class admission_stage : std::uint8_t {
+    arrived, reading_node, node_read, rejected, reserved, admitted, preempted
+  };
   struct entry {
-    caf::actor actor;
+    caf::actor actor;     ///< Null until the pod is admitted or rejected.
     object_handle pod;    ///< the newest version that the actor was sent
     bool gone = false;    ///< the API has it no more
+    admission_stage stage = admission_stage::arrived;
     /// Notifies the actor once that the Pod was deleted.
     void mark_gone();
   };
+  void start_pod_actor(entry& target, const std::optional<policies::node::refusal>& rejection,
+                       runtime::inventory existing = {});
+  // kubelet_admission.cpp
+  /// Starts the actors of the waiting pods that can be admitted or rejected now.
+  void admit_pods();
   // kubelet_trust_bundles.cpp
   /// Does nothing for a pod that mounts no ClusterTrustBundle.
   void subscribe_to_trust_bundles(const entry& pod);
 
   self_pointer self;
+  health::reporter problems{*self};
   node_context_ptr ctx;
   directory::directory_actor host_directory;
   caf::actor trust_bundles;               ///< Null until a pod mounts a ClusterTrustBundle
@@ -149,7 +160,7 @@ struct kubelet_state {
   caf::actor offline_state;               ///< Null on a host that saves no state
   api::object_table checkpoints;          ///< By pod UID
   bool awaits_checkpoints = false;
-  bool registering = false, retrying = false;
+  bool registering = false, retrying = false, reading_node = false, labels_written = false;
   api::duration retry_pause{};            ///< before the last retry; grows until the node is registered
   object_handle node;                     ///< as the API has it; null until registered
   api::json::object reported;             ///< the status that was written last, with the conditions that others changed

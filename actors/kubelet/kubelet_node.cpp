@@ -25,6 +25,14 @@ constexpr std::chrono::milliseconds first_pause{100}, longest_pause{7000};
 
 rules::node_health runtime_down(const caf::error& e) { return {.problem = "container runtime is down: " + text_of(e)}; }
 
+/// An empty `cause` reports success.
+void report_node_call(const kubelet_state& k, const char* reason, const std::string& cause) {
+  const auto subject = "nodes/" + k.ctx->config.facts.name;
+  if (cause.empty()) return k.problems.clear(reason, subject);
+  k.problems.raise({reason, subject, cause, "Check the connection to the control plane, and its admission webhooks."},
+                   std::chrono::minutes(1));
+}
+
 /// Finds out whether the host has everything that the runtime needs to start containers.
 task<rules::node_health> check_runtime(kubelet_state& k) {
   const auto& config = k.ctx->config;
@@ -50,6 +58,17 @@ apiserver::call_ptr lease_call(const kubelet_state& k) {
   return apiserver::merge_patch(k.node_user(), leases, {"kube-node-lease", config.facts.name}, patch);
 }
 
+/// Sets the kubelet's labels once after each registration. An administrator can change them afterwards.
+task<> write_node_labels(kubelet_state& k) {
+  const auto labels = rules::node_label_changes(k.ctx->config.facts, *k.node);
+  k.labels_written = labels.empty();
+  if (labels.empty()) co_return report_node_call(k, "NodeLabelsNotWritten", "");
+  const auto patch = apiserver::merge_patch(k.node_user(), nodes, k.node->key(), {{"metadata", {{"labels", labels}}}});
+  const auto reply = co_await k.try_call(patch, "NodeLabelsNotWritten");
+  k.labels_written = reply && reply->ok();
+  if (k.labels_written && reply->object) k.node = reply->object;
+}
+
 std::vector<rules::node_image> node_images_of(const std::vector<runtime::image_info>& images) {
   std::vector<rules::node_image> list;
   for (auto& i : images) {
@@ -68,16 +87,19 @@ void kubelet_state::retry_later() {
   self->delayed_send(self, retry_pause, retry_atom::value);
 }
 
-task<shared<apiserver::reply>> kubelet_state::try_call(apiserver::call_ptr call) {
+task<shared<apiserver::reply>> kubelet_state::try_call(apiserver::call_ptr call, const char* reason) {
   const apiserver::call_timer timer(call->what);
+  shared<apiserver::reply> reply;
+  std::string cause;
   try {
-    auto reply = co_await self->request(api, ctx->config.call_timeout, call_atom::value, call);
-    timer.finish(reply->code);
-    co_return reply;
-  } catch (const request_error&) {
-    timer.finish(0);
-    co_return shared<apiserver::reply>();
+    reply = co_await self->request(api, ctx->config.call_timeout, call_atom::value, call);
+    if (!reply->ok()) cause = fmt::format("status {}: {}", reply->code, reply->message());
+  } catch (const request_error& error) {
+    cause = error.what();
   }
+  timer.finish(reply ? reply->code : 0);
+  report_node_call(*this, reason, cause);
+  co_return reply;
 }
 
 task<> kubelet_state::register_node() {
@@ -105,6 +127,7 @@ task<> kubelet_state::register_node() {
   }
   registering = false;
   spdlog::warn("kubelet: registration_failed node={} why=\"{}\"", config.facts.name, reason);
+  report_node_call(*this, "NodeRegistrationFailed", reason);
   retry_later();
 }
 
@@ -114,14 +137,12 @@ void kubelet_state::registered(const object_handle& object) {
   node = object;
   reported = object->status();
   reported_at = {}; // Of an earlier process or another node: report anew.
-  auto labels = rules::node_label_changes(ctx->config.facts, *object);
-  if (!labels.empty() && api)
-    self->request(api, ctx->config.call_timeout, call_atom::value,
-                  apiserver::merge_patch(node_user(), nodes, object->key(), {{"metadata", {{"labels", labels}}}}))
-      .then([](const shared<apiserver::reply>&) {}, [](caf::error&) {});
+  report_node_call(*this, "NodeRegistrationFailed", "");
+  labels_written = false;
   start_task(renew_lease());
   look_at_node();
   settle_statics();
+  admit_pods();
 }
 
 void kubelet_state::pressure_changed(const rules::node_pressure& now) {
@@ -154,15 +175,18 @@ void kubelet_state::see(const api::json::object& status) {
 
 task<> kubelet_state::update_node_status() {
   status_busy = true;
+  if (!labels_written) co_await write_node_labels(*this);
   const auto& config = ctx->config;
   const api::object_key key{"", config.facts.name};
   // A control plane that missed the leases has marked the Node as unreachable, and only its kubelet can undo that.
   apiserver::call cached_read = *apiserver::get(node_user(), nodes, key);
   cached_read.query["resourceVersion"] = "0";
   const auto get_node = share(std::move(cached_read));
-  const auto found = co_await try_call(get_node);
+  const auto found = co_await try_call(get_node, "NodeUnreadable");
   const auto stored = found && found->ok() ? found->object : object_handle();
   if (stored) see(stored->status());
+  if (stored && stored->revision() > node->revision()) node = stored;
+  admit_pods();
 
   auto health = co_await check_runtime(*this);
   std::vector<rules::node_image> images;
@@ -189,7 +213,7 @@ task<> kubelet_state::update_node_status() {
       written["allocatable"].as_object().insert(change);
   const bool first_report = reported_at == api::time_point{};
   status_busy = api && (written != status || rules::node_status_due(reported, status, reported_at, now, every));
-  if (!status_busy) co_return;
+  if (!status_busy) co_return report_node_call(*this, "NodeStatusNotWritten", "");
 
   // An empty setting removes an old ExternalIP once, and then leaves the type to the cloud controller.
   const bool owns_external_ip = facts.external_ip && (!facts.external_ip->empty() || first_report);
@@ -199,11 +223,13 @@ task<> kubelet_state::update_node_status() {
   else
     written.erase("addresses");
   const auto patch = apiserver::strategic_patch(node_user(), nodes, key, {{"status", written}}, "status");
-  const auto reply = co_await try_call(patch);
+  const auto reply = co_await try_call(patch, "NodeStatusNotWritten");
   status_busy = false;
   if (reply && reply->ok()) {
     reported = status;
     reported_at = ctx->env->now();
+    if (reply->object && reply->object->revision() > node->revision()) node = reply->object;
+    admit_pods();
   } else if (reply && reply->code == 404) { // A running kubelet recreates its deleted Node.
     node = object_handle();
     lease_made = false;
@@ -217,7 +243,7 @@ task<> kubelet_state::renew_lease() {
   while (node && api) {
     const bool renewing = lease_made;
     const auto call = lease_call(*this);
-    const auto reply = co_await try_call(call);
+    const auto reply = co_await try_call(call, "NodeLeaseNotRenewed");
     if (!reply) break;
     if (!renewing) lease_made = reply->ok() || reply->code == 409;
     if (renewing && reply->code == 404) lease_made = false;

@@ -169,6 +169,8 @@ caf::result<caf::actor> kubelet_state::open(const shared<streams::request>& requ
            (request->uid.empty() || request->uid == p.first || is_own(p.first)); // The API knows the mirror's uid.
   });
   if (found == pods.end()) return make_error(errc::not_found, fmt::format("pod \"{}\" not found", request->pod));
+  if (!found->second.actor)
+    return make_error(errc::invalid_argument, fmt::format("pod \"{}\" is waiting to start", request->pod));
   auto promise = self->make_promise<caf::actor>();
   self->request(found->second.actor, ctx->config.call_timeout, open_atom::value, request, client)
       .then([promise](const caf::actor& end) mutable { promise.deliver(end); },

@@ -63,6 +63,7 @@ void kubelet_state::start_static(const api::object_key& key) {
             if (!s.wanted || s.running) return tell_mirror(key);
             s.running = s.wanted;
             spawn_pod(s.running, all);
+            admit_pods();
             tell_mirror(key);
           },
           [this, key](caf::error&) {

@@ -180,6 +180,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.abilities = {k.facts.kernel, policies::node::sysctl_patterns(c.unsafe_sysctls).value_or(std::vector<std::string>{}),
                  runtime::has_app_armor(),
                  std::ranges::any_of(runtime.handlers, [](auto& h) { return h.name.empty() && h.user_namespaces; })};
+  k.abilities.groups_policy = runtime.groups_policy;
   k.abilities.own_tcp_ports = own_tcp_ports(c);
   auto& udp_ports = policies::services::cluster_udp_ports;
   k.abilities.own_udp_ports.assign(udp_ports.begin(), udp_ports.end());

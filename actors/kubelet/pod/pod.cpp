@@ -71,11 +71,9 @@ void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle ob
   sync();
 }
 
-/// Rejects a pod that has not run here yet and that needs something the node does not have.
-void pod_state::admit(const std::optional<node::refusal>& misfit) {
+/// Fails a pod that the kubelet has rejected.
+void pod_state::admit(const std::optional<node::refusal>& rejection) {
   if (!context_.record.sandbox_id.empty() || !context_.record.reason.empty() || context_.pod->deleting()) return;
-  auto rejection = node::refuse(*context_.pod, context_.config().abilities);
-  if (!rejection) rejection = misfit;
   if (!rejection) return;
   context_.event(true, rejection->reason, rejection->message);
   context_.record.reason = rejection->reason;
@@ -267,7 +265,8 @@ caf::behavior pod_state::handlers() {
       [this](stop_atom, const std::string& container, const runtime::container_id& id, std::int64_t grace) {
         containers_.kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(2, grace)));
       },
-      [this](stop_atom, const std::string& why) { eviction_.evict(why); },
+      [this](stop_atom, const std::string& why) { eviction_.evict(node::evicted_reason, why); },
+      [this](stop_atom, const std::string& reason, const std::string& message) { eviction_.evict(reason, message); },
       [this](stop_atom, std::int64_t seconds) { termination_.on_node_shutdown(seconds); },
   };
 }

@@ -27,6 +27,7 @@ namespace troupe::actors::kubelet {
 ///   (event_atom, shared<container_event>)    from the runtime
 ///   (open_atom, shared<streams::request>, actor client) → actor: a session
 ///   (stop_atom, std::string why)             the node has no room for it any more
+///   (stop_atom, reason, message)             a critical pod preempts it
 ///   (tick_atom, …), (status_atom), (retry_atom), (stats_atom)  its own timers
 /// It quits when nothing of the pod is left on the node and in the API.
 class pod_state {
@@ -43,7 +44,7 @@ public:
   [[nodiscard]] api::json::object describe() const;
 
 private:
-  void admit(const std::optional<policies::node::refusal>& misfit);
+  void admit(const std::optional<policies::node::refusal>& rejection);
   void sync();
   void restart_all(const std::vector<std::string>& running);
   void report();

@@ -30,18 +30,18 @@ void pod_eviction::measure_disk_usage() {
   context_.request(config.disk, config.runtime_timeout, stats_atom::value, share(std::move(limits)))
       .then(
           [this, started = context_.now()](const std::string& exceeded) {
-            if (!exceeded.empty()) return evict(exceeded);
+            if (!exceeded.empty()) return evict(node::evicted_reason, exceeded);
             schedule(
                 std::max(context_.config().usage_interval, caf::timespan(context_.now() - started) * idle_per_busy));
           },
           [this](caf::error&) { watch_disk_usage(); });
 }
 
-void pod_eviction::evict(std::string message) {
+void pod_eviction::evict(std::string_view reason, std::string message) {
   if (context_.record.ending || !context_.record.reason.empty()) return;
-  context_.record.reason = node::evicted_reason;
+  context_.record.reason = reason;
   context_.record.message = message;
-  context_.event(true, node::evicted_reason, std::move(message));
+  context_.event(true, reason, std::move(message));
   context_.sync();
 }
 

@@ -11,7 +11,7 @@ public:
 
   void watch_disk_usage() { schedule(context_.config().usage_interval); }
   void measure_disk_usage();
-  void evict(std::string message);
+  void evict(std::string_view reason, std::string message);
   /// Enforces `activeDeadlineSeconds`.
   void check_deadline();
 

@@ -44,8 +44,14 @@ std::string app_armor_profile(corev1::pod pod, corev1::container container) {
 }
 
 std::optional<refusal> refuse(corev1::pod pod, const node_abilities& node) {
+  if (pod.labels().find("kubernetes.io/os").value_or("linux") != "linux")
+    return refusal{"PodOSSelectorNodeLabelDoesNotMatch",
+                   "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label"};
   if (const auto os = pod.spec().os(); os && os.name() != "linux")
     return refusal{"PodOSNotSupported", "Failed to admit pod as the OS field doesn't match node OS"};
+  if (!node.groups_policy && pod.spec().security_context().supplemental_groups_policy() == "Strict")
+    return refusal{"SupplementalGroupsPolicyNotSupported",
+                   "SupplementalGroupsPolicy=Strict is not supported in this node"};
   if (auto why = sysctl_complaint(pod, node.kernel, node.unsafe_sysctls); !why.empty())
     return refusal{"SysctlForbidden", std::move(why)};
   auto all = containers_of(pod);

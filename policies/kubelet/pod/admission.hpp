@@ -14,6 +14,7 @@ struct node_abilities {
   bool user_namespaces = true;             ///< the runtime can give a pod users of its own
   /// The ports on which the node itself listens. A `hostPort` would take their traffic.
   std::vector<std::uint16_t> own_tcp_ports{}, own_udp_ports{};
+  bool groups_policy = true; ///< The runtime supports `supplementalGroupsPolicy: Strict`.
 };
 
 /// Why a node does not take a pod: the reason and message of its status and event.

@@ -1,5 +1,8 @@
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/api/conditions.hpp"
+#include "policies/framework/mutations.hpp"
+#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/pod/preemption.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <algorithm>
@@ -9,62 +12,93 @@ namespace troupe::policies::node {
 
 namespace {
 
-std::optional<refusal> short_of(std::string_view resource, std::int64_t wanted, std::int64_t used, std::int64_t all) {
-  if (wanted <= 0 || wanted <= all - used) return std::nullopt;
-  return refusal{fmt::format("OutOf{}", resource),
-                 fmt::format("Node didn't have enough resource: {}, requested: {}, used: {}, capacity: {}", resource,
-                             wanted, used, all)};
+scheduling::resource_amounts held_amounts(const api::object_ptr& pod) {
+  const bool resizing = api::is_condition_true(corev1::pod(*pod).status().conditions(), "PodResizePending");
+  const auto current = resizing ? with_given_resources(pod) : pod;
+  return scheduling::pod_requests(corev1::pod(*current).spec(), scheduling::missing_requests::count_as_zero);
 }
 
-/// Other resources may be those of the whole cluster, which no node knows.
-std::optional<refusal> short_of(const scheduling::resource_amounts& asks, const scheduling::resource_amounts& used,
-                                const scheduling::resource_amounts& has) {
-  if (auto r = short_of("cpu", asks.milli_cpu, used.milli_cpu, has.milli_cpu)) return r;
-  if (auto r = short_of("memory", asks.memory, used.memory, has.memory)) return r;
-  return short_of("ephemeral-storage", asks.ephemeral_storage, used.ephemeral_storage, has.ephemeral_storage);
-}
-
-/// Any client can bind a pod, and two schedulers can fill the same node, so a new pod's requests are checked again.
-std::optional<refusal> lacks_resources(corev1::pod pod, corev1::node node, std::span<const api::object_ptr> others) {
-  const auto requests_of = [](corev1::pod each) {
-    return scheduling::pod_requests(each.spec(), scheduling::missing_requests::count_as_zero);
+std::vector<resource_shortage> find_shortages(const scheduling::resource_amounts& requests, corev1::node node,
+                                              std::span<const api::object_ptr> others, const device_amounts& devices) {
+  std::vector<resource_shortage> out;
+  if (active(mutations::bug::overcommitted_node)) return out;
+  const auto check = [&](std::string_view name, std::int64_t requested, std::int64_t taken, std::int64_t capacity) {
+    if (requested > 0 && requested > capacity - taken) out.push_back({std::string(name), requested, taken, capacity});
   };
-  const auto asks = requests_of(pod);
-  if (pod.status().start_time() || asks == scheduling::resource_amounts{}) return std::nullopt;
+  const auto allocatable = scheduling::resource_amounts::from_list(node.status().allocatable());
+  check("pods", 1, std::ssize(others), allocatable.pods);
+  if (requests == scheduling::resource_amounts{}) return out;
   scheduling::resource_amounts used;
-  for (const auto& other : others) {
-    const bool waits = api::is_condition_true(corev1::pod(*other).status().conditions(), "PodResizePending");
-    used.add(requests_of(*(waits ? with_given_resources(other) : other)));
+  for (const auto& other : others)
+    used.add(held_amounts(other));
+  check("cpu", requests.milli_cpu, used.milli_cpu, allocatable.milli_cpu);
+  check("memory", requests.memory, used.memory, allocatable.memory);
+  check("ephemeral-storage", requests.ephemeral_storage, used.ephemeral_storage, allocatable.ephemeral_storage);
+  for (const auto& [name, requested] : requests.scalars) {
+    // An extended resource that the Node does not list can belong to the whole cluster.
+    const bool local = name.starts_with("hugepages-") || node.status().allocatable().contains(name);
+    if (local && !devices.contains(name)) check(name, requested, used.scalar(name), allocatable.scalar(name));
   }
-  return short_of(asks, used, scheduling::resource_amounts::from_list(node.status().allocatable()));
+  return out;
 }
 
-refusal failed(std::string_view predicate, std::string_view why) {
-  return {std::string(predicate), fmt::format("Predicate {} failed: {}", predicate, why)};
+refusal out_of(const resource_shortage& s) {
+  return {"OutOf" + s.name, fmt::format("Node didn't have enough resource: {}, requested: {}, used: {}, capacity: {}",
+                                        s.name, s.requested, s.used, s.capacity)};
+}
+
+std::optional<refusal> failed_predicate(const scheduling::pod_info& pod, const api::object_ptr& node,
+                                        std::span<const api::object_ptr> others) {
+  const auto failed = [](const char* predicate, std::string_view cause) {
+    return refusal{predicate, fmt::format("Predicate {} failed: {}", predicate, cause)};
+  };
+  scheduling::node_info info{std::string(node->name())};
+  info.set_object(node);
+  if (!scheduling::node_affinity::matches(pod, info))
+    return failed("NodeAffinity", "node(s) didn't match Pod's node affinity/selector");
+  if (!pod.node_name.empty() && pod.node_name != node->name())
+    return failed("NodeName", "node(s) didn't match the requested node name");
+  if (!pod.ports.empty() && !active(mutations::bug::overcommitted_node))
+    for (const auto& other : others)
+      info.add(scheduling::make_pod_info(other));
+  if (std::ranges::any_of(pod.ports, [&](const auto& port) { return info.port_taken(port); }))
+    return failed("NodePorts", "node(s) didn't have free ports for the requested pod ports");
+  if (is_static(*pod.object)) return std::nullopt;
+  for (const auto& taint : info.taints())
+    if (taint.effect == "NoExecute" &&
+        std::ranges::none_of(pod.tolerations, [&](const auto& each) { return each.tolerates(taint); }))
+      return failed("TaintToleration", "node(s) had taints that the pod didn't tolerate");
+  return std::nullopt;
 }
 
 } // namespace
 
-std::optional<refusal> misplaced(const api::object_ptr& pod, const api::object_ptr& node,
-                                 std::span<const api::object_ptr> others) {
-  if (api::is_condition_true(corev1::pod(*pod).status().conditions(), "PodScheduled"))
-    return lacks_resources(*pod, *node, others);
-  scheduling::node_info room{std::string(node->name())};
-  room.set_object(node);
-  for (auto& other : others)
-    room.add(scheduling::make_pod_info(other));
-  auto wants = scheduling::make_pod_info(pod);
-  if (auto r = short_of("pods", 1, static_cast<std::int64_t>(room.pods().size()), room.allocatable().pods)) return r;
-  if (auto r = short_of(wants->requests, room.requested(), room.allocatable())) return r;
-  if (!scheduling::node_affinity::matches(*wants, room))
-    return failed("NodeAffinity", "node(s) didn't match Pod's node affinity/selector");
-  if (std::any_of(wants->ports.begin(), wants->ports.end(), [&](auto& port) { return room.port_taken(port); }))
-    return failed("NodePorts", "node(s) didn't have free ports for the requested pod ports");
-  for (auto& taint : room.taints())
-    if (taint.effect == "NoExecute" && std::none_of(wants->tolerations.begin(), wants->tolerations.end(),
-                                                    [&](auto& each) { return each.tolerates(taint); }))
-      return failed("TaintToleration", "node(s) had taints that the pod didn't tolerate");
-  return std::nullopt;
+std::int64_t held_amount(const api::object_ptr& pod, std::string_view resource) {
+  if (resource == "pods") return 1;
+  const auto held = held_amounts(pod);
+  if (resource == "cpu") return held.milli_cpu;
+  if (resource == "memory") return held.memory;
+  return resource == "ephemeral-storage" ? held.ephemeral_storage : held.scalar(resource);
+}
+
+placement_decision check_placement(const api::object_ptr& pod, const api::object_ptr& node,
+                                   const node_occupants& others, const device_amounts& devices) {
+  const auto info = scheduling::make_pod_info(pod);
+  auto shortages = find_shortages(info->requests, *node, others.staying, devices);
+  if (!shortages.empty() && !is_critical(*pod)) return {out_of(shortages.front())};
+  if (auto failure = failed_predicate(*info, node, others.staying)) return {std::move(failure)};
+  if (!shortages.empty()) {
+    auto victims = pods_to_preempt(*pod, others.staying, shortages);
+    if (victims) return {out_of(shortages.front()), true, std::move(*victims)};
+    return {refusal{"UnexpectedAdmissionError",
+                    "Unexpected error while attempting to recover from admission failure: " + victims.error()}};
+  }
+  if (others.terminating.empty()) return {};
+  auto all = others.staying;
+  all.insert(all.end(), others.terminating.begin(), others.terminating.end());
+  shortages = find_shortages(info->requests, *node, all, devices);
+  const auto obstacle = shortages.empty() ? failed_predicate(*info, node, all) : out_of(shortages.front());
+  return {obstacle, obstacle.has_value()};
 }
 
 } // namespace troupe::policies::node

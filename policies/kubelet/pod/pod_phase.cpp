@@ -4,6 +4,7 @@
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
+#include "policies/kubelet/pod/preemption.hpp"
 #include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/restart_all.hpp"
 #include <algorithm>
@@ -158,7 +159,7 @@ api::json::array pod_conditions(corev1::pod pod, const pod_record& record, std::
     {"PodScheduled", true, "", ""},
   };
   if (could_restart_all(pod)) own.push_back(all_restarting(record, phase));
-  if (record.reason == evicted_reason || record.reason == shutdown_reason)
+  if (record.reason == evicted_reason || record.reason == shutdown_reason || record.reason == preempted_reason)
     own.push_back({"DisruptionTarget", true, "TerminationByKubelet", record.message});
   constexpr std::string_view pending = "PodResizePending", in_progress = "PodResizeInProgress";
   if (!record.resize_reason.empty()) own.push_back({pending, true, record.resize_reason, record.resize_message});

@@ -1,3 +1,4 @@
+#include "policies/framework/mutations.hpp"
 #include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 
@@ -6,6 +7,7 @@ namespace troupe::policies::scheduling::node_ports {
 namespace {
 
 bool free_on(const pod_info& pod, const node_info& node) {
+  if (active(mutations::bug::overcommitted_node)) return true;
   return std::none_of(pod.ports.begin(), pod.ports.end(), [&](auto& p) { return node.port_taken(p); });
 }
 

@@ -1,3 +1,4 @@
+#include "policies/framework/mutations.hpp"
 #include "policies/scheduler/plugins/plugins.hpp"
 
 namespace troupe::policies::scheduling::resources_fit {
@@ -6,6 +7,7 @@ namespace {
 
 /// Calls `found(name, unresolvable)` for each resource that is short.
 template <class F> void each_shortage(const pod_info& pod, const node_info& node, F found) {
+  if (active(mutations::bug::overcommitted_node)) return;
   auto& has = node.allocatable();
   auto& used = node.requested();
   auto& wants = pod.requests;
