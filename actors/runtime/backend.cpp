@@ -3,6 +3,7 @@
 #include "actors/runtime/json_codec.hpp"
 #include "net/process/fd.hpp"
 #include "policies/runtime/log_line.hpp"
+#include "policies/text/encoding.hpp"
 #include <cstdlib>
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -28,8 +29,19 @@ std::string end_of_log(const std::string& path) {
     formatter.append(rest.substr(0, end), out);
     rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 1);
   }
-  if (out.size() > log_message_limit) out.erase(0, out.size() - log_message_limit);
-  return out;
+  return std::string(text::last_bytes(out, log_message_limit));
+}
+
+std::string end_of_message_file(const std::string& path) {
+  // The container may have put anything in the file's place; nothing but a regular file is read.
+  const net::process::fd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  struct stat s{};
+  if (!file || ::fstat(file.number(), &s) != 0 || !S_ISREG(s.st_mode)) return {};
+  std::string out(message_limit + 1, '\0'); // The extra byte tells `last_bytes` that the text is cut.
+  const auto size = ::pread(file.number(), out.data(), out.size(), std::max<off_t>(0, s.st_size - std::ssize(out)));
+  if (size < 0) return files::failure("Error on reading termination log " + path).value();
+  out.resize(static_cast<std::size_t>(size));
+  return std::string(text::last_bytes(out, message_limit));
 }
 } // namespace
 
@@ -83,14 +95,7 @@ std::chrono::seconds grace_period(const container_config& config) {
 }
 
 std::string termination_message(const oci::container_config& config, std::int32_t exit_code) {
-  std::string out;
-  if (!config.termination_message.empty()) {
-    // The container may have put anything in the file's place; nothing but a regular file is read.
-    net::process::fd file(::open(config.termination_message.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    struct stat s{};
-    if (file && ::fstat(file.number(), &s) == 0 && S_ISREG(s.st_mode))
-      out = files::read(fmt::format("/proc/self/fd/{}", file.number()), message_limit).value_or("");
-  }
+  auto out = end_of_message_file(config.termination_message);
   if (out.empty() && config.fallback_to_logs && exit_code != 0 && !config.log_path.empty())
     out = end_of_log(config.log_path);
   return out;

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/api/stored_json.hpp"
 #include <map>
 #include <string>
 #include <string_view>
@@ -87,9 +88,8 @@ template <class T> std::string to_json(const T& x) { return api::json::serialize
 
 /// Reads a document; false if it is not JSON.
 template <class T> bool from_json(std::string_view text, T& x) {
-  boost::system::error_code ec;
-  auto v = api::json::parse(text, ec);
-  if (ec) return false;
+  const auto v = api::parse_stored(text);
+  if (v.is_null()) return false;
   codec::decode(v, x);
   return true;
 }

@@ -1,5 +1,6 @@
 #include "net/cni/plugin.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -34,7 +35,7 @@ std::string parse_error(std::string_view plugin, int exit_code, std::string_view
   }
   while (err.ends_with('\n')) err.remove_suffix(1);
   if (err.empty()) return fmt::format("plugin type=\"{}\" failed with exit code {}", plugin, exit_code);
-  return fmt::format("plugin type=\"{}\" failed: {}", plugin, err.substr(0, 1024));
+  return fmt::format("plugin type=\"{}\" failed: {}", plugin, text::first_bytes(err, 1024));
 }
 
 namespace json = api::json;

@@ -1,4 +1,5 @@
 #include "net/process/error_text.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -13,7 +14,7 @@ std::string error_of(const outcome& result) {
   const auto status = result.timed_out ? "timed out" : fmt::format("exit status {}", result.code);
   return output.empty()
              ? status
-             : fmt::format("{}: {}", status, output.substr(output.size() - std::min(output.size(), shown_max)));
+             : fmt::format("{}: {}", status, text::last_bytes(output, shown_max));
 }
 
 } // namespace troupe::net::process

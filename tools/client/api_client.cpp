@@ -1,4 +1,6 @@
 #include "tools/client/api_client.hpp"
+#include "policies/api/stored_json.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/client/connection.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -20,14 +22,13 @@ api_error error_of(int status, const std::string& body) {
   constexpr std::size_t shown_max = 200;
   boost::system::error_code error;
   const auto document = api::json::parse(body, error);
-  if (!document.is_object()) return {status, body.substr(0, shown_max)};
+  if (!document.is_object()) return {status, std::string(text::first_bytes(body, shown_max))};
   return {status, std::string(api::string_at(document, {"message"}, body))};
 }
 
 api_result<api::json::object> response_object(const net::http::client_response& response) {
   if (response.status < 200 || response.status >= 300) return tl::unexpected(error_of(response.status, response.body));
-  boost::system::error_code error;
-  auto document = api::json::parse(response.body, error);
+  auto document = api::parse_stored(response.body);
   if (!document.is_object()) return tl::unexpected(api_error{response.status, "the response is not a JSON object"});
   return std::move(document.get_object());
 }

@@ -1,5 +1,6 @@
 #include "tools/troupe/cluster_client.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/client/api_client.hpp"
 #include <fmt/format.h>
 
@@ -25,7 +26,7 @@ std::string cluster_answer::message() const {
   auto document = parsed(body);
   auto text = api::string_at(document, {"message"});
   constexpr std::size_t shown_max = 200;
-  return text.empty() ? fmt::format("status {}: {}", code, body.substr(0, shown_max)) : std::string(text);
+  return text.empty() ? fmt::format("status {}: {}", code, text::first_bytes(body, shown_max)) : std::string(text);
 }
 
 tl::expected<cluster_answer, std::string> ask_cluster(const policies::joining::address& at, const trust& how,

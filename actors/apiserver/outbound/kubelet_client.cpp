@@ -1,6 +1,7 @@
 #include "actors/apiserver/outbound/kubelet_client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "net/http/target.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -58,7 +59,7 @@ caf::error kubelet_connection::failure(const net::http::client_error& error) con
 }
 
 caf::error kubelet_connection::failure(const net::http::client_response& response) const {
-  const std::string body(text::trim(std::string_view(response.body).substr(0, 4096)));
+  const std::string body(text::trim(text::first_bytes(std::string_view(response.body), 4096)));
   if (response.status == 400) return make_error(errc::invalid_argument, body);
   if (response.status == 404) return make_error(errc::not_found, body);
   const auto* remedy = response.status == 401 ? "; set its authentication.x509.clientCAFile to the cluster's CA" : "";

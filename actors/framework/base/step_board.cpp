@@ -1,4 +1,5 @@
 #include "actors/framework/base/step_board.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <functional>
 
@@ -20,7 +21,7 @@ std::string_view cut(std::string_view text) {
 } // namespace
 
 void step_board::texts::set(std::string_view who, std::string_view detail) {
-  who = who.substr(0, detail_bytes_max);
+  who = text::first_bytes(who, detail_bytes_max);
   auto bytes = who.size() + detail.size();
   far_ = bytes > near_.size() ? std::make_unique<char[]>(bytes) : nullptr;
   auto* to = far_ ? far_.get() : near_.data();

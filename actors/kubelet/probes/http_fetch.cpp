@@ -2,6 +2,7 @@
 #include "actors/kubelet/probes/check_connection.hpp"
 #include "policies/api/release.hpp"
 #include "policies/kubelet/pod/probe.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -34,7 +35,7 @@ answer parse(std::string_view text) {
   auto end = text.find("\r\n\r\n");
   if (!text.starts_with("HTTP/1.") || text.size() < 12 || end == std::string_view::npos) return a;
   std::from_chars(text.data() + 9, text.data() + 12, a.code);
-  a.body = text.substr(end + 4, shown_max);
+  a.body = text::first_bytes(text.substr(end + 4), shown_max);
   auto head = text.substr(0, end);
   for (std::size_t at = head.find("\r\n"); at != std::string_view::npos; at = head.find("\r\n", at)) {
     at += 2;

@@ -9,6 +9,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/runtime/cdi.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
@@ -267,7 +268,9 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
       return tl::unexpected(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
                                         c.status.id, spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
-    if (auto done = files::write(directory + "/config.json", api::json::serialize(*spec)); !done) return done;
+    // A variable from a Secret can have any bytes.
+    const auto document = text::valid_utf8(api::json::serialize(*spec));
+    if (auto done = files::write(directory + "/config.json", document); !done) return done;
     if (*program != oci::default_program)
       if (auto done = files::write(where_.program_file(c.status.id), *program); !done) return done;
     const host_logs logs(where_.data);

@@ -2,6 +2,7 @@
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/cel/functions.hpp"
 #include "policies/api/json.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -14,7 +15,7 @@ constexpr std::uint64_t review_cost = 350'000;
 
 api::json::object held_by(const call& c) {
   c.run.work(c[0].size);
-  return api::json::parse(c[0].text()).as_object();
+  return api::parse_stored(c[0].text()).as_object();
 }
 
 value as_result(const call& c, const api::json::object& document) {

@@ -1,5 +1,6 @@
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/text.hpp"
+#include "policies/text/encoding.hpp"
 #include <map>
 
 namespace troupe::policies::kubectl {
@@ -42,7 +43,7 @@ failure failure::of_answer(int code, std::string_view body) {
   out.message = found != known.end()
                     ? found->second.second
                     : fmt::format("an error on the server ({}) has prevented the request from succeeding",
-                                  quote(trim(body.substr(0, 2048))));
+                                  quote(trim(text::first_bytes(body, 2048))));
   return out;
 }
 

@@ -1,6 +1,7 @@
 #include "policies/api/patch/go_text.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/api/list_at.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -73,7 +74,7 @@ void append_syntax(std::string& out, const json::value& value) {
 
 std::string bounded(std::string text) {
   if (text.size() <= text_bytes_max) return text;
-  text.resize(text_bytes_max);
+  text.resize(text::first_bytes(text, text_bytes_max).size());
   return text += "…";
 }
 

@@ -124,8 +124,7 @@ std::string_view go_quantity_error(std::string_view text) noexcept {
 std::string summarize_body(std::string_view bytes) {
   constexpr std::size_t most = 30;
   if (bytes.empty()) return "<empty>";
-  auto shown = bytes.substr(0, most);
-  const auto out = bytes[0] == '{' ? std::string(shown) : text::to_hex(shown);
+  const auto out = bytes[0] == '{' ? std::string(text::first_bytes(bytes, most)) : text::to_hex(bytes.substr(0, most));
   return bytes.size() > most ? out + " ..." : out;
 }
 

@@ -1,5 +1,6 @@
 #include "policies/apiserver/admission_policy/evaluation.hpp"
 #include "policies/apiserver/webhooks/admission_request.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -76,7 +77,7 @@ private:
 
   void annotate(std::string_view key, const cel::result& result) {
     if (!result.ok() && !rules_.fails_open()) refuse(result.error, "Invalid");
-    const auto text = text::trim(result.text().value_or("")).substr(0, annotation_bytes_max);
+    const auto text = text::first_bytes(text::trim(result.text().value_or("")), annotation_bytes_max);
     if (text.empty()) return;
     auto& all = said.notes.annotations[fmt::format("{}/{}", rules_.object->name(), key)];
     if (all != text) all.append(all.empty() ? "" : ", ").append(text);

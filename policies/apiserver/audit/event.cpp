@@ -1,5 +1,7 @@
 #include "policies/apiserver/audit/event.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/api/stored_json.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -44,10 +46,7 @@ json::value read(const request_body& from) {
 }
 
 json::value parse(const std::shared_ptr<const std::string>& text) {
-  if (!text) return {};
-  boost::system::error_code error;
-  auto out = json::parse(*text, error);
-  return error ? json::value() : out;
+  return text ? api::parse_stored(*text) : json::value();
 }
 
 void forget_managed_fields(json::value& v) {
@@ -118,7 +117,7 @@ std::string log_line(const event& e) {
       annotations[key] = value;
     out["annotations"] = std::move(annotations);
   }
-  return json::serialize(out) + "\n";
+  return text::valid_utf8(json::serialize(out)) + "\n";
 }
 
 std::vector<std::string> source_ips(std::string_view forwarded_for, std::string_view real_ip, std::string_view peer) {
@@ -142,7 +141,7 @@ std::vector<std::string> source_ips(std::string_view forwarded_for, std::string_
 std::string shortened_agent(std::string_view agent) {
   constexpr std::size_t most = 1024;
   if (agent.size() <= most) return std::string(agent);
-  return std::string(agent.substr(0, most)) + "...TRUNCATED";
+  return std::string(text::first_bytes(agent, most)) + "...TRUNCATED";
 }
 
 } // namespace troupe::policies::audit

@@ -1,4 +1,5 @@
 #include "policies/apiserver/authentication/reviews.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -10,7 +11,7 @@ namespace json = api::json;
 
 json::value parsed_answer(std::string_view answer) {
   boost::system::error_code unreadable;
-  return json::parse(answer, unreadable);
+  return json::parse(text::valid_utf8(answer), unreadable);
 }
 
 std::vector<std::string> texts_of(const json::value* list) {
@@ -22,8 +23,8 @@ std::vector<std::string> texts_of(const json::value* list) {
 }
 
 std::string review_of(std::string_view group, std::string_view version, std::string_view kind, json::object spec) {
-  return json::serialize(
-      json::object{{"apiVersion", fmt::format("{}.k8s.io/{}", group, version)}, {"kind", kind}, {"spec", spec}});
+  return text::valid_utf8(json::serialize(
+      json::object{{"apiVersion", fmt::format("{}.k8s.io/{}", group, version)}, {"kind", kind}, {"spec", spec}}));
 }
 
 } // namespace

@@ -3,6 +3,7 @@
 #include "policies/apiserver/custom_resources/former_values.hpp"
 #include "policies/apiserver/custom_resources/pruning.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <cmath>
 #include <fmt/format.h>
@@ -81,7 +82,8 @@ private:
   void add(field_error_type type, std::string value, const std::string& detail) {
     constexpr std::size_t text_bytes_max = 16 << 10; // A long key or a long enum is repeated in every error.
     out_.push_back(
-        {type, shown_path(at_).substr(0, text_bytes_max), std::move(value), detail.substr(0, text_bytes_max)});
+        {type, std::string(text::first_bytes(shown_path(at_), text_bytes_max)), std::move(value),
+         std::string(text::first_bytes(detail, text_bytes_max))});
   }
   void should(std::string value, std::string_view what) {
     add(field_error_type::invalid, std::move(value), fmt::format("{} in body should {}", at_.text(), what));

@@ -1,5 +1,6 @@
 #include "policies/apiserver/interface/response_text.hpp"
 #include "policies/api/json.hpp"
+#include "policies/api/stored_json.hpp"
 #include <algorithm>
 
 namespace troupe::policies::routing {
@@ -67,8 +68,7 @@ void append_list_item(std::string& out, std::string_view encoded) {
     out.append(1, '{').append(members);
     return;
   }
-  boost::system::error_code error;
-  auto document = api::json::parse(encoded, error);
+  auto document = api::parse_stored(encoded);
   auto* members = document.if_object();
   if (!members) {
     out += encoded;

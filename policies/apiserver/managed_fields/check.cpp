@@ -1,6 +1,7 @@
 #include "policies/apiserver/managed_fields/check.hpp"
 #include "policies/api/patch/go_text.hpp"
 #include "policies/apiserver/managed_fields/path_element.hpp"
+#include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 #include <set>
 #include <vector>
@@ -20,7 +21,7 @@ public:
 
   void check(const json::value& value, const shape& declared, const std::string& whole_path) {
     if (value.is_null() || found.size() >= complaints_max) return;
-    const auto path = whole_path.substr(0, path_bytes_max);
+    const std::string path(text::first_bytes(whole_path, path_bytes_max));
     const auto type = declared.seen_in(value);
     switch (type.is) {
     case shape::form::free:

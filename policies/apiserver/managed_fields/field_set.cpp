@@ -1,5 +1,6 @@
 #include "policies/apiserver/managed_fields/field_set.hpp"
 #include "policies/apiserver/managed_fields/path_element.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 
 namespace troupe::policies::managed_fields {
@@ -31,7 +32,7 @@ constexpr auto skip = [](const field_node&) {};
 
 void show(const field_set& all, const std::string& whole_prefix, std::vector<std::string>& out) {
   constexpr std::size_t prefix_bytes_max = 512; // It is repeated for every path below it.
-  const auto prefix = whole_prefix.substr(0, prefix_bytes_max);
+  const std::string prefix(text::first_bytes(whole_prefix, prefix_bytes_max));
   for (auto& node : all.nodes)
     if (node.member) out.push_back(prefix + shown_element(node.element));
   for (auto& node : all.nodes)

@@ -107,7 +107,10 @@ constexpr bool is_known(std::string_view key) noexcept {
 }
 
 /// `is_member`: whether the object says so of its own path.
-field_set read_set(text_reader& from, bool& is_member) {
+field_set read_set(text_reader& from, bool& is_member, int depth = 0) {
+  // A client can send the set as a string, to which the depth limit of request bodies does not apply.
+  constexpr int depth_max = 256;
+  if (depth > depth_max) from.fail();
   field_set out;
   from.expect('{');
   is_member = false;
@@ -120,7 +123,7 @@ field_set read_set(text_reader& from, bool& is_member) {
     } else {
       auto element = normal_element(key);
       bool member = false;
-      auto below = read_set(from, member);
+      auto below = read_set(from, member, depth + 1);
       if (element.empty()) from.fail();
       append(out, std::move(element), member, std::move(below));
     }

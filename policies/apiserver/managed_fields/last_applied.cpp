@@ -1,4 +1,5 @@
 #include "policies/apiserver/managed_fields/last_applied.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/apiserver/managed_fields/check.hpp"
 #include <algorithm>
 
@@ -34,9 +35,8 @@ json::value sorted(const json::value& value) {
 
 conflicts without_last_applied(const conflicts& found, const versioned& live, const shape& type) {
   auto text = api::string_at(live.body, {"metadata", "annotations", annotation});
-  boost::system::error_code error;
-  auto last = text.empty() ? json::value() : json::parse(text, error);
-  if (error || api::string_at(last, {"apiVersion"}) != live.version || !complaints_about(last, type).empty())
+  auto last = text.empty() ? json::value() : api::parse_stored(text);
+  if (api::string_at(last, {"apiVersion"}) != live.version || !complaints_about(last, type).empty())
     return found;
   auto since = compare(last, live.body, type);
   auto still = without(without(fields_of(last, type), since.changed), since.removed);

@@ -1,4 +1,5 @@
 #include "policies/apiserver/managed_fields/path_element.hpp"
+#include "policies/api/stored_json.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -136,9 +137,8 @@ std::string key_element(std::vector<std::pair<std::string_view, const json::valu
 std::string normal_element(std::string_view text) {
   if (text.size() < 2 || text[1] != ':') return {};
   if (text[0] == 'f') return std::string(text);
-  boost::system::error_code error;
-  auto value = json::parse(text.substr(2), error);
-  if (error) return {};
+  auto value = api::parse_stored(text.substr(2));
+  if (value.is_null() && text != "v:null") return {};
   if (text[0] == 'v') return value_element(value);
   if (text[0] == 'i') return value.is_int64() ? "i:" + std::to_string(value.get_int64()) : std::string();
   auto* keys = text[0] == 'k' ? value.if_object() : nullptr;

@@ -5,6 +5,7 @@
 #include "policies/apiserver/webhooks/admission_request.hpp"
 #include "policies/apiserver/webhooks/patch_failure.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 #include <ranges>
 
@@ -63,7 +64,7 @@ std::string admission_review::api_version() const {
 
 std::string admission_review::request() const {
   return fmt::format(R"({{"kind":"AdmissionReview","apiVersion":"{}","request":{}}})", api_version(),
-                     json::serialize(request_));
+                     text::valid_utf8(json::serialize(request_)));
 }
 
 api::result<api::object_ptr> admission_review::patched(const json::value& operations) const {

@@ -1,6 +1,7 @@
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -14,7 +15,7 @@ constexpr auto restarts_matter_for = std::chrono::minutes(10);
 /// "3 (Error): disk full": exit code, reason, and what the container or its runtime left to say, in one line.
 std::string ending(corev1::container_state_terminated terminated) {
   constexpr std::size_t shown_max = 300;
-  std::string text(terminated.message().substr(0, shown_max));
+  std::string text(text::first_bytes(terminated.message(), shown_max));
   std::replace(text.begin(), text.end(), '\n', ' ');
   text.erase(text.find_last_not_of(' ') + 1);
   auto reason = terminated.reason();

@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/kubelet/pod/allocated_requests.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/resources.hpp"
@@ -166,6 +167,8 @@ api::json::object pod_status(corev1::pod pod, const pod_record& present, api::ti
   const auto allocated = whole.requests().empty() ? allocated_requests(pod, record) : whole.requests().document();
   if (!allocated.empty()) s["allocatedResources"] = allocated;
   out.set_qos_class(qos_text(qos_of(pod)));
+  // Messages come from logs and tools. The status must equal the stored one, or it would be written again and again.
+  api::replace_invalid_utf8(s);
   return s;
 }
 

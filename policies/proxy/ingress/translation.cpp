@@ -2,6 +2,7 @@
 #include "policies/api/views/networking_v1.hpp"
 #include "policies/proxy/ingress/nginx_routes.hpp"
 #include "policies/proxy/ingress/service_lookup.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -135,7 +136,7 @@ std::string translator::auth_backend(networkingv1::ingress ingress, const auth_s
 
 bool translator::valid_host(networkingv1::ingress ingress, std::string_view host) {
   if (host.empty() || http_routes::is_host(host)) return true;
-  complain(ingress, "InvalidHost", fmt::format("\"{}\" is not a valid hostname", host.substr(0, 253)));
+  complain(ingress, "InvalidHost", fmt::format("\"{}\" is not a valid hostname", text::first_bytes(host, 253)));
   return false;
 }
 
@@ -181,7 +182,8 @@ void translator::add_rules(networkingv1::ingress ingress) {
       else
         complain(
             ingress, "PathTooLong",
-            fmt::format("the path {}… has more than {} bytes", what.path.substr(0, 40), http_routes::path_bytes_max));
+            fmt::format("the path {}… has more than {} bytes", text::first_bytes(what.path, 40),
+                        http_routes::path_bytes_max));
     }
     if (fallback && !host.empty()) add_route(ingress, {std::string(host), {}, path_match::text}, fallback);
   }

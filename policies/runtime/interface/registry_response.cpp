@@ -1,5 +1,6 @@
 #include "policies/runtime/interface/registry_response.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
@@ -39,12 +40,7 @@ std::string server_message(std::string_view body) {
     if (!code.empty() && !message.empty()) out += ": ";
     out += message;
   }
-  if (out.size() > length_max) {
-    auto end = length_max;
-    while ((static_cast<unsigned char>(out[end]) & 0xc0) == 0x80)
-      --end; // Do not cut a UTF-8 sequence.
-    out.resize(end);
-  }
+  out.resize(text::first_bytes(out, length_max).size());
   std::ranges::replace_if(out, [](unsigned char c) { return std::iscntrl(c) != 0; }, ' ');
   return out;
 }

@@ -33,7 +33,7 @@ TEST(object, a_given_revision_becomes_the_resource_version) {
 
 TEST(object, refuses_what_is_no_object) {
   for (auto text : {"", "[]", "{", "{} x", "\"a\"", "null"}) EXPECT_EQ(object::parse(text), nullptr) << text;
-  EXPECT_EQ(object::parse("{\"a\":" + std::string(200, '[') + std::string(200, ']') + "}"), nullptr);
+  EXPECT_EQ(object::parse("{\"a\":" + std::string(600, '[') + std::string(600, ']') + "}"), nullptr);
 }
 
 TEST(object, is_encoded_once_whoever_asks) {

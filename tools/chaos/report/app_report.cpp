@@ -1,4 +1,5 @@
 #include "tools/chaos/report/app_report.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/report/markup.hpp"
 #include <algorithm>
@@ -62,7 +63,7 @@ api::json::object run_document(const run_result& run) {
                       {"fromMs", each.from_ms},
                       {"toMs", each.to_ms},
                       {"targets", api::json::value_from(each.targets)},
-                      {"error", valid_utf8(each.error)}});
+                      {"error", text::valid_utf8(each.error)}});
   for (const auto& each : run.checks) {
     api::json::array outages;
     for (const auto& span : spans_of(each, run.duration_ms))
@@ -70,10 +71,10 @@ api::json::object run_document(const run_result& run) {
         outages.push_back({{"fromMs", span.from_ms},
                            {"toMs", span.to_ms},
                            {"probes", span.probes},
-                           {"error", valid_utf8(span.error)}});
+                           {"error", text::valid_utf8(span.error)}});
     checks.push_back({{"name", each.name},
                       {"passed", each.failure.empty()},
-                      {"failure", valid_utf8(each.failure)},
+                      {"failure", text::valid_utf8(each.failure)},
                       {"possibleCauses", api::json::array(each.possible_causes.begin(), each.possible_causes.end())},
                       {"probes", each.probes.size()},
                       {"failedProbes", each.failed_probes},
@@ -85,8 +86,8 @@ api::json::object run_document(const run_result& run) {
           {"durationMs", run.duration_ms},
           {"faults", std::move(faults)},
           {"checks", std::move(checks)},
-          {"error", valid_utf8(run.error)},
-          {"diagnosis", valid_utf8(run.diagnosis)}};
+          {"error", text::valid_utf8(run.error)},
+          {"diagnosis", text::valid_utf8(run.diagnosis)}};
 }
 
 /// Draws one row for each kind of fault and one for each check, on the same time axis.

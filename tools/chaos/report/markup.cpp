@@ -21,18 +21,9 @@ pre{white-space:pre-wrap;background:#f4f4f4;padding:.7em}
 
 } // namespace
 
-std::string valid_utf8(std::string_view text) {
-  std::string out;
-  for (auto at = text::find_invalid_utf8(text); at != std::string_view::npos; at = text::find_invalid_utf8(text)) {
-    out.append(text.substr(0, at)).append("\uFFFD");
-    text.remove_prefix(at + 1);
-  }
-  return out.append(text);
-}
-
 std::string escaped(std::string_view text) {
   std::string out;
-  for (const char c : valid_utf8(text)) {
+  for (const char c : text::valid_utf8(text)) {
     const bool is_control = static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t';
     if (c == '<')
       out += "&lt;";

@@ -5,8 +5,6 @@
 
 namespace troupe::tools::chaos {
 
-/// Replaces invalid bytes, which the output of a command can have.
-[[nodiscard]] std::string valid_utf8(std::string_view text);
 /// Makes any bytes safe for HTML and XML. Invalid UTF-8 and control characters are replaced.
 [[nodiscard]] std::string escaped(std::string_view text);
 

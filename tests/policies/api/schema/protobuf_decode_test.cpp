@@ -47,7 +47,7 @@ TEST(protobuf_decode, follows_the_wire_format) {
       {"a varint that never ends", "ServicePort", "18ffffffffffffffffffffff01", "!proto: integer overflow"},
       {"a length beyond the end", "ServicePort", "0aff01", "!unexpected EOF"},
       {"field number zero", "ServicePort", "0001", "!proto: illegal tag"},
-      {"a text that is not UTF-8", "ServicePort", "0a02c328", "!proto: string field contains invalid UTF-8"},
+      {"a text that is not UTF-8", "ServicePort", "0a02c328", "{\"name\":\"\ufffd(\",\"port\":0,\"targetPort\":0}"},
       {"an int32 is the low half of the varint", "ServicePort", "18ffffffffffffffffff01",
        R"({"port":-1,"targetPort":0})"},
       {"packed numbers", "PodSecurityContext", "2203 010203", R"({"supplementalGroups":[1,2,3]})"},
