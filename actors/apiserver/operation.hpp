@@ -34,9 +34,6 @@ struct write_intent {
   std::int64_t namespace_revision = 0;
 };
 
-/// How often an operation starts again before its sender hears of the conflict.
-inline constexpr int attempts_max = 8;
-
 class operation_queue;
 
 /// One call in progress in a worker. It ends with exactly one call of `finish` or `fail`.
@@ -72,6 +69,9 @@ struct operation {
   std::string left_order;              ///< that key, while it lets others by
   std::function<void()> resume;        ///< goes on when it is its turn again
   api::notes notes;                    ///< of the present attempt: warnings, audit annotations
+  bool returns_scale = false;          ///< `done` converts the object to a Scale.
+  /// When the worker accepted the request. Conflicts are retried until its timeout has passed.
+  std::chrono::steady_clock::time_point begun;
 };
 using operation_ptr = std::shared_ptr<operation>;
 

@@ -105,6 +105,7 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   op->trail = std::move(trail);
   op->release_seats = std::move(release_seats);
   op->advise = advise;
+  op->begun = env_.steady_now();
   op->what = std::move(request);
   op->done = std::move(done);
   auto& c = *op->what;
@@ -165,7 +166,7 @@ void resource_registry::dispatch(const operation_ptr& op) {
   }
   switch (op->what->what) {
   case verb::get:
-    return reader_.get(op);
+    return term_fence::is_requested(*op) ? commits_.fence_earlier_terms(op) : reader_.get(op);
   case verb::list:
     return reader_.list(op);
   case verb::create:

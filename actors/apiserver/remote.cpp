@@ -4,6 +4,7 @@
 #include "actors/framework/base/error.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/framework/election/term.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
@@ -33,7 +34,7 @@ std::string target_of(const call& c) {
     if (!part.empty()) out += "/" + (part == "*" ? part : net::http::percent_encode(part));
   char separator = '?';
   for (auto& [name, value] : c.query)
-    if (!value.empty())
+    if (!value.empty() && name != policies::election::term_option)
       out += fmt::format("{}{}={}", std::exchange(separator, '&'), name, net::http::percent_encode(value));
   return out;
 }

@@ -24,6 +24,7 @@ public:
     return map_ ? policies::cluster::shard_of(*map_, type.text()) : 0;
   }
   [[nodiscard]] store::store_actor of(const api::group_resource& type) const { return members_.find(shard_of(type)); }
+  [[nodiscard]] store::store_actor member(std::uint32_t shard) const { return members_.find(shard); }
   [[nodiscard]] store::store_actor first() const { return members_.find(0); }
 
 private:

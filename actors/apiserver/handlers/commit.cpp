@@ -6,9 +6,14 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/apiserver/pipeline/conflict_retry.hpp"
+#include "policies/framework/election/term.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/tunable.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::apiserver {
 
@@ -17,8 +22,8 @@ namespace {
 namespace mvcc = store::mvcc;
 using policies::mutations::bug;
 
-/// All writers in a namespace compete for its side writes, so they get more retries.
-constexpr int collisions_max = 64;
+/// How many names are generated for one object before the request fails.
+constexpr int generated_names_max = 8;
 /// How long a write waits for a type that moves to another shard, and how often it retries.
 constexpr std::chrono::seconds move_timeout{5};
 constexpr caf::timespan moved_delay{std::chrono::milliseconds(20)};
@@ -98,12 +103,6 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
                    binds ? api::string_at(*intent.body, {"spec", "nodeName"}) : std::string_view());
 }
 
-void on_conflict(const operation_ptr& op) {
-  if (op->versioned || ++op->attempts >= attempts_max)
-    return op->fail(api::conflict(op->type->resource, op->what->name));
-  op->queue->start(op);
-}
-
 } // namespace
 
 struct committer::commitment {
@@ -111,37 +110,94 @@ struct committer::commitment {
   write_intent intent;
   on_written then;
   std::chrono::steady_clock::time_point until; ///< The deadline for retries while the type moves.
+  // The optional conditions of the transaction in flight.
+  bool compares_namespace = false;
+  std::optional<mvcc::compare> definition{}, term{};
+
+  /// Adds the last condition.
+  void require_term(mvcc::txn_request& txn) const {
+    if (!term) return;
+    txn.compares.push_back(*term);
+    txn.failure.emplace_back(revision_of(term->keys.key));
+  }
+  [[nodiscard]] bool term_failed(const mvcc::txn_response& done) const {
+    return !done.succeeded && term && !held(done, done.responses.size() - 1, term->number);
+  }
 };
+
+void committer::retry(const operation_ptr& op, int conflicts, const callback& again) {
+  if (env_.steady_now() - op->begun >= policies::pipeline::retry_timeout(query(*op->what, "timeout")))
+    return op->fail(api::timeout("request did not complete within the allotted timeout"));
+  const auto immediate = tunable("apiserver.immediate_retries", 8, 0);
+  const auto delay = policies::pipeline::conflict_backoff(conflicts, immediate, env_.random()());
+  delay.count() == 0 ? again() : env_.after(delay, again);
+}
+
+void committer::restart(const operation_ptr& op, int conflicts) {
+  retry(op, conflicts, [op] { op->queue->start(op); });
+}
+
+/// Returns false if the sender's term must be verified first. The commit then starts over.
+bool committer::obtain_term_condition(const commitment_ptr& c, std::uint32_t shard) {
+  const auto term = query(*c->op->what, policies::election::term_option);
+  if (term.empty()) return true;
+  c->term = fence_.condition(term, shard);
+  if (c->term) return true;
+  fence_.verify(c->op, shard, [c, this] { attempt(c); });
+  return false;
+}
+
+void committer::on_term_conflict(const commitment_ptr& c) {
+  if (c->term) fence_.revoke(*c->term);
+  retry(c->op, ++c->op->collisions, [c, this] { attempt(c); });
+}
+
+void committer::fence_earlier_terms(const operation_ptr& op) {
+  start_task(fence_.fence_shards(op->what->name, [op](reply result) { op->finish(std::move(result)); }));
+}
+
+/// An HTTP client, such as a stock kube-scheduler, acts as soon as it has the Lease, so its response waits.
+committer::on_written committer::after_fencing(const operation& op, const std::string& lease, on_written then) {
+  return [this, lease, waits = op.advise, then = std::move(then)](std::int64_t revision) {
+    start_task(fence_.fence_shards(lease, [=](const reply& result) {
+      if (!waits) return; // Troupe's own leaders repeat the fencing, and report if it fails.
+      if (!result.ok() || !result.warnings.empty()) spdlog::warn("apiserver: shard_not_fenced lease={}", lease);
+      then(revision);
+    }));
+    if (!waits) then(revision);
+  };
+}
 
 void committer::on_side_conflict(const operation_ptr& op) {
   addresses_.invalidate(op->type->storage);
-  auto& side = op->also.front();
-  if (++op->collisions >= collisions_max) return op->fail(api::conflict(side.type, side.key.name));
+  ++op->collisions;
   // A new IPAddress would lose every race against a stream of Services, so it takes a turn in their queue.
   if (op->type->storage == policies::strategy::addresses_type && op->order_key.empty()) {
     op->order_key = api::group_resource{"", "services"}.text();
     return op->queue->enqueue(op);
   }
-  if (!op->holds_quota) return op->queue->start(op);
-  auto& cache = caches_[quota_type.text()];
-  if (!cache) return op->fail(cache_not_ready(quota_type.text()));
-  caches_.list(cache, {{op->what->ns, ""}, -1})
-      .then(
-          [=, this](const shared<watch_cache::list_result>& found) {
-            for (auto& quota : found->items)
-              view_.put(quota_type, quota);
-            op->queue->start(op);
-          },
-          [=](caf::error& e) { op->fail(e); });
+  if (!op->holds_quota) return restart(op, op->collisions);
+  retry(op, op->collisions, [op, this] { run_task(op, reload_quotas(op)); });
+}
+
+task<> committer::reload_quotas(operation_ptr op) {
+  const auto cache = caches_.require(quota_type.text());
+  watch_cache::list_query in_namespace;
+  in_namespace.where.ns = op->what->ns;
+  const auto found = co_await caches_.list(cache, in_namespace);
+  for (const auto& quota : found->items)
+    view_.put(quota_type, quota);
+  op->queue->start(op);
 }
 
 /// The namespace of a new object has changed since admission.
 void committer::on_namespace_conflict(const operation_ptr& op) {
   const api::object_key home{"", op->what->ns};
-  if (++op->attempts >= attempts_max) return op->fail(api::conflict(namespaces_type, home.name));
-  reader_.fetch(op, namespaces_type, home, -1, [=, this](const object_handle& found) {
-    found ? view_.put(namespaces_type, found) : view_.forget(namespaces_type, home);
-    op->queue->start(op);
+  retry(op, ++op->attempts, [=, this] {
+    reader_.fetch(op, namespaces_type, home, -1, [=, this](const object_handle& found) {
+      found ? view_.put(namespaces_type, found) : view_.forget(namespaces_type, home);
+      op->queue->start(op);
+    });
   });
 }
 
@@ -157,11 +213,8 @@ std::optional<mvcc::compare> committer::same_definition(const operation& op, con
 
 /// The CRD of a new object has changed since the operation started.
 void committer::on_definition_conflict(const operation_ptr& op) {
-  if (++op->attempts >= attempts_max)
-    return op->fail(api::service_unavailable("the CustomResourceDefinition is being updated; retry in a moment"));
   await_definitions(policies::custom_resources::version_of(*op->type).definition().revision() + 1, [=, this] {
-    // Several changes may be on their way.
-    env_.after(moved_delay * (op->attempts - 1), [=, this] {
+    retry(op, ++op->attempts, [=, this] {
       auto now = type_of(env_.config(), op->what->group, op->what->version, op->what->resource);
       if (!now) return op->fail(api::unknown_resource());
       op->type = std::move(now);
@@ -212,14 +265,17 @@ void committer::write_other_shard(const commitment_ptr& c, std::size_t side) {
   auto& what = c->op->also[side];
   auto to = stores_.of(what.type);
   if (!to) return on_error(c, make_error(errc::unavailable, "the store is not available"));
+  if (!obtain_term_condition(c, stores_.shard_of(what.type))) return;
   auto key = api::storage_key(what.type, what.key);
   mvcc::txn_request txn;
   txn.compares.push_back(unchanged(key, what.expected_revision));
   txn.success.emplace_back(value_encoder{env_.config().cipher, stores_.map()}.put(what.type, key, what.body));
+  c->require_term(txn);
   env_.self()
       ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
       .then(
           [=, this](const shared<mvcc::txn_response>& done) {
+            if (c->term_failed(*done)) return on_term_conflict(c);
             if (!done->succeeded) return on_side_conflict(c->op);
             cache_side_write(c->op->also[side], done->header_revision);
             c->op->also.erase(c->op->also.begin() + static_cast<std::ptrdiff_t>(side));
@@ -229,6 +285,7 @@ void committer::write_other_shard(const commitment_ptr& c, std::size_t side) {
 }
 
 void committer::on_success(const commitment_ptr& c, std::int64_t revision) {
+  invariant(revision > c->intent.expected_revision, "a commit increases the revision of its object");
   const auto* member = env_.self()->current_sender().get();
   const bool remote = member && member->node() != env_.self()->node();
   note_commit(*env_.config().env, *c->op, c->intent, revision, remote ? member : nullptr);
@@ -237,8 +294,28 @@ void committer::on_success(const commitment_ptr& c, std::int64_t revision) {
     cache_side_write(side, revision);
 }
 
+void committer::on_failure(const commitment_ptr& c, const mvcc::txn_response& done) {
+  const auto& op = c->op;
+  const auto& intent = c->intent;
+  if (c->term_failed(done)) return on_term_conflict(c);
+  if (c->definition && !held(done, c->compares_namespace ? 2 : 1, c->definition->number))
+    return on_definition_conflict(op);
+  if (held(done, 0, intent.expected_revision)) {
+    if (c->compares_namespace && !held(done, 1, intent.namespace_revision)) return on_namespace_conflict(op);
+    invariant(!op->also.empty(), "a failed transaction has a false condition");
+    return on_side_conflict(op);
+  }
+  if (op->versioned && intent.before) return op->fail(api::conflict(op->type->resource, op->what->name));
+  // An apply or a PUT that lost a race to create the object is retried as an update.
+  if (intent.before || op->what->what != verb::create) return restart(op, ++op->attempts);
+  // A generated name that exists already is drawn again (API conventions, generateName).
+  if (op->generated_name && ++op->attempts < generated_names_max) return op->queue->start(op);
+  op->fail(api::already_exists(op->type->resource, intent.key.name));
+}
+
 void committer::attempt(const commitment_ptr& c) {
-  auto& [op, intent, then, until] = *c;
+  const auto& op = c->op;
+  const auto& intent = c->intent;
   if (intent.body) {
     const auto error = api::storage_error(*intent.body, intent.before ? &intent.before->body() : nullptr);
     if (!error.empty()) return op->fail(api::bad_request("the object cannot be stored: " + error));
@@ -250,37 +327,30 @@ void committer::attempt(const commitment_ptr& c) {
   // The shard map says which types are encrypted.
   if (!to || (env_.config().cipher && !stores_.map()))
     return on_error(c, make_error(errc::unavailable, policies::cluster::shard_problem(shard, "is not available")));
+  if (!obtain_term_condition(c, shard)) return;
   const bool housed = intent.namespace_revision > 0, together = housed && stores_.shard_of(namespaces_type) == shard;
   auto home = together ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();
   auto txn = transaction({env_.config().cipher, stores_.map()}, op->type->storage, intent, op->also, home);
-  const auto defined = same_definition(*op, intent);
-  if (defined) {
+  c->compares_namespace = together;
+  c->definition = same_definition(*op, intent);
+  if (txn.failure.empty() && (c->definition || c->term))
+    txn.failure.emplace_back(revision_of(txn.compares[0].keys.key));
+  if (const auto& defined = c->definition) {
     txn.compares.push_back(*defined);
-    if (txn.failure.empty()) txn.failure.emplace_back(revision_of(api::storage_key(op->type->storage, intent.key)));
     txn.failure.emplace_back(revision_of(defined->keys.key));
   }
+  c->require_term(txn);
+  if (term_fence::changes_term(*op, intent)) txn.success.emplace_back(term_fence::invalidation(intent.key.name, shard));
   if (op->attempts > 0 && active(bug::lost_update)) txn.compares.clear();
   op->sent = env_.now();
   env_.self()
       ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
       .then(
           [=, this](const shared<mvcc::txn_response>& done) {
-            auto& x = c->intent;
-            if (done->succeeded) {
-              on_success(c, done->header_revision);
-              if (housed && !together) return confirm_namespace(c, done->header_revision);
-              return c->then(done->header_revision);
-            }
-            if (defined && !held(*done, together ? 2 : 1, defined->number)) return on_definition_conflict(c->op);
-            if (held(*done, 0, x.expected_revision)) {
-              if (together && !held(*done, 1, x.namespace_revision)) return on_namespace_conflict(c->op);
-              return on_side_conflict(c->op);
-            }
-            // An apply that lost a race to create the object is retried as an update.
-            if (x.expected_revision != 0 || c->op->what->what == verb::patch) return on_conflict(c->op);
-            // A generated name that exists already is drawn again (API conventions, generateName).
-            if (c->op->generated_name && ++c->op->attempts < attempts_max) return c->op->queue->start(c->op);
-            c->op->fail(api::already_exists(c->op->type->resource, x.key.name));
+            if (!done->succeeded) return on_failure(c, *done);
+            on_success(c, done->header_revision);
+            if (housed && !together) return confirm_namespace(c, done->header_revision);
+            c->then(done->header_revision);
           },
           [=, this](caf::error& e) { on_error(c, e); });
 }
@@ -293,6 +363,9 @@ void committer::await_definitions(std::int64_t revision, const callback& then, c
 }
 
 void committer::commit(const operation_ptr& op, write_intent intent, on_written then) {
+  invariant(intent.expected_revision == (intent.before ? intent.before->revision() : 0),
+            "a write is conditional on the version that it was computed from");
+  if (term_fence::changes_term(*op, intent)) then = after_fencing(*op, intent.key.name, std::move(then));
   auto until = env_.steady_now() + move_timeout;
   // Reply only after the registry has the new CRD, so the client's next request sees it.
   if (op->type->storage == policies::controllers::definitions_type)

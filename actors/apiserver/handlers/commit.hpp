@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/handlers/read.hpp"
 #include "actors/apiserver/handlers/services.hpp"
+#include "actors/apiserver/handlers/term_fence.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -11,11 +12,14 @@ public:
 
   committer(worker_env& env, const store_client& stores, cache_client& caches, object_reader& reader,
             admission_view& view, address_allocator& addresses)
-      : env_(env), stores_(stores), caches_(caches), reader_(reader), view_(view), addresses_(addresses) {}
+      : env_(env), stores_(stores), caches_(caches), reader_(reader), view_(view), addresses_(addresses),
+        fence_(env, stores, caches) {}
 
   /// Writes the intent and the operation's side writes. Side writes to another shard go first. If the main write then
   /// fails, their controller corrects them.
   void commit(const operation_ptr& op, write_intent intent, on_written then);
+  /// Serves a new leader's request to fence earlier terms.
+  void fence_earlier_terms(const operation_ptr& op);
 
 private:
   struct commitment;
@@ -25,7 +29,14 @@ private:
   void write_other_shard(const commitment_ptr& c, std::size_t side);
   void on_success(const commitment_ptr& c, std::int64_t revision);
   void on_error(const commitment_ptr& c, const caf::error& e);
+  void on_failure(const commitment_ptr& c, const store::mvcc::txn_response& done);
+  [[nodiscard]] bool obtain_term_condition(const commitment_ptr& c, std::uint32_t shard);
+  void on_term_conflict(const commitment_ptr& c);
+  [[nodiscard]] on_written after_fencing(const operation& op, const std::string& lease, on_written then);
+  void retry(const operation_ptr& op, int conflicts, const callback& again);
+  void restart(const operation_ptr& op, int conflicts);
   void on_side_conflict(const operation_ptr& op);
+  task<> reload_quotas(operation_ptr op);
   void on_namespace_conflict(const operation_ptr& op);
   void on_definition_conflict(const operation_ptr& op);
   void confirm_namespace(const commitment_ptr& c, std::int64_t revision);
@@ -40,6 +51,7 @@ private:
   object_reader& reader_;
   admission_view& view_;
   address_allocator& addresses_;
+  term_fence fence_;
 };
 
 } // namespace troupe::actors::apiserver

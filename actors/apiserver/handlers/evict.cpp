@@ -46,6 +46,7 @@ void resource_registry::remove_evicted(const operation_ptr& op, const api::json:
   deletion->what = shared<call>{std::move(gone)};
   deletion->type = type_of(env_.config(), "", "v1", "pods");
   deletion->evicts = true;
+  deletion->begun = op->begun;
   operations_.track(*deletion);
   deletion->done = [op](reply r) { op->finish(r.ok() ? created() : std::move(r)); };
   remove(deletion);

@@ -69,7 +69,8 @@ void resource_registry::create(const operation_ptr& op) {
 void resource_registry::update(const operation_ptr& op) {
   auto body = decode_body(env_.config(), *op);
   if (!body) return op->fail(body.error());
-  op->versioned = !api::string_at(*body, {"metadata", "resourceVersion"}).empty();
+  const auto version = api::string_at(*body, {"metadata", "resourceVersion"});
+  op->versioned = !version.empty() && version != "0";
   auto next = std::make_shared<api::json::object>(std::move(*body));
   reader_.fetch(op, op->type->storage, {op->ns(), op->what->name}, -1, [=, this](const object_handle& current) {
     if (current) return writes_.write_object(op, current, std::move(*next));
@@ -128,14 +129,13 @@ void resource_registry::scale(const operation_ptr& op) {
   reader_.fetch_current(op, [=, this](const object_handle& current) {
     auto next = scaled(env_, op, *current);
     if (!next) return op->fail(next.error());
-    auto inner = std::make_shared<operation>(*op);
-    inner->order_key.clear();
-    operations_.track(*inner);
-    inner->done = [op](reply r) {
-      if (r.ok()) r.object = api::object::make(strategy::scale_of(*r.object, op->type->scale()));
-      op->finish(std::move(r));
-    };
-    writes_.write_object(inner, current, std::move(*next));
+    // This runs again after each conflict.
+    if (!std::exchange(op->returns_scale, true))
+      op->done = [type = op->type, done = std::move(op->done)](reply r) {
+        if (r.ok()) r.object = api::object::make(strategy::scale_of(*r.object, type->scale()));
+        done(std::move(r));
+      };
+    writes_.write_object(op, current, std::move(*next));
   });
 }
 

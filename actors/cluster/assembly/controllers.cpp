@@ -63,9 +63,8 @@ std::vector<child_spec> minimal_controllers(const cluster_config& config, const 
   return out;
 }
 
-std::vector<child_spec> controllers(const cluster_config& config, const host_parts& parts) {
-  const auto& env = parts.node.env;
-  const auto& directory = parts.node.directory;
+std::vector<child_spec> controllers(const cluster_config& config, const environment_ptr& env,
+                                    const directory::directory_actor& directory, const std::string& authority_pem) {
   auto out = minimal_controllers(config, env, directory);
   if (config.minimal_controllers) return out;
   const auto add = [&](std::function<controller::binding()> make) {
@@ -98,8 +97,8 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
     out.push_back(std::move(child));
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
-  add([pem = parts.authority_pem] { return controller::root_certificate(pem); });
-  add([pem = parts.authority_pem] { return controller::cluster_info(pem); });
+  add([pem = authority_pem] { return controller::root_certificate(pem); });
+  add([pem = authority_pem] { return controller::cluster_info(pem); });
   add([cidr = config.cluster_cidr] { return controller::pod_cidrs(cidr); });
   for (auto make : {controller::persistent_volumes, controller::local_class})
     add([make, enabled = !disables_for_cluster(config, component::local_storage)] { return make(enabled); });
@@ -108,10 +107,10 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
   return out;
 }
 
-child_spec elect(component owner, std::vector<child_spec> children, const cluster_config& config,
+child_spec elect(component owner, election::children_factory children, const cluster_config& config,
                  const environment_ptr& env, const directory::directory_actor& directory) {
   std::string variant;
-  for (const auto& child : children)
+  for (const auto& child : children(directory))
     variant += child.name + ":" + child.variant + ",";
   const auto& info = policies::cluster::info_of(owner);
   election::election_config settings;
@@ -142,19 +141,27 @@ std::vector<child_spec> elected_components(const cluster_config& config, const h
   const auto& env = parts.node.env;
   const auto& directory = parts.node.directory;
   std::vector<child_spec> out;
-  auto cloud =
-      config.runs(component::cloud_controller) ? cloud_controllers(config, env, directory) : std::vector<child_spec>{};
+  const bool has_cloud = config.runs(component::cloud_controller) && !cloud_controllers(config, env, directory).empty();
+  const bool shares_lease = has_cloud && config.runs(component::controller_manager) && !config.cloud_has_lease;
   if (config.runs(component::controller_manager)) {
-    auto children = controllers(config, parts);
-    if (!config.cloud_has_lease)
-      for (auto& each : std::exchange(cloud, {}))
-        children.push_back(std::move(each));
-    out.push_back(elect(component::controller_manager, std::move(children), config, env, directory));
+    const auto manager = [config, env, shares_lease, pem = parts.authority_pem](const auto& gate) {
+      auto children = controllers(config, env, gate, pem);
+      if (shares_lease)
+        for (auto& each : cloud_controllers(config, env, gate))
+          children.push_back(std::move(each));
+      return children;
+    };
+    out.push_back(elect(component::controller_manager, manager, config, env, directory));
   }
-  if (!cloud.empty()) out.push_back(elect(component::cloud_controller, std::move(cloud), config, env, directory));
+  if (has_cloud && !shares_lease) {
+    const auto cloud = [config, env](const auto& gate) { return cloud_controllers(config, env, gate); };
+    out.push_back(elect(component::cloud_controller, cloud, config, env, directory));
+  }
   if (config.runs(component::scheduler)) {
-    const auto schedule = child_of("scheduler", scheduler::scheduler, env, directory, scheduler::scheduler_config{});
-    out.push_back(elect(component::scheduler, {schedule}, config, env, directory));
+    const auto schedule = [env](const directory::directory_actor& gate) {
+      return std::vector{child_of("scheduler", scheduler::scheduler, env, gate, scheduler::scheduler_config{})};
+    };
+    out.push_back(elect(component::scheduler, schedule, config, env, directory));
   }
   return out;
 }

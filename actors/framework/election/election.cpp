@@ -3,6 +3,8 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/election/term_gate.hpp"
+#include "policies/framework/invariant.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
@@ -14,8 +16,22 @@ namespace {
 using policies::election::election_step;
 
 const apiserver::resource_path leases{"coordination.k8s.io", "v1", "leases"};
+constexpr auto stuck_reason = "ElectionStuck";
 
 } // namespace
+
+election_state::~election_state() {
+  // The children must not outlive an election that has crashed.
+  notify(group, stop_atom::value);
+  notify(gate, stop_atom::value);
+}
+
+void election_state::report_stuck(const std::string& cause) const {
+  problems.raise({stuck_reason, "leases.coordination.k8s.io/kube-system/" + config.rules.lease, cause,
+                  "Check the store with 'troupe store members', and that no admission webhook or policy rejects "
+                  "Leases in kube-system."},
+                 std::chrono::seconds(30));
+}
 
 void election_state::changed(const informer::update& u) {
   api::object_key key{"kube-system", config.rules.lease};
@@ -30,6 +46,7 @@ void election_state::changed(const informer::update& u) {
   }
   if (!seen && !u.replace) return; // Most changes are those of the nodes' leases.
   if (!seen) elector->observed({}, u.revision, now);
+  if (elector->holder() != config.rules.identity) problems.clear_all(stuck_reason);
   turn();
 }
 
@@ -62,11 +79,17 @@ void election_state::watch_node(std::uint64_t id) {
 /// Starts or ends the children as the elector says. They never run twice: a new group waits for the end of the old.
 void election_state::follow_elector() {
   bool wanted = elector->leading() && !stopping;
+  invariant(!wanted || elector->holder() == config.rules.identity, "a leader is the holder of its Lease");
+  invariant(!wanted || !group || group_ends || group_term == elector->term(), "elected actors stop with their term");
   if (wanted && !group) {
     spdlog::info("election: leading lease={}", config.rules.lease);
     group_ends = false;
+    group_term = elector->term();
+    gate = spawn_term_gate(*self, directory, group_term, config.who);
+    self->monitor(gate);
+    auto children = config.children(caf::actor_cast<directory::directory_actor>(gate));
     group = self->spawn<caf::monitored>(supervisor::supervisor,
-                                        supervisor::supervisor_config{config.rules.lease, config.children});
+                                        supervisor::supervisor_config{config.rules.lease, std::move(children)});
   } else if (!wanted && group && !group_ends) {
     spdlog::info("election: {} lease={} holder=\"{}\"", stopping ? "stopping" : "lost", config.rules.lease,
                  elector->holder());
@@ -76,8 +99,13 @@ void election_state::follow_elector() {
 }
 
 void election_state::group_down(const caf::down_msg& msg) {
+  if (gate && gate.address() == msg.source) {
+    elector->step_down();
+    return turn();
+  }
   if (!group || group.address() != msg.source) return;
   group = nullptr;
+  notify(std::exchange(gate, nullptr), stop_atom::value);
   if (!group_ends) return self->quit(msg.reason); // It gave up; the supervisor of this actor decides.
   if (stopping) resign();
   turn();
@@ -105,6 +133,7 @@ void election_state::turn() {
     if (elector->leading()) arm(now + config.rules.retry_max);
     return;
   }
+  if (!elector->informed()) report_stuck("the informer has not delivered the Lease");
   auto step = elector->next(now, env->now());
   if (step.what != election_step::kind::wait) write(std::move(step));
   else arm(step.next);
@@ -126,15 +155,18 @@ void election_state::write(election_step step) {
       [this](const shared<apiserver::reply>& r) {
         auto now = self->clock().now();
         if (r->ok()) {
+          problems.clear_all(stuck_reason);
           elector->written(r->object, now);
         } else {
           spdlog::debug("election: refused lease={} code={} message=\"{}\"", config.rules.lease, r->code, r->message());
+          report_stuck(fmt::format("cannot write the Lease: {}", r->message()));
           elector->failed(now);
         }
         turn();
       },
       [this](caf::error& e) {
         spdlog::debug("election: no_answer lease={} error=\"{}\"", config.rules.lease, text_of(e));
+        report_stuck("cannot write the Lease: " + text_of(e));
         elector->failed(self->clock().now());
         turn();
       });
@@ -162,6 +194,7 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
   s.env = std::move(env);
   s.directory = directory;
   s.config = std::move(config);
+  s.problems = health::reporter(*self);
   s.elector.emplace(s.config.rules);
   self->set_down_handler([=](caf::down_msg& msg) { self->state.group_down(msg); });
   self->set_exit_handler([=](caf::exit_msg& msg) {

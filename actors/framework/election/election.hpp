@@ -4,6 +4,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "policies/framework/election/elector.hpp"
@@ -12,14 +13,16 @@
 
 namespace troupe::actors::election {
 
+/// Returns the actors of one term, in start order. They must use the given directory, which fences their writes.
+using children_factory = std::function<std::vector<supervisor::child_spec>(const directory::directory_actor&)>;
+
 struct election_config {
   policies::election::elector_config rules; ///< with the Lease's name and this node's name
   apiserver::user who;                      ///< writes the Lease
   std::uint64_t node_id = 1;                ///< of this node
   /// The nodes that have this component are the candidates.
   policies::cluster::component component = policies::cluster::component::controller_manager;
-  /// What runs only here while this process holds the Lease, in start order.
-  std::vector<supervisor::child_spec> children;
+  children_factory children;
   caf::timespan call_timeout{std::chrono::seconds(3)};
   /// At the end the Lease is given back within this time, or not.
   caf::timespan release_timeout{std::chrono::seconds(1)};
@@ -29,6 +32,7 @@ struct election_state {
   static inline const char* name = "election";
   using self_pointer = stateful<election_state>*;
   explicit election_state(self_pointer s) : self(s) {}
+  ~election_state();
 
   // What happens around it.
   void changed(const informer::update& u);
@@ -43,6 +47,7 @@ struct election_state {
   void write(policies::election::election_step step);
   void arm(policies::election::instant at);
   void follow_elector();
+  void report_stuck(const std::string& cause) const;
 
   self_pointer self;
   environment_ptr env;
@@ -54,6 +59,9 @@ struct election_state {
   std::set<std::uint64_t> watched;            ///< whose role node/<id> is watched
   std::set<std::uint64_t> present;            ///< of these: whose process is there
   caf::actor group;                           ///< supervisor of the children; null while they do not run
+  caf::actor gate;                            ///< The directory of `group`.
+  std::string group_term;                     ///< The term in which `group` was started.
+  health::reporter problems;
   bool group_ends = false;                    ///< it has been told to stop
   bool stopping = false;                      ///< this actor has been told to stop
   std::uint64_t timer = 0;                    ///< of the newest timer; older ones do nothing

@@ -1,4 +1,5 @@
 #include "policies/framework/election/elector.hpp"
+#include "policies/framework/election/term.hpp"
 #include <algorithm>
 
 namespace troupe::policies::election {
@@ -14,7 +15,7 @@ void elector::know(const api::object_ptr& lease, std::int64_t revision, instant 
 void elector::observed(const api::object_ptr& lease, std::int64_t revision, instant now) {
   if (known_ && revision <= revision_) return;
   know(lease, revision, now);
-  if (lease && !own()) leading_ = false;
+  if (!lease || term_of(lease->body()) != term_) leading_ = false;
   auto gone = gone_.find(record_.holder);
   if (gone == gone_.end() || now <= gone->second.at + config_.settle) return;
   if (gone->second.doubted) gone_.erase(gone);
@@ -43,6 +44,7 @@ instant elector::free_at(instant now) const {
 
 election_step elector::write(lease_record record, instant now) {
   writing_ = true;
+  renewing_ = leading_;
   asked_at_ = now;
   auto next = (leading_ ? renewed_at_ : now) + config_.renew_deadline;
   if (!lease_) return {election_step::kind::create, new_lease(config_.lease, record), next};
@@ -71,11 +73,10 @@ election_step elector::next(instant now, api::time_point wall) {
   if (!known_) return {election_step::kind::wait, {}, now + config_.renew_deadline};
   auto due = std::max(leading_ ? renewal_due() : free_at(now), not_before_);
   if (now < due) return {election_step::kind::wait, {}, leading_ ? std::min(due, deadline) : due};
-  if (own()) {
-    // A renewal; or the node was restarted, or lost the Lease to nobody.
-    wanted.acquired = record_.acquired;
-    wanted.transitions = record_.transitions;
-  }
+  if (own()) wanted.transitions = record_.transitions;
+  // A node that takes its own Lease again begins a new term, because its earlier writes may still be in flight.
+  if (leading_) wanted.acquired = record_.acquired;
+  else if (own() && wanted.acquired == record_.acquired) wanted.acquired += api::duration(1);
   return write(std::move(wanted), now);
 }
 
@@ -84,7 +85,10 @@ void elector::written(const api::object_ptr& lease, instant now) {
   delay_ = {};
   not_before_ = {};
   if (lease->revision() > revision_ || !known_) know(lease, lease->revision(), now);
-  leading_ = own() && !resigned_ && now < asked_at_ + config_.renew_deadline;
+  if (!renewing_) term_ = term_of(lease->body());
+  // A late renewal does not revive a term that has ended.
+  const bool current = own() && term_of(lease_->body()) == term_ && (leading_ || !renewing_);
+  leading_ = current && !resigned_ && now < asked_at_ + config_.renew_deadline;
   renewed_at_ = asked_at_;
 }
 

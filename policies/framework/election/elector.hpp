@@ -67,10 +67,16 @@ public:
   void written(const api::object_ptr& lease, instant now);
   /// Refused, or nobody knows.
   void failed(instant now);
+  /// Ends the term. The next write begins a new one.
+  void step_down() noexcept { leading_ = false; }
   /// From now on it only wants to give the Lease back. The owner has ended its work before.
   void resign() noexcept { resigned_ = true; }
 
   [[nodiscard]] bool leading() const noexcept { return leading_; }
+  /// Identifies the current term while `leading()`. Each period of leadership has another one.
+  [[nodiscard]] const std::string& term() const noexcept { return term_; }
+  /// Whether the Lease, or its absence, has been observed.
+  [[nodiscard]] bool informed() const noexcept { return known_; }
   /// Resigned, and the Lease is free or somebody else's.
   [[nodiscard]] bool resigned() const noexcept;
   /// The holder as last seen; empty: nobody.
@@ -96,6 +102,8 @@ private:
   std::map<std::string, ended> gone_; ///< processes, by identity
   bool leading_ = false, resigned_ = false;
   bool writing_ = false;
+  bool renewing_ = false;               ///< The write in progress continues `term_`.
+  std::string term_;
   instant asked_at_{};                  ///< begin of the write that is under way
   instant renewed_at_{};                ///< begin of our last write that succeeded
   instant suspected_until_{};

@@ -27,7 +27,7 @@ public:
     std::uint64_t id = 0;
     std::string name;
     directory::directory_actor dir;
-    caf::actor election;
+    caf::actor election, gate;
     int running = 0, starts = 0;
     bool cut = false;
   };
@@ -65,7 +65,7 @@ public:
     config.rules.identity = n.name;
     config.node_id = n.id;
     config.who = apiserver::component("system:kube-scheduler");
-    config.children.push_back({.name = "singleton", .make = [&n](caf::event_based_actor* parent) {
+    const supervisor::child_spec singleton{.name = "singleton", .make = [&n](caf::event_based_actor* parent) {
       auto child = parent->spawn([&n](stateful<worker_state>* child_self) -> caf::behavior {
         ++n.running;
         ++n.starts;
@@ -73,7 +73,11 @@ public:
         return {[](tick_atom) {}};
       });
       return caf::actor_cast<caf::actor>(child);
-    }});
+    }};
+    config.children = [singleton, &n](const directory::directory_actor& gate) {
+      n.gate = caf::actor_cast<caf::actor>(gate);
+      return std::vector{singleton};
+    };
     n.election = own(caf::actor(sys.spawn(election, env, n.dir, config)));
   }
   /// All candidates know of each other and of their processes.
@@ -257,6 +261,50 @@ TEST_F(election_test, a_node_that_is_started_again_takes_its_own_lease_at_once) 
   pass(50ms);
   EXPECT_EQ(a.running, 1);
   EXPECT_EQ(lease().transitions, 0);
+}
+
+TEST_F(election_test, a_holder_that_has_not_noticed_its_successor_cannot_write) {
+  start();
+  auto& a = add(1);
+  pass(100ms);
+  const auto create =
+      apiserver::create(apiserver::admin(), config_maps, object(R"({"metadata":{"namespace":"a","generateName":"c"}})"));
+  const auto write = [&] {
+    const auto response = ask<shared<apiserver::reply>>(a.gate, call_atom::value, create);
+    return response ? (*response)->code : 0;
+  };
+  EXPECT_EQ(write(), 201);
+  caf::anon_send_exit(caf::actor_cast<caf::actor>(informer), caf::exit_reason::kill);
+  const auto takeover = object(R"({"spec":{"holderIdentity":"n2"}})");
+  ASSERT_TRUE(call(apiserver::merge_patch(apiserver::admin(), leases, {"kube-system", "kube-scheduler"}, takeover)).ok());
+  ASSERT_EQ(a.running, 1);
+  EXPECT_EQ(write(), 503);
+}
+
+TEST_F(election_test, a_deleted_lease_or_a_failed_gate_starts_a_new_term) {
+  start();
+  auto& a = add(1);
+  pass(100ms);
+  ASSERT_TRUE(call(apiserver::remove(apiserver::admin(), leases, {"kube-system", "kube-scheduler"})).ok());
+  pass(100ms);
+  EXPECT_EQ(a.starts, 2);
+  caf::anon_send_exit(a.gate, caf::exit_reason::kill);
+  pass(100ms);
+  EXPECT_EQ(a.starts, 3);
+  EXPECT_EQ(a.running, 1);
+}
+
+TEST_F(election_test, reports_a_lease_that_it_cannot_write) {
+  start();
+  auto& a = add(1);
+  a.cut = true;
+  pass(20s);
+  EXPECT_TRUE(health::problems_of(sys).empty());
+  pass(20s);
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "ElectionStuck");
+  a.cut = false;
+  pass(6s);
+  EXPECT_TRUE(health::problems_of(sys).empty());
 }
 
 TEST_F(election_test, renews_once_in_five_seconds) {

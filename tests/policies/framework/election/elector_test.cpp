@@ -94,7 +94,7 @@ TEST(elector, takes_a_lease_when_the_rules_allow_it) {
     EXPECT_TRUE(e.leading()) << c.name;
     EXPECT_EQ(w.record().holder, "n1") << c.name;
     EXPECT_EQ(w.record().transitions, c.transitions) << c.name;
-    EXPECT_EQ(w.record().acquired, c.holder == "n1" ? old : wall) << c.name;
+    EXPECT_EQ(w.record().acquired, wall) << c.name;
   }
 }
 
@@ -191,9 +191,31 @@ TEST(elector, makes_a_deleted_lease_again) {
   world w;
   auto e = leader(w, zero);
   e.observed({}, ++w.revision, zero + 1s);
-  EXPECT_TRUE(e.leading()) << "nobody else has it before it is written again";
-  EXPECT_EQ(act(e, w, zero + 5s), kind::create);
+  EXPECT_FALSE(e.leading()) << "any candidate may create it now";
+  EXPECT_EQ(act(e, w, zero + 1s), kind::create);
   EXPECT_TRUE(e.leading());
+}
+
+TEST(elector, a_renewal_continues_the_term_unless_it_has_expired) {
+  world w;
+  auto e = leader(w, zero);
+  const std::string first = e.term();
+  EXPECT_EQ(act(e, w, zero + 5s), kind::update);
+  EXPECT_EQ(e.term(), first);
+  const auto late = e.next(zero + 10s, wall);
+  e.expire(zero + 15s);
+  e.written(w.store(late.document), zero + 16s);
+  EXPECT_FALSE(e.leading());
+  EXPECT_EQ(act(e, w, zero + 16s), kind::update);
+  EXPECT_TRUE(e.leading());
+  EXPECT_NE(e.term(), first);
+}
+
+TEST(elector, stops_when_the_lease_shows_another_term_under_its_name) {
+  world w;
+  auto e = leader(w, zero);
+  see(e, w, {"n1", 15, wall + 1s, wall + 1s, 0}, zero + 1s);
+  EXPECT_FALSE(e.leading());
 }
 
 TEST(elector, takes_over_soon_from_a_process_that_ended) {

@@ -1,0 +1,148 @@
+#include "actors/apiserver/handlers/term_fence.hpp"
+#include "actors/framework/base/error.hpp"
+#include "policies/framework/election/term.hpp"
+#include "policies/store/interface/shard_hosts.hpp"
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+namespace terms = policies::election;
+
+const api::group_resource election_leases{"coordination.k8s.io", "leases"};
+
+/// Limits the overlap with a successor that has not fenced a shard, such as one that runs an earlier release.
+constexpr std::chrono::seconds permit_lifetime{10};
+
+store::mvcc::compare term_key_at(const std::string& key, std::int64_t revision) {
+  store::mvcc::compare out;
+  out.keys.key = key;
+  out.number = revision;
+  return out;
+}
+
+} // namespace
+
+struct term_fence::round {
+  std::string lease;
+  shards::shard_map map;
+  std::size_t pending = 0;
+  reply result;
+  std::function<void(reply)> done;
+};
+
+std::optional<store::mvcc::compare> term_fence::condition(std::string_view term, std::uint32_t shard) const {
+  const auto found = permits_.find(terms::term_key(terms::lease_of(term), shard));
+  if (found == permits_.end()) return std::nullopt;
+  const auto& [key, known] = *found;
+  if (known.term != term || known.map_changes != map_changes() || env_.steady_now() >= known.expires)
+    return std::nullopt;
+  return term_key_at(key, known.revision);
+}
+
+void term_fence::revoke(const store::mvcc::compare& failed) {
+  const auto found = permits_.find(failed.keys.key);
+  if (found != permits_.end() && found->second.revision == failed.number) permits_.erase(found);
+}
+
+void term_fence::verify(const operation_ptr& op, std::uint32_t shard, const callback& then) {
+  caches_.when_ready(election_leases, [=, this] { run_task(op, issue_permit(op, shard, then)); });
+}
+
+/// Reads the key before the Lease. A successor writes them in the opposite order, so one of the two shows it.
+task<> term_fence::issue_permit(operation_ptr op, std::uint32_t shard, callback then) {
+  permit next;
+  next.term = query(*op->what, terms::term_option);
+  next.map_changes = map_changes();
+  const api::object_key key{std::string(terms::lease_namespace), std::string(terms::lease_of(next.term))};
+  if (!terms::elected_by(key)) co_return op->fail(api::bad_request(terms::term_option + " names no election Lease"));
+  next.revision = co_await ensure_key(key.name, shard);
+  const auto cache = caches_.require(election_leases.text());
+  const auto lease = co_await caches_.get(cache, key.ns, key.name);
+  if (!lease || terms::term_of(lease->body()) != next.term)
+    co_return op->fail(api::service_unavailable("the sender no longer holds the Lease " + key.text()));
+  next.expires = env_.steady_now() + permit_lifetime;
+  permits_[terms::term_key(key.name, shard)] = std::move(next);
+  then();
+}
+
+/// Returns the revision of the term key. A condition must not accept a missing key, since a volatile shard can lose it.
+task<std::int64_t> term_fence::ensure_key(std::string lease, std::uint32_t shard) {
+  store::mvcc::range_request range;
+  range.keys.key = terms::term_key(lease, shard);
+  const auto to = member(shard);
+  const auto lookup = share(store::mvcc::range_request(range));
+  const auto found = co_await env_.self()->request(to, env_.config().read_timeout, list_atom::value, lookup);
+  if (!found->kvs.empty()) co_return found->kvs.front()->mod_revision;
+  store::mvcc::txn_request txn;
+  txn.compares.push_back(term_key_at(range.keys.key, 0));
+  txn.success.emplace_back(invalidation(lease, shard));
+  txn.failure.emplace_back(std::move(range));
+  const auto creation = share(std::move(txn));
+  const auto done = co_await env_.self()->request(to, env_.config().store_timeout, write_atom::value, creation);
+  if (done->succeeded) co_return done->header_revision;
+  co_return std::get<store::mvcc::range_response>(done->responses.at(0)).kvs.at(0)->mod_revision;
+}
+
+bool term_fence::changes_term(const operation& op, const write_intent& intent) {
+  if (op.type->storage != election_leases || !terms::elected_by(intent.key)) return false;
+  return !intent.before || !intent.body || terms::term_of(intent.before->body()) != terms::term_of(*intent.body);
+}
+
+store::mvcc::put_request term_fence::invalidation(std::string_view lease, std::uint32_t shard) {
+  store::mvcc::put_request out;
+  out.key = terms::term_key(lease, shard);
+  out.value = store::mvcc::make_bytes("{}");
+  return out;
+}
+
+bool term_fence::is_requested(const operation& op) {
+  const auto& request = *op.what;
+  if (!request.query.contains(terms::fence_option) || op.type->storage != election_leases) return false;
+  const auto* elected = terms::elected_by({request.ns, request.name});
+  return elected && elected->user == request.who.name;
+}
+
+task<> term_fence::fence_shards(std::string lease, std::function<void(reply)> done) {
+  const auto all = std::make_shared<round>();
+  try {
+    // The former leader may have written to a shard that this worker's copy of the map lacks.
+    const auto first = member(0);
+    const auto lookup = share(shards::map_range());
+    const auto found = co_await env_.self()->request(first, env_.config().read_timeout, list_atom::value, lookup);
+    auto stored = shards::stored_map_in(*found);
+    if (!stored) co_return done(failed(api::internal_error(stored.error())));
+    all->map = std::move(stored->map);
+  } catch (const request_error& error) {
+    co_return done(failed(api::service_unavailable("cannot read the shard map: " + text_of(error.cause()))));
+  }
+  all->pending = all->map.shards.size();
+  if (all->pending == 1) co_return done(reply()); // The write of the Lease has fenced its own shard.
+  all->lease = std::move(lease);
+  all->done = std::move(done);
+  for (const auto& shard : all->map.shards)
+    start_task(fence_shard(all, shard.id));
+}
+
+task<> term_fence::fence_shard(std::shared_ptr<round> all, std::uint32_t shard) {
+  store::mvcc::txn_request txn;
+  txn.success.emplace_back(invalidation(all->lease, shard));
+  const auto request = share(std::move(txn));
+  try {
+    const auto to = member(shard);
+    co_await env_.self()->request(to, env_.config().read_timeout, write_atom::value, request);
+  } catch (const request_error& error) {
+    // Shard 0 has all types that the map does not list.
+    if (shard == 0) all->result = failed(api::service_unavailable(text_of(error.cause())));
+    for (const auto& [type, location] : all->map.types)
+      if (location.shard == shard) all->result.warnings.push_back(type);
+  }
+  if (--all->pending == 0) all->done(std::move(all->result));
+}
+
+store::store_actor term_fence::member(std::uint32_t shard) const {
+  if (auto found = stores_.member(shard)) return found;
+  throw request_error(make_error(errc::unavailable, policies::cluster::shard_problem(shard, "is not available")));
+}
+
+} // namespace troupe::actors::apiserver
