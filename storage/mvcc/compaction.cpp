@@ -1,62 +1,74 @@
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/families.hpp"
 #include "storage/mvcc/state.hpp"
+#include <algorithm>
 
 namespace troupe::storage::mvcc {
 
 namespace {
 
-/// Removes what the version at `at` replaced, and the version itself if it is a removal before the compaction.
-engine::result<void> scrub_key(const engine::engine& store, std::string_view key, version_at at, revision compacted,
-                               engine::batch& out) {
-  auto prefix = version_prefix(key);
-  engine::scan_options o;
-  o.lower = prefix;
-  o.one_prefix = true;
-  auto cursor = store.scan(kv_family, o);
-  for (cursor->seek(version_key(prefix, at)); cursor->valid(); cursor->next()) {
-    auto stored = parse_version(cursor->key());
-    if (!stored || stored->prefix != prefix) break;
-    if (stored->at != at) {
-      out.remove(kv_family, cursor->key());
-      continue;
-    }
-    auto record = decode_record(cursor->value());
+struct scrubbed_change {
+  std::string_view key;
+  version_at at;
+  bool prune;        ///< Remove the version that this change replaced.
+  bool drop_removal; ///< A removal at the compacted revision stays, because a watch may still start there.
+};
+
+/// Returns the bytes that it read. Changes are scrubbed in order, so only the directly preceding version can be left.
+/// The cursor must not move past that one: RocksDB would read all deleted versions of the key to skip them.
+engine::result<std::size_t> scrub_change(const engine::engine& store, const scrubbed_change& change,
+                                         engine::batch& out) {
+  const auto prefix = version_prefix(change.key), wanted = version_key(prefix, change.at);
+  const auto cursor = store.scan(kv_family, {.lower = prefix, .one_prefix = true});
+  std::size_t bytes_read = 0;
+  cursor->seek(wanted);
+  if (cursor->valid() && cursor->key() == wanted) {
+    bytes_read += cursor->value().size();
+    const auto record = decode_record(cursor->value());
     if (!record) return damaged("a version cannot be decoded");
-    // A removal at the compaction itself stays until the next one: a watch may still start there.
-    if (record->removal && at.main < compacted) out.remove(kv_family, cursor->key());
+    if (record->removal && change.drop_removal) out.remove(kv_family, wanted);
+    if (!change.prune || record->version == 1) return bytes_read;
+    cursor->next();
   }
-  return cursor->status();
+  if (cursor->valid() && cursor->key().starts_with(prefix)) {
+    bytes_read += cursor->value().size();
+    out.remove(kv_family, cursor->key());
+  }
+  return cursor->status().map([&] { return bytes_read; });
 }
 
 } // namespace
 
-engine::result<bool> state::scrub(std::size_t versions_max) {
-  if (mark_.scrubbed.main >= mark_.compacted) return false;
+engine::result<bool> state::scrub(std::size_t versions_max, std::size_t bytes_max) {
+  // The mark stays at the start of the compacted revision, whose removals the next compaction drops.
+  const version_at last{mark_.compacted, 0};
+  const bool at_last = mark_.scrubbed >= last;
+  if (mark_.compacted <= 0 || (at_last && pruned_.main != mark_.compacted)) return false;
   if (auto ok = commit(); !ok) return tl::unexpected(ok.error());
   engine::batch out;
   auto cursor = store_->scan(revision_family, {});
-  auto next = mark_.scrubbed;
-  bool more = false;
-  std::size_t done = 0;
-  for (cursor->seek(revision_key(next)); cursor->valid(); cursor->next(), ++done) {
-    auto at = parse_revision(cursor->key());
+  version_at next{mark_.compacted + 1, 0};
+  std::size_t done = 0, bytes_read = 0;
+  for (cursor->seek(revision_key(at_last ? pruned_ : mark_.scrubbed)); cursor->valid(); cursor->next(), ++done) {
+    const auto at = parse_revision(cursor->key());
     if (!at) return damaged("a revision key cannot be decoded");
     if (at->main > mark_.compacted) break;
-    next = *at;
-    if (done >= versions_max) {
-      more = true;
+    if (done >= versions_max || bytes_read >= bytes_max) {
+      next = *at;
       break;
     }
-    auto ok = scrub_key(*store_, cursor->value(), *at, mark_.compacted, out);
-    if (!ok) return tl::unexpected(ok.error());
-    if (at->main < mark_.compacted) out.remove(revision_family, cursor->key());
+    const auto read = scrub_change(*store_, {cursor->value(), *at, *at >= pruned_, *at < last}, out);
+    if (!read) return tl::unexpected(read.error());
+    bytes_read += *read;
+    if (*at < last) out.remove(revision_family, cursor->key());
   }
   if (auto ok = cursor->status(); !ok) return tl::unexpected(ok.error());
-  mark_.scrubbed = more ? next : version_at{mark_.compacted, 0};
+  cursor.reset(); // With an open cursor, the memory engine would copy all of its data for the write.
+  mark_.scrubbed = std::min(next, last);
   write_mark(out);
   if (auto ok = store_->write(out, engine::durability::deferred); !ok) return tl::unexpected(ok.error());
-  return more;
+  pruned_ = std::max(pruned_, next);
+  return next.main <= mark_.compacted;
 }
 
 engine::result<std::uint32_t> state_hash(const engine::view& store, revision at, revision compacted) {

@@ -15,6 +15,7 @@ result<event> state::read_event(const std::string& key, version_at at, bool prev
   auto cursor = store_->scan(kv_family, o);
   auto wanted = version_key(prefix, at);
   cursor->seek(wanted);
+  if (auto ok = cursor->status(); !ok) return storage_error(ok.error().text());
   if (!cursor->valid() || cursor->key() != wanted) return storage_error("a version in the history is missing");
   auto record = decode_record(cursor->value());
   if (!record) return storage_error("a version cannot be decoded");
@@ -28,7 +29,9 @@ result<event> state::read_event(const std::string& key, version_at at, bool prev
     out = {event_type::put, materialize({prefix, at, *record, nullptr}, true), nullptr};
   }
   if (!prev_kv || at.main <= mark_.compacted) return out; // What came before may be scrubbed already.
+  if (record->version == 1) return out;
   cursor->next();
+  if (auto ok = cursor->status(); !ok) return storage_error(ok.error().text());
   if (!cursor->valid()) return out;
   auto before = parse_version(cursor->key());
   if (!before || before->prefix != prefix) return out;
@@ -59,6 +62,7 @@ result<history_page> state::history(const key_range& keys, revision from, bool p
     auto e = read_event(key, *at, prev_kv);
     if (!e) return tl::unexpected(e.error());
     if (e->kv->value) page_bytes += e->kv->value->size();
+    if (e->prev_kv && e->prev_kv->value) page_bytes += e->prev_kv->value->size();
     page.events.push_back(std::move(*e));
   }
   if (auto ok = cursor->status(); !ok) return storage_error(ok.error().text());

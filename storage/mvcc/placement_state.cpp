@@ -3,12 +3,9 @@
 #include "storage/mvcc/state.hpp"
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace troupe::storage::mvcc {
-
-namespace {
-
-} // namespace
 
 bool state::fenced(const key_range& keys) const {
   return std::any_of(fences_.begin(), fences_.end(),
@@ -42,6 +39,8 @@ engine::result<void> state::load_placement() {
 
 result<reply> state::apply(const placement_request& r) {
   mark_.placed = true;
+  // A fenced prefix gains keys only through one of the other requests.
+  if (!std::holds_alternative<forget_request>(r)) forgetting_.clear();
   return std::visit([this](auto& request) { return apply(request); }, r);
 }
 
@@ -100,9 +99,8 @@ result<void> state::check_import(const import_request& r) const {
 lease_id state::lease_for(const key_range& below, lease_id wanted, std::int64_t seconds) {
   constexpr lease_id step = lease_id{1} << 40; // Far from the ids that the store or its clients choose.
   if (wanted == 0) return 0;
-  auto foreign = [&](const lease& l) {
-    return !std::all_of(l.keys.begin(), l.keys.end(), [&](auto& key) { return below.contains(key); });
-  };
+  // The keys are sorted, so the first and the last one decide.
+  auto foreign = [&](const lease& l) { return !below.contains(*l.keys.begin()) || !below.contains(*l.keys.rbegin()); };
   for (auto it = leases_.find(wanted); it != leases_.end() && (it->second.keys.empty() || foreign(it->second));
        it = leases_.find(wanted))
     wanted += step;
@@ -180,13 +178,15 @@ result<reply> state::apply(const forget_request& r) {
   auto cursor = store_->scan(kv_family, o);
   std::uint32_t done = 0;
   bool more = false;
-  for (cursor->seek(o.lower); cursor->valid();) {
+  if (std::exchange(forgetting_, r.prefix) != r.prefix) forgotten_ = o.lower;
+  for (cursor->seek(forgotten_); cursor->valid();) {
     auto stored = parse_version(cursor->key());
     if (!stored) return refuse(errc::storage, "a version key cannot be decoded");
     if ((more = done++ == std::max(r.keys_max, 1U))) break;
     std::string prefix(stored->prefix);
     if (auto ok = forget_key(prefix); !ok) return tl::unexpected(ok.error());
-    cursor->seek(after_versions(prefix));
+    forgotten_ = after_versions(prefix);
+    cursor->seek(forgotten_);
   }
   if (auto ok = cursor->status(); !ok) return refuse(errc::storage, ok.error().text());
   raise_floor(r.prefix, mark_.current + 1);

@@ -65,8 +65,9 @@ public:
   [[nodiscard]] result<history_page> history(const key_range& keys, revision from, bool prev_kv,
                                              const history_limits& limits = {});
 
-  /// Removes versions that the compaction hid, at most so many; false when none are left.
-  [[nodiscard]] engine::result<bool> scrub(std::size_t versions_max);
+  /// Removes versions that the compaction hid. One call handles up to `versions_max` changes, and stops early once it
+  /// has read `bytes_max`. Returns false when none are left.
+  [[nodiscard]] engine::result<bool> scrub(std::size_t versions_max, std::size_t bytes_max = 8 << 20);
   /// Starts to make the state durable, so that the log before can be dropped.
   [[nodiscard]] engine::result<void> start_flush();
   /// Forgets what was read or written lately and not used since the last call.

@@ -73,6 +73,11 @@ std::map<std::string, key_value_ptr, std::less<>> pending_; ///< newest versions
 bool dirty_ = false;                                       ///< mark_ or changes_ differ from the engine
 mutable recent_versions recent_;
 
+// Where background work resumes. These only save reading deleted versions again, so they need not be stored.
+version_at pruned_;     ///< The changes before this one have no older versions left.
+std::string forgotten_; ///< The `forget_request`s for `forgetting_` have removed all versions below this key.
+std::string forgetting_;
+
 struct checkpoint {
   std::uint64_t sequence, index;
 };

@@ -11,10 +11,13 @@ struct stored_version {
   version_record record;
 };
 
-/// To the first version of the next key. Most keys have few versions: try a few steps before a seek.
-inline void leave_key(engine::cursor& cursor, const std::string& prefix) {
-  constexpr int steps_max = 4;
-  for (int i = 0; i < steps_max; ++i) {
+/// Moves from `current` to the first version of the next key. For a few small versions, steps are faster than a seek.
+/// Otherwise they are much slower: one step reads all deleted versions that RocksDB has not dropped yet.
+inline void leave_key(engine::cursor& cursor, const std::string& prefix, const version_record& current) {
+  constexpr int steps_max = 4, few_versions = 16;
+  constexpr std::size_t small_bytes = 32 << 10;
+  const bool has_few = !current.removal && current.version <= few_versions;
+  for (int i = 0; has_few && i < steps_max && cursor.value().size() <= small_bytes; ++i) {
     cursor.next();
     if (!cursor.valid() || !cursor.key().starts_with(prefix)) return;
   }
@@ -38,7 +41,7 @@ result<void> walk_keys(engine::cursor& cursor, std::string_view from, revision a
     auto record = decode_record(cursor.value());
     if (!record) return broken("a version cannot be decoded");
     if (!record->removal && !visit(stored_version{prefix, stored->at, *record})) return {};
-    leave_key(cursor, prefix);
+    leave_key(cursor, prefix, *record);
   }
   if (auto ok = cursor.status(); !ok) return broken(ok.error().text());
   return {};

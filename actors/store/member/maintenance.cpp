@@ -1,5 +1,6 @@
 #include "actors/store/member/maintenance.hpp"
 #include "actors/store/interface/error.hpp"
+#include "policies/framework/tunable.hpp"
 #include "storage/engine/disk_reserve.hpp"
 
 namespace troupe::actors::store {
@@ -42,7 +43,7 @@ void history_compactor::compact() {
 void history_compactor::scrub() {
   constexpr std::size_t versions_per_tick = 512; // This delays requests by a few milliseconds at most.
   if (member_.kv().compacted() <= 0) return;
-  if (const auto more = member_.kv().scrub(versions_per_tick)) scrubbing_ = *more;
+  if (const auto more = member_.kv().scrub(tunable("store.scrub_versions", versions_per_tick))) scrubbing_ = *more;
   else member_.fail("scrub", more.error().text());
 }
 
