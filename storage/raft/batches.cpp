@@ -1,3 +1,4 @@
+#include "policies/framework/invariant.hpp"
 #include "storage/raft/fsm.hpp"
 #include <algorithm>
 #include <limits>
@@ -49,6 +50,9 @@ void fsm::take_writes(batch& b) {
   if (!anything_to_write() && !waits_its_turn) return;
   b.number = ++last_batch_;
   if (anything_to_write()) {
+    invariant(hard_.term >= written_hard_.term, "the Raft term never decreases");
+    invariant(hard_.term > written_hard_.term || !written_hard_.vote || hard_.vote == written_hard_.vote,
+              "a member votes only once in a term");
     // Who is alone commits by writing: its commit index would tell a restart nothing that the log does not.
     if (hard_.term != written_hard_.term || hard_.vote != written_hard_.vote || !sole_member()) b.hard = hard_;
     b.must_sync = true;
@@ -72,8 +76,11 @@ void fsm::take_committed(batch& b) {
   auto list = log_.read(handed_out_ + 1, end + 1, config_.max_apply_bytes);
   if (!list || list->empty()) {
     read_failed_ = true;
+    unreadable_ = handed_out_ + 1;
     return;
   }
+  invariant(list->front().index == handed_out_ + 1 && list->back().index <= end,
+            "Raft hands out only committed and durable entries, without gaps");
   b.committed = std::move(*list);
   handed_out_ = b.committed.back().index;
   unapplied_.push_back({handed_out_, total_bytes(b.committed)});

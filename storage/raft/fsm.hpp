@@ -5,6 +5,7 @@
 #include "storage/raft/membership.hpp"
 #include "storage/raft/roles.hpp"
 #include <span>
+#include <utility>
 
 namespace troupe::storage::raft {
 
@@ -41,6 +42,8 @@ public:
   // What comes out.
   [[nodiscard]] bool has_batch() const;
   [[nodiscard]] batch take();
+  /// Where a read of the log has failed since the last call, or 0. Raft retries, and the driver must report it.
+  [[nodiscard]] log_index take_unreadable() noexcept { return std::exchange(unreadable_, {}); }
   /// This batch and all before it are durable.
   void persisted(batch_number number);
   void applied(log_index index);
@@ -176,6 +179,7 @@ private:
   std::deque<handed_out> unapplied_;
   std::size_t unapplied_bytes_ = 0;
   bool read_failed_ = false; ///< the log could not be read; tried again after the next tick
+  log_index unreadable_;
 
   std::vector<envelope> messages_, when_durable_;
   std::vector<read_result> reads_;

@@ -1,8 +1,8 @@
 #include "storage/raft/log.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include "storage/raft/encoding.hpp"
 #include <algorithm>
-#include <cassert>
 
 namespace troupe::storage::raft {
 namespace {
@@ -79,7 +79,7 @@ bool log::is_up_to_date(entry_id other) const noexcept {
 }
 
 void log::append(entry e) {
-  assert(e.index == last_.index + 1 && e.term >= last_.term);
+  invariant(e.index == last_.index + 1 && e.term >= last_.term, "a new entry continues the Raft log");
   last_ = e.id();
   suffix_bytes_ += e.bytes();
   note_configuration(e);
@@ -89,7 +89,7 @@ void log::append(entry e) {
 void log::truncate(log_index from) {
   if (from > last_.index) return;
   const auto before = term(from - 1);
-  assert(before && from > base_.index);
+  invariant(before && from > base_.index, "the Raft log is truncated only after its snapshot");
   for (; !suffix_.empty() && suffix_.back().index >= from; suffix_.pop_back())
     suffix_bytes_ -= suffix_.back().bytes();
   last_ = {before.value_or(term_number{}), from - 1};

@@ -1,3 +1,4 @@
+#include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include "storage/raft/fsm.hpp"
 #include <algorithm>
@@ -32,7 +33,10 @@ bool fsm::send_append(server_id to, progress& p, empty_append empty) {
   if (previous.index && !previous.term) return send_snapshot(to, p), false;
   auto list = log_.read(p.next, log_.last_index() + 1, config_.max_message_bytes);
   if (!list) {
-    if (list.error() == log_errc::compacted) send_snapshot(to, p);
+    if (list.error() == log_errc::compacted)
+      send_snapshot(to, p);
+    else
+      unreadable_ = p.next;
     return false;
   }
   if (list->empty() && empty == empty_append::skip) return false;
@@ -61,6 +65,7 @@ bool fsm::advance_commit() {
 
 void fsm::commit_to(log_index index) {
   if (index <= hard_.commit) return;
+  invariant(index <= log_.last_index(), "only entries in the Raft log are committed");
   hard_.commit = index;
   auto* self = std::get_if<leader_role>(&role_);
   if (!self) return;
@@ -71,6 +76,7 @@ void fsm::commit_to(log_index index) {
 }
 
 void fsm::truncate(log_index from) {
+  invariant(from > hard_.commit, "a committed entry is never removed");
   log_.truncate(from);
   written_ = std::min(written_, log_.last_index());
   for (auto& w : writes_)

@@ -1,6 +1,7 @@
 #include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/member/shard.hpp"
+#include "policies/framework/invariant.hpp"
 #include "storage/engine/disk_reserve.hpp"
 
 // The path of a write, in order: `write` accepts and proposes it, `run` replicates and persists it, and `apply` changes
@@ -105,6 +106,7 @@ bool shard::apply(const raft::entries& committed) {
   std::vector<mvcc::event> events;
   response_list responses;
   for (const auto& entry : committed) {
+    invariant(entry.index.value == kv.applied_index() + 1, "each log entry is applied once, in order");
     auto caller = proposals_.settle(entry.id(), responses);
     trimmer_.applied(entry.bytes());
     if (entry.kind != raft::entry_kind::command) {
@@ -117,6 +119,8 @@ bool shard::apply(const raft::entries& committed) {
     auto out = kv.apply(entry.index.value, entry.term.value, *command, watches_.wants_previous());
     auto& result = out.answer;
     if (!result && result.error().code == mvcc::errc::storage) return failed("apply", result.error().detail);
+    invariant(out.events.empty() || (result && out.events.back().kv->mod_revision == kv.current()),
+              "only a successful command changes keys, and it does so at the newest revision");
     events.insert(events.end(), std::make_move_iterator(out.events.begin()), std::make_move_iterator(out.events.end()));
     leases_.applied(*command, result);
     if (!caller) continue;
