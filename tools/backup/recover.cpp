@@ -182,7 +182,8 @@ tl::expected<survivor, std::string> recover_store(const std::string& store, std:
   }
   // The node reads its peers from this file before its store is open.
   auto roster = std::filesystem::path(store).parent_path() / "roster.json";
-  if (std::filesystem::exists(roster)) unwrap(net::certificates::save_public(roster, cluster::encode(now.nodes)));
+  if (std::filesystem::exists(roster) || std::filesystem::exists(roster.parent_path() / "cluster.json"))
+    unwrap(net::certificates::save_public(roster, cluster::encode(now.nodes)));
   return std::move(now.found);
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());

@@ -14,6 +14,7 @@
 #include "tools/troupe/key_files.hpp"
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_network.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/store_directories.hpp"
 #include <charconv>
 #include <filesystem>
@@ -34,10 +35,24 @@ using actors::cluster::cluster_config;
 /// cluster writes in days.
 constexpr std::int64_t usual_revisions_ahead = 1'000'000'000;
 
+/// With --replace, the backup also replaces a damaged cluster.json.
+bool keeps_node(const snapshot_settings& s) {
+  if (!fs::exists(fs::path(s.data_dir) / "cluster.json")) return false;
+  return !s.replace || load_instance(s.data_dir) || is_from_newer_release(s.data_dir);
+}
+
+bool has_usable_keys(const fs::path& directory) try {
+  const auto found = load_key_files(directory);
+  return cipher_of(found) && certificates::inspect(found.authority) &&
+         certificates::key::from_pem(found.service_account_key);
+} catch (const command_error&) {
+  return false;
+}
+
 /// The node that will run the cluster: that of the directory, or the first one of a new directory.
 cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) {
   auto& c = known.identity;
-  if (fs::exists(fs::path(s.data_dir) / "cluster.json")) {
+  if (keeps_node(s)) {
     auto existing = unwrap(load_instance(s.data_dir));
     if (existing.cluster_id != c.settings.id)
       throw command_error(fmt::format("{} belongs to another cluster ({}, but the backup is from {}): restore into a "
@@ -51,7 +66,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   }
   cluster_config node;
   node.data_dir = s.data_dir;
-  node.node_name = s.node_name;
+  node.node_name = s.node_name.empty() ? remains_of_node(s.data_dir).node_name : s.node_name;
   node = unwrap(prepare_node(std::move(node)));
   node.node_id = joining::restored_id(known.nodes, known.last_id, node.node_name);
   // A node that replaces a dedicated control-plane host must not start to run pods.
@@ -75,7 +90,7 @@ key_files keys_for(const snapshot_settings& s, const cluster_facts& known) {
   const auto& c = known.identity;
   const key_files saved{c.authority, c.authority_key, c.service_account_key};
   const auto own = fs::path(s.data_dir) / "pki";
-  const auto from = fs::exists(own / "ca.key") ? own : fs::path(s.pki);
+  const auto from = fs::exists(own / "ca.key") && (!s.replace || has_usable_keys(own)) ? own : fs::path(s.pki);
   if (from.empty()) {
     if (c.has_keys()) return saved;
     throw command_error("the backup was saved without the cluster's keys: pass a copy of an API server host's pki "
@@ -87,7 +102,7 @@ key_files keys_for(const snapshot_settings& s, const cluster_facts& known) {
   const bool has_secret = needs_secret && cipher_of(found)->is_independent(encrypted->key);
   // The CA may have been rotated since the backup. A shared secret or the cluster ID then identifies the cluster.
   const bool is_same_cluster = has_secret || policies::trust::bundles_overlap(found.authority, c.authority) ||
-                               (from == own && fs::exists(fs::path(s.data_dir) / "cluster.json") &&
+                               (from == own && keeps_node(s) &&
                                 unwrap(load_instance(s.data_dir)).cluster_id == c.settings.id);
   if (!is_same_cluster)
     throw command_error(fmt::format("the CA in {} does not match the cluster in the backup", from.string()));
@@ -115,6 +130,9 @@ void write_beside_store(const cluster_config& c, const key_files& keys, const jo
   std::error_code error;
   fs::create_directories(folder, error);
   if (error) throw command_error(fmt::format("cannot create {}: {}", folder.string(), error.message()));
+  // The replaced store may need a newer secret than the backup has.
+  if (const auto former = certificates::load(folder / "ca.key"); former && !has_usable_keys(folder))
+    unwrap(certificates::save_private(folder / "ca.key.replaced", *former));
   save_key_files(folder, keys);
   // With this roster, former members that still run are rejected from the start.
   unwrap(certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(members.nodes)));
@@ -258,6 +276,7 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   write_beside_store(out.node, keys, out.members);
   out.put_aside = set_stores_aside(folder, now_seconds);
   move_stores(made.path, folder);
+  end_initialization(folder);
   whole.kept = true;
   return out;
 } catch (const command_error& error) {

@@ -40,8 +40,8 @@ tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
 }
 
 bool is_membership_state(const std::string& name) {
-  constexpr std::string_view names[] = {"store", "pki",  "roster.json", "removed.json",   "restoring",
-                                        "pods",  "logs", "kubeconfig",  "kubeconfig.path"};
+  constexpr std::string_view names[] = {"store", "pki",  "roster.json", "removed.json",    "restoring",
+                                        "pods",  "logs", "kubeconfig",  "kubeconfig.path", initializing_marker};
   const bool has_suffixes = name.starts_with("store-") || name.starts_with(actors::kubelet::offline_state_file);
   return (has_suffixes && is_troupe_entry(name)) || std::ranges::find(names, name) != std::end(names);
 }
@@ -68,7 +68,7 @@ bool is_troupe_entry(const std::string& name) {
       "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes"};
   constexpr std::string_view files[] = {"cluster.json", "config.json", "image-access.json", "image-imports.json",
                                         "kubeconfig",   "lock",        "removed.json",      reset_marker,
-                                        "roster.json",  "troupe.log"};
+                                        "roster.json",  "troupe.log",  initializing_marker};
   // Temporary and rotated files add a suffix, as in cluster.json.new and troupe.log.1.
   const auto is_version_of = [&](std::string_view file) { return (name + '.').starts_with(std::string(file) + '.'); };
   const auto is_numbered = [&](std::string_view prefix) {
@@ -78,9 +78,16 @@ bool is_troupe_entry(const std::string& name) {
          is_version_of(actors::kubelet::offline_state_file) || is_numbered("store-") || is_numbered("replaced-");
 }
 
+bool has_node_files(const std::string& data_dir) {
+  std::error_code error;
+  return fs::exists(data_dir + "/pki/node.crt", error) || fs::exists(data_dir + "/roster.json", error);
+}
+
 bool is_data_dir(const std::string& data_dir) {
   std::error_code error;
-  return fs::exists(fs::path(data_dir) / "cluster.json", error) || fs::exists(fs::path(data_dir) / reset_marker, error);
+  const auto has = [&](const char* name) { return fs::exists(fs::path(data_dir) / name, error); };
+  // Other programs use these common names too, so a single one does not identify a node that has lost cluster.json.
+  return has("cluster.json") || has(reset_marker) || (has("lock") && (has_node_files(data_dir) || has("store/FORMAT")));
 }
 
 std::string list_volume_data(const std::string& data_dir) {

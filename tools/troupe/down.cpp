@@ -13,6 +13,7 @@
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <algorithm>
@@ -113,7 +114,11 @@ std::string folder_of(const std::string& data_dir) {
 
 int run_down(const down_settings& s) {
   const auto folder = folder_of(s.data_dir);
-  const auto config = load_instance(folder);
+  auto config = load_instance(folder);
+  // A reset is the recovery for a node that has lost its cluster.json.
+  if (!config && s.deletes == deletion::membership && is_data_dir(folder) && !is_from_newer_release(folder) &&
+      (has_node_files(folder) || !std::filesystem::exists(folder + "/" + reset_marker)))
+    config = prepare_node(remains_of_node(folder));
   const auto pid = running_in(folder);
   if (pid && ::access((folder + "/lock").c_str(), W_OK) != 0 && errno == EACCES)
     return complain(fmt::format("the node in {} belongs to another user: run this command with sudo", folder));

@@ -1,4 +1,5 @@
 #include "tools/troupe/instance.hpp"
+#include "net/certificates/files.hpp"
 #include "net/certificates/random.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
@@ -10,6 +11,7 @@
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_network.hpp"
 #include "tools/troupe/pki.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
@@ -63,16 +65,8 @@ tl::expected<json::object, std::string> read_json(const fs::path& file) {
 
 /// Other users read it: the numbers that are taken, and whether a node runs.
 bool write_json(const fs::path& file, const json::object& document) {
-  std::error_code error;
-  (void)net::owned::make_directories(file.parent_path(), 0755);
-  auto fresh = file.string() + ".new";
-  std::ofstream out(fresh, std::ios::trunc);
-  out << json::serialize(document) << "\n";
-  out.close();
-  if (!out || !net::owned::directory(file.parent_path()).set_mode(file.filename().string() + ".new", 0644))
-    return false;
-  fs::rename(fresh, file, error);
-  return !error;
+  (void)net::owned::make_directories(file.parent_path(), 0755); // If this fails, so does the write.
+  return net::certificates::save_public(file, json::serialize(document) + "\n").has_value();
 }
 
 /// A control-plane node must be able to start on a full disk, so the space then comes from the store's reserve.
@@ -289,7 +283,13 @@ tl::expected<cluster_config, std::string> load_instance(const std::string& data_
   } else {
     read_ranges(*document, c);
   }
+  if (version < 1 || c.node_id == 0) return tl::make_unexpected(data_dir + "/cluster.json is damaged");
   return c;
+}
+
+bool is_from_newer_release(const std::string& data_dir) {
+  const auto document = read_json(fs::path(data_dir) / "cluster.json");
+  return document && api::int_at(*document, {"version"}) > newest_version;
 }
 
 tl::expected<void, std::string> save_instance(const cluster_config& c) {
@@ -324,8 +324,11 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, std::option
     c.link_port_may_differ = !link_port;
   }
   if (link_port) c.link_port = *link_port;
-  if (c.cluster_id.empty()) c.cluster_id = net::certificates::random_uuid(net::certificates::system_random());
+  const bool is_new = c.cluster_id.empty();
+  if (is_new) c.cluster_id = net::certificates::random_uuid(net::certificates::system_random());
   if (running_in(c.data_dir)) return c; // This start will fail, so its flags must not be saved.
+  if (is_new)
+    if (auto begun = begin_initialization(c.data_dir); !begun) return tl::make_unexpected(begun.error());
   if (auto saved = save_instance(c); !saved) return tl::make_unexpected(saved.error());
   return c;
 }

@@ -46,6 +46,8 @@ private:
 /// What is kept of a directory that was used before; the error says why it can't be read.
 [[nodiscard]] tl::expected<actors::cluster::cluster_config, std::string> load_instance(const std::string& data_dir);
 
+[[nodiscard]] bool is_from_newer_release(const std::string& data_dir);
+
 /// The document of `cluster.json`.
 [[nodiscard]] api::json::object describe(const actors::cluster::cluster_config& config);
 

@@ -68,9 +68,14 @@ void rotate_service_account_key(key_action action, std::string& signing_key, std
 } // namespace
 
 key_files load_key_files(const std::filesystem::path& directory) {
-  if (const auto journal = certificates::load(directory / key_journal)) {
-    const auto document = api::json::parse(*journal);
+  if (std::error_code unreadable; std::filesystem::exists(directory / key_journal, unreadable)) {
+    boost::system::error_code error;
+    const auto document = api::json::parse(unwrap(certificates::load(directory / key_journal)), error);
     const auto content = [&](std::string_view file) { return std::string(api::string_at(document, {file})); };
+    if (error || content("ca.crt").empty() || content("ca.key").empty() || content("sa.key").empty())
+      throw command_error(fmt::format("{} is damaged; delete it, and copy ca.crt, ca.key and sa.key from another API "
+                                      "server host if there is one",
+                                      (directory / key_journal).string()));
     complete_key_journal(directory, {content("ca.crt"), content("ca.key"), content("sa.key")});
   }
   return {unwrap(certificates::load(directory / "ca.crt")), unwrap(certificates::load(directory / "ca.key")),

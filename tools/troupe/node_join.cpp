@@ -10,6 +10,7 @@
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_network.hpp"
 #include "tools/troupe/pki.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/version.hpp"
 #include <cstring>
 #include <filesystem>
@@ -201,6 +202,9 @@ tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const j
   r.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
   r.expected = requested_settings(c);
   const auto reply = find_and_join(token, r, o.limit);
+  // A node that only renews its expired certificate keeps its ID, so it must keep its store too.
+  if (const auto known = load_instance(c.data_dir); !known || known->node_id != reply.node.id)
+    unwrap(begin_initialization(c.data_dir));
   save_credentials(c.data_dir, reply, key);
   const auto flags = c;
   apply(c, reply);

@@ -7,6 +7,7 @@
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -71,6 +72,8 @@ tl::expected<cluster_config, std::string> adopt_placement(const cluster_config& 
   if (saved.worker && !next.worker) remove_kubelet_state(saved);
   // If the store returns to this node, it must join the existing members instead of creating a new cluster.
   if (!next.components().has(component::store)) next.founder = false;
+  if (next.components().has(component::store) && !saved.components().has(component::store))
+    if (auto begun = begin_initialization(next.data_dir); !begun) return tl::make_unexpected(begun.error());
   // The deletion follows the save, so that a crash never leaves a placement without its keys.
   auto done = save_instance(next);
   if (done && next.generation > 1 && !next.components().has(component::apiserver)) done = remove_api_credentials(next);

@@ -13,6 +13,7 @@
 #include "tools/troupe/version.hpp"
 #include <filesystem>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::tools {
 
@@ -63,6 +64,12 @@ bool says_removed(const cluster_answer& a) { return a.code == 401 && a.message()
 
 certificates::result<void> save_roster(const cluster_config& c, const actors::node_list& nodes) {
   return certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(nodes));
+}
+
+/// The node can go on with its former roster. The links actor raises a problem if it cannot save one either.
+void refresh_roster(const cluster_config& c, const actors::node_list& nodes) {
+  if (const auto saved = save_roster(c, nodes); !saved)
+    spdlog::warn("troupe: roster_not_saved why=\"{}\"", saved.error().message);
 }
 
 tl::expected<joining::renew_reply, renewal_failure> ask_renewal(const cluster_config& c,
@@ -117,10 +124,10 @@ tl::expected<joining::cluster_settings, std::string> check_in(const cluster_conf
                                                               std::chrono::milliseconds limit, bool seeks_dual_stack) {
   auto others = servers(c, false);
   auto how = trust_of(c);
-  // The first node makes its own, and a control-plane node a new one for the time to come.
-  if (!how)
-    return c.founder ? tl::expected<joining::cluster_settings, std::string>() : tl::make_unexpected(how.error());
-  auto facts = certificates::inspect(how->own->certificate_pem);
+  const auto facts = certificates::inspect(how ? how->own->certificate_pem : "");
+  // An API server host issues its own certificate later in the start.
+  if (!facts && (c.founder || c.components().has(component::apiserver)) && !noted_removal(c.data_dir)) return {};
+  if (!how) return tl::make_unexpected(how.error());
   if (!facts) return tl::make_unexpected("the node's certificate: " + facts.error().message);
   if (must_join_again(c))
     return tl::make_unexpected(
@@ -141,7 +148,7 @@ tl::expected<joining::cluster_settings, std::string> check_in(const cluster_conf
     auto reply = answer->ok() ? joining::decode_renew_reply(answer->body) : tl::make_unexpected(std::string());
     if (!reply) continue;
     // Where the others are now; a node that was away for long knows only where they were.
-    (void)save_roster(c, reply->nodes);
+    refresh_roster(c, reply->nodes);
     forget_removal(c.data_dir);
     settings = reply->settings;
     if (!seeks_dual_stack || policies::services::families_in(settings.cluster_cidr).size() > 1) break;
@@ -208,7 +215,7 @@ actors::join::standing ask_standing(const cluster_config& c) {
     if (!reply) continue;
     // A node whose trust changed while it was cut off may get no link, and so no records, until it restarts.
     constexpr auto restarting = policies::cluster::process_components;
-    if ((reply->node.components() & restarting) != (c.components() & restarting)) (void)save_roster(c, reply->nodes);
+    if ((reply->node.components() & restarting) != (c.components() & restarting)) refresh_roster(c, reply->nodes);
     return is_recorded(c, reply->node) ? standing::member : standing::unrecorded;
   }
   return standing::unanswered;

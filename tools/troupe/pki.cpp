@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::tools {
 
@@ -78,12 +79,15 @@ bool still_good(const certificates::credential& c, const std::string& authority_
 certificates::credential open_leaf(const fs::path& directory, const std::string& stem,
                                    const certificates::credential& authority,
                                    const certificates::certificate_request& wanted, certificates::time_point now) {
-  if (fs::exists(directory / (stem + ".key")))
-    if (auto existing = certificates::load_credential(directory, stem);
-        existing && still_good(*existing, authority.certificate_pem, wanted, now))
-      return std::move(*existing);
+  auto existing = certificates::load_credential(directory, stem);
+  if (existing && still_good(*existing, authority.certificate_pem, wanted, now)) return std::move(*existing);
+  // A node writes its kubeconfig after its first certificates, so this one was lost.
+  if ((!existing || !certificates::inspect(existing->certificate_pem)) &&
+      fs::exists(directory.parent_path() / "kubeconfig"))
+    spdlog::warn("troupe: certificate_reissued name={} why=\"{}\"", stem,
+                 existing ? "the certificate is damaged" : existing.error().message);
   auto issued = unwrap(certificates::issue(authority, wanted, {now, leaf_life}, certificates::system_random()));
-  unwrap(certificates::save(issued, directory, stem));
+  unwrap(certificates::replace(issued, directory, stem));
   return issued;
 }
 
@@ -113,10 +117,13 @@ void open_shared_keys(const fs::path& directory, pki& out) {
 }
 
 policies::cluster::key_version saved_key_version(const fs::path& directory) {
+  if (!fs::exists(directory / "version")) return {}; // The keys were never rotated.
   const auto line = certificates::load(directory / "version").value_or("");
   const auto words = text::split(text::trim(line), ' ');
-  if (words.size() != 2) return {};
-  return {text::parse_integer<std::int64_t>(words[0]).value_or(0), std::string(words[1])};
+  const auto number = words.size() == 2 ? text::parse_integer<std::int64_t>(words[0]) : std::nullopt;
+  if (number) return {*number, std::string(words[1])};
+  spdlog::warn("troupe: key_version_unreadable path={}/version", directory.string());
+  return {};
 }
 
 } // namespace

@@ -28,7 +28,9 @@
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/maintenance.hpp"
 #include "tools/troupe/node_join.hpp"
+#include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/removal.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/servers.hpp"
 #include "tools/troupe/store_directories.hpp"
 #include "tools/troupe/version.hpp"
@@ -110,9 +112,8 @@ actors::store::store_config cluster_process::impl::store_settings() const {
   if (config.sync) store.path = config.data_dir + "/store";
   store.self = config.node_id;
   // A founder that gets the store back must join the existing group, not start a second one.
-  const auto known = actors::link::load_nodes(config.data_dir + "/roster.json").value_or(actors::node_list{});
-  store.join = !config.founder ||
-               std::ranges::any_of(known, [&](auto& n) { return n.id != config.node_id && n.has(component::store); });
+  const auto is_peer = [&](const auto& n) { return n.id != config.node_id && n.has(component::store); };
+  store.join = !config.founder || std::ranges::any_of(saved_roster(config.data_dir), is_peer);
   store.patience = std::chrono::seconds(2);
   store.syncs = syncs;
   store.channels = channels;
@@ -120,10 +121,7 @@ actors::store::store_config cluster_process::impl::store_settings() const {
 }
 
 void cluster_process::impl::open_store() {
-  auto store = store_settings();
-  auto opened = actors::store::open_shard(store);
-  if (!opened) throw command_error(fmt::format("cannot open the store in {}: {}", store.path, opened.error().text()));
-  files = std::move(*opened);
+  files = open_saved_store(config, store_settings());
   if (seams) files->log = storage::log::ailing(std::move(files->log), seams->disk);
 }
 
@@ -323,6 +321,7 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   }
   if (i->config.runs(component::store)) i->open_store();
   else set_released_stores_aside(i->config.data_dir);
+  end_initialization(i->config.data_dir);
   if (has_api_server) i->listen(keys);
   i->open_door(keys);
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);

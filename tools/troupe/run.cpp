@@ -23,6 +23,7 @@
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/resident.hpp"
 #include "tools/troupe/restart.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/servers.hpp"
 #include "tools/upgrade/agent.hpp"
 #include <atomic>
@@ -341,6 +342,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   auto signals = block_signals();
   auto manager = service_manager::of_this_process();
   storage::engine::disk_reserve reserve(config.data_dir + "/store");
+  if (const auto intact = check_saved_shards(config); !intact) return fail(s, intact.error());
   if (auto closed = close_directories(config); !closed)
     spdlog::warn("troupe: left_open_to_others why=\"{}\"", closed.error());
   auto keys = open_pki(config);

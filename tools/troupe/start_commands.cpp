@@ -11,6 +11,7 @@
 #include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/servers.hpp"
 #include <csignal>
 #include <filesystem>
@@ -70,7 +71,9 @@ std::string settle_components(start_settings& s, bool joins) {
   c.disabled = s.disabled.value_or(c.disabled);
   if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested.network == "wireguard"))
     return "--disable network cannot be combined with --network wireguard; remove network from --disable";
-  return start_error(s);
+  if (auto error = start_error(s); !error.empty()) return error;
+  const auto intact = check_saved_state(c.data_dir, s.joins() && !c.components().has(joining::component::store));
+  return intact ? "" : intact.error();
 }
 
 /// Returns the join token from the flags, or else searches the LAN for the cluster.

@@ -1,7 +1,7 @@
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/send.hpp"
+#include "net/certificates/files.hpp"
 #include <cstring>
-#include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <sstream>
@@ -51,7 +51,8 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
 
 tl::expected<node_list, std::string> load_nodes(const std::string& file) {
   std::ifstream in(file);
-  if (!in) return node_list{};
+  if (!in && errno == ENOENT) return node_list{};
+  if (!in) return tl::make_unexpected(fmt::format("{}: {}", file, std::strerror(errno)));
   std::stringstream text;
   text << in.rdbuf();
   auto out = policies::cluster::decode_nodes(text.str());
@@ -60,14 +61,9 @@ tl::expected<node_list, std::string> load_nodes(const std::string& file) {
 }
 
 tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes) {
-  auto fresh = file + ".new";
-  std::ofstream out(fresh, std::ios::trunc);
-  out << policies::cluster::encode(nodes) << "\n";
-  out.close();
-  std::error_code error;
-  if (out) std::filesystem::rename(fresh, file, error);
-  if (!out || error)
-    return tl::make_unexpected(fmt::format("write {}: {}", file, error ? error.message() : std::strerror(errno)));
+  // The file is synced, because a node does not start with a roster that a power cut has left empty.
+  if (const auto saved = net::certificates::save_private(file, policies::cluster::encode(nodes) + "\n"); !saved)
+    return tl::make_unexpected(saved.error().message);
   return {};
 }
 

@@ -1,10 +1,13 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/member/autopilot.hpp"
+#include "actors/store/member/replica_record.hpp"
 #include "actors/store/member/store.hpp"
 #include "actors/store/shards/shards.hpp"
+#include "policies/store/interface/saved_state.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -24,22 +27,33 @@ struct opener_state {
   static inline const char* name = "shard_opener";
 };
 
-/// Opening a store reads and syncs. Without `create`, only an existing replica is opened.
-opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* self, std::uint32_t shard,
-                                   store::store_config config, bool create, caf::actor answer_to) {
+/// `first` is the directory of shard 0. Without `create`, only an existing replica is opened.
+opened_files open_replica(const store::store_config& config, const std::string& first, bool create) {
+  if (!create && (config.path.empty() || !std::filesystem::exists(config.path))) return {};
+  const bool durable = !config.path.empty() && !config.forgetful;
+  const auto recorded = durable ? store::recorded_replicas(first) : std::nullopt;
+  const bool created_before = recorded && recorded->contains(config.shard);
+  const auto missing = durable ? store::missing_part_of_replica(config.path) : "";
+  if (policies::cluster::action_for({created_before, missing.empty()}) == policies::cluster::replica_action::reject)
+    return {nullptr, missing};
+  auto found = store::open_shard(config);
+  if (!found) return {nullptr, found.error().text()};
+  if (durable && !created_before) store::record_replicas(first, {config.shard});
+  return {std::move(*found), {}};
+}
+
+/// Opening a store reads and syncs.
+opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* self, const store::store_config& config,
+                                   const std::string& first, bool create, const caf::actor& answer_to) {
   self->send(self, open_atom::value);
   return {[=](open_atom) {
     opened_files out;
     try {
-      if (create || (!config.path.empty() && std::filesystem::exists(config.path))) {
-        auto found = store::open_shard(config);
-        if (found) out.files = std::move(*found);
-        else out.error = found.error().text();
-      }
+      out = open_replica(config, first, create);
     } catch (const std::exception& e) {
       out.error = e.what();
     }
-    actors::notify(answer_to, open_atom::value, shard, std::move(out));
+    actors::notify(answer_to, open_atom::value, config.shard, std::move(out));
     self->quit();
   }};
 }
@@ -143,19 +157,25 @@ void shards_state::open(std::uint32_t shard) {
 void shards_state::open_files(const policies::cluster::shard& s, std::uint64_t member) {
   // A former host may still have a vote, so it runs its member until the group has removed it.
   const bool create = s.in_memory || is_host(s, config.store.self);
-  spawn_blocking(*self, *env, opener, s.id, config_of(config, *map, s, member), create,
+  spawn_blocking(*self, *env, opener, config_of(config, *map, s, member), config.store.path, create,
                  caf::actor_cast<caf::actor>(self));
 }
 
 void shards_state::opened(std::uint32_t shard, const opened_files& found) {
   auto* known = map ? map->find(shard) : nullptr;
   if (!known) return;
+  if (found.error.empty()) health::reporter(*self).clear("ReplicaUnavailable", store_role(shard));
   if (!found.files && found.error.empty()) {
     closed.insert(shard);
     return map_changed();
   }
   if (!found.files) {
     spdlog::error("shards: open_failed shard={} error=\"{}\"", shard, found.error);
+    health::reporter(*self).raise(
+        {"ReplicaUnavailable", store_role(shard), "cannot open the replica: " + found.error,
+         "Put the shard's directory back or repair its disk. If the data is lost, remove this "
+         "node and join it again, or restore a backup."},
+        std::chrono::seconds(3));
     if (known->in_memory) pause_life(shard, config.reopen_delay);
     else self->delayed_send(self, config.reopen_delay, open_atom::value, shard);
     return;

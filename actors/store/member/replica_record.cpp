@@ -1,0 +1,58 @@
+#include "actors/store/member/replica_record.hpp"
+#include "policies/text/strings.hpp"
+#include "storage/engine/directory.hpp"
+#include <cerrno>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+
+namespace troupe::actors::store {
+
+namespace {
+
+std::string absence_of(const std::string& path) {
+  std::error_code error;
+  const bool empty = std::filesystem::is_empty(path, error);
+  if (error == std::errc::no_such_file_or_directory) return path + " is missing";
+  if (error) return fmt::format("{} cannot be read: {}", path, error.message());
+  return empty ? path + " is empty" : "";
+}
+
+void sync_names_in(const std::string& directory) {
+  if (const auto synced = storage::engine::sync_directory(directory); !synced)
+    throw std::runtime_error(synced.error().text());
+}
+
+} // namespace
+
+std::string missing_part_of_replica(const std::string& path) {
+  for (const auto& part : {path, path + "/FORMAT"})
+    if (auto missing = absence_of(part); !missing.empty()) return missing;
+  // Layout 1 has a log database in place of the journal.
+  if (!absence_of(path + "/log").empty())
+    if (auto missing = absence_of(path + "/journal"); !missing.empty()) return missing;
+  // A crash can interrupt the two renames that install a snapshot.
+  if (absence_of(path + "/state.old").empty()) return {};
+  if (auto missing = absence_of(path + "/state"); !missing.empty()) return missing;
+  return absence_of(path + "/state/CURRENT");
+}
+
+std::optional<std::set<std::uint32_t>> recorded_replicas(const std::string& store) {
+  if (!std::filesystem::exists(store + "/shards")) return std::nullopt;
+  std::set<std::uint32_t> shards;
+  for (const auto& entry : std::filesystem::directory_iterator(store + "/shards"))
+    if (const auto shard = text::parse_integer<std::uint32_t>(entry.path().filename().string())) shards.insert(*shard);
+  return shards;
+}
+
+void record_replicas(const std::string& store, const std::set<std::uint32_t>& shards) {
+  // The replicas' directories must reach the disk before their record does.
+  if (!shards.empty()) sync_names_in(std::filesystem::absolute(store).parent_path());
+  if (std::filesystem::create_directory(store + "/shards")) sync_names_in(store);
+  for (const auto shard : shards)
+    if (const auto file = fmt::format("{}/shards/{}", store, shard); !std::ofstream(file))
+      throw std::system_error(errno, std::generic_category(), "cannot create " + file);
+  if (!shards.empty()) sync_names_in(store + "/shards");
+}
+
+} // namespace troupe::actors::store

@@ -1,0 +1,20 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+/// Tells a lost replica from a new one. The directory of shard 0, `store`, records which other shards have had a
+/// replica on this node. These functions block, and throw `std::runtime_error` if the disk fails.
+namespace troupe::actors::store {
+
+/// Describes the first part that the replica in `path` lacks. Returns an empty string if it has all of them.
+[[nodiscard]] std::string missing_part_of_replica(const std::string& path);
+
+/// Returns no value if there is no record yet, as after a restore or an upgrade.
+[[nodiscard]] std::optional<std::set<std::uint32_t>> recorded_replicas(const std::string& store);
+
+/// Adds to the record. Call it after a replica is created and before its member starts.
+void record_replicas(const std::string& store, const std::set<std::uint32_t>& shards);
+
+} // namespace troupe::actors::store
