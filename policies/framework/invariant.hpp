@@ -1,11 +1,11 @@
 #pragma once
-#include <mutex>
+#include <atomic>
+#include <memory>
 #include <optional>
 #include <source_location>
 #include <stdexcept>
 #include <string>
 #include <string_view>
-#include <utility>
 
 namespace troupe {
 
@@ -19,19 +19,18 @@ public:
 class violation_record {
 public:
   static void add(const std::string& message) {
-    const std::scoped_lock lock(mutex_);
-    if (!first_) first_ = message;
+    std::shared_ptr<std::string> none;
+    first_.compare_exchange_strong(none, std::make_shared<std::string>(message));
   }
 
   /// Returns the first violation since the previous call. A test that causes one on purpose must call this.
   [[nodiscard]] static std::optional<std::string> take() {
-    const std::scoped_lock lock(mutex_);
-    return std::exchange(first_, std::nullopt);
+    const auto message = first_.exchange(nullptr);
+    return message ? std::optional(*message) : std::nullopt;
   }
 
 private:
-  static inline std::mutex mutex_;
-  static inline std::optional<std::string> first_;
+  static inline std::atomic<std::shared_ptr<std::string>> first_;
 };
 
 /// Fails an invariant. Call it directly if the message has values that are costly to format.

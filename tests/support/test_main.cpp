@@ -1,4 +1,5 @@
 // The start of a program that has the tests of many folders. With --folder=tests/actors/dns it runs those of one.
+#include "policies/framework/invariant.hpp"
 #include <filesystem>
 #include <gmock/gmock.h>
 #include <iostream>
@@ -22,6 +23,13 @@ std::string tests_in(std::string_view folder) {
   return names;
 }
 
+/// Fails a test in which an invariant was violated, even if a supervisor has restarted the actor.
+class invariant_listener : public testing::EmptyTestEventListener {
+  void OnTestEnd(const testing::TestInfo&) override {
+    if (const auto violation = troupe::violation_record::take()) ADD_FAILURE() << *violation;
+  }
+};
+
 } // namespace
 
 int main(int argc, char** argv) {
@@ -37,5 +45,6 @@ int main(int argc, char** argv) {
     // A filter that the user gave is more exact.
     if (GTEST_FLAG_GET(filter) == "*") GTEST_FLAG_SET(filter, names);
   }
+  testing::UnitTest::GetInstance()->listeners().Append(new invariant_listener);
   return RUN_ALL_TESTS();
 }

@@ -2,6 +2,8 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vital_records.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "policies/framework/invariant.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -82,13 +84,18 @@ void probe::count(std::chrono::steady_clock::duration busy, bool done) noexcept 
 
 caf::error on_exception(caf::scheduled_actor* self, std::exception_ptr& thrown) {
   std::string what = "unknown exception";
+  bool is_violation = false;
   try {
     std::rethrow_exception(thrown);
   } catch (const std::exception& e) {
     what = e.what();
+    is_violation = dynamic_cast<const invariant_violation*>(&e) != nullptr;
   } catch (...) {
   }
   spdlog::error("{}: handler_threw actor={} what=\"{}\"", self->name(), self->id(), what);
+  health::reporter(*self).record({is_violation ? "InvariantViolated" : "ActorCrashed", self->name(), what,
+                                  "Troupe restarts the actor. Unless the cause is a fault of the host, report this bug "
+                                  "with the file from 'troupe doctor --bundle support.tar.gz'."});
   return make_error(errc::unhandled_exception, std::string(self->name()) + ": " + what);
 }
 

@@ -1,8 +1,10 @@
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
@@ -15,6 +17,8 @@ constexpr caf::timespan delay_min = std::chrono::milliseconds(100), delay_max = 
 /// The host does not watch its Lease, so it repeats the write in case the Lease was recreated.
 constexpr caf::timespan lease_refresh = std::chrono::seconds(10);
 
+constexpr const char* annotation_reason = "NodeUpdateFailing";
+
 struct annotator_state {
   static inline const char* name = "annotator";
   using self_pointer = stateful<annotator_state>*;
@@ -22,7 +26,7 @@ struct annotator_state {
 
   void changed(const informer::update& u);
   void write();
-  void written(const std::string& value, bool ok);
+  void written(const std::string& value, bool ok, std::string_view error);
 
   self_pointer self;
   host_identity host;
@@ -45,6 +49,7 @@ void annotator_state::changed(const informer::update& u) {
 }
 
 void annotator_state::write() {
+  if (wanted == present) health::reporter(*self).clear(annotation_reason, annotation);
   if (waiting || !server || !wanted || wanted == present || (host.has_node && !present)) return;
   waiting = true;
   const auto value = *wanted;
@@ -56,13 +61,19 @@ void annotator_state::write() {
                     : apiserver::merge_patch(host.user(), {"coordination.k8s.io", "v1", "leases"},
                                              {std::string(policies::services::host_lease_namespace), host.name}, patch);
   self->request(server, delay_max, call_atom::value, call)
-      .then([this, value](
-                const shared<apiserver::reply>& r) { written(value, r->ok() || (value.empty() && r->code == 404)); },
-            [this, value](caf::error&) { written(value, false); });
+      .then(
+          [this, value](const shared<apiserver::reply>& r) {
+            written(value, r->ok() || (value.empty() && r->code == 404), r->message());
+          },
+          [this, value](caf::error& e) { written(value, false, text_of(e)); });
 }
 
 /// The delay after a successful write gives the informer time to show it.
-void annotator_state::written(const std::string& value, bool ok) {
+void annotator_state::written(const std::string& value, bool ok, std::string_view error) {
+  if (!ok)
+    health::reporter(*self).raise(
+        {annotation_reason, annotation, std::string(error), "Check the API server and its webhooks."},
+        std::chrono::minutes(1));
   if (!host.has_node) {
     present = ok ? std::optional(value) : std::nullopt;
     if (ok && !value.empty() && !std::exchange(refreshing, true))

@@ -1,9 +1,11 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include <caf/actor_cast.hpp>
 
@@ -39,13 +41,21 @@ void node_conditions_state::changed(const informer::update& u) {
 void node_conditions_state::write() {
   if (waiting || !server || !node) return;
   auto patch = policies::node::component_conditions_patch(*node, failures, now());
-  if (!patch) return;
+  constexpr const char* reason = "NodeUpdateFailing";
+  if (!patch) return health::reporter(*self).clear(reason, "conditions");
   waiting = true;
   auto call =
       apiserver::strategic_patch(apiserver::node(node_name), {"", "v1", "nodes"}, node->key(), *patch, "status");
-  auto resume = [this](bool ok) { self->delayed_send(self, std::chrono::seconds(ok ? 1 : 5), retry_atom::value); };
+  auto resume = [=, this](bool ok, std::string_view error) {
+    if (!ok)
+      health::reporter(*self).raise(
+          {reason, "conditions", std::string(error), "Check the API server and its webhooks."},
+          std::chrono::minutes(1));
+    self->delayed_send(self, std::chrono::seconds(ok ? 1 : 5), retry_atom::value);
+  };
   self->request(server, std::chrono::seconds(5), call_atom::value, call)
-      .then([resume](const shared<apiserver::reply>& r) { resume(r->ok()); }, [resume](caf::error&) { resume(false); });
+      .then([resume](const shared<apiserver::reply>& r) { resume(r->ok(), r->message()); },
+            [resume](caf::error& e) { resume(false, text_of(e)); });
 }
 
 caf::behavior node_conditions(node_conditions_state::self_pointer self, const directory::directory_actor& directory,

@@ -15,9 +15,15 @@ const apiserver::resource_path events_path{"", "v1", "events"};
 api::object_key key_of(const api::json::object& event) { return corev1::event(event).key(); }
 } // namespace
 
+void recorder_state::drop(const std::string& cause) {
+  ++dropped;
+  problems.record({"EventsDropped", "", "some Events were not stored: " + cause,
+                   "Workloads are not affected. If this continues, check the API server's load and webhooks.", true});
+}
+
 void recorder_state::record_audit(const report& r) {
   if (audits.size() >= config.audits_max) {
-    ++dropped;
+    drop("the queue of audit Events is full");
     spdlog::error("events: audit_dropped reason={} message=\"{}\"", r.what.reason, r.what.message);
     return;
   }
@@ -27,10 +33,7 @@ void recorder_state::record_audit(const report& r) {
 
 void recorder_state::record(const report& r) {
   if (policies::node::is_audit(r.what)) return record_audit(r);
-  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2)) {
-    ++dropped;
-    return;
-  }
+  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2)) return drop("the queue is full");
   auto write = correlator.observe(r.what, env->now());
   if (!write) return;
   waiting.push_back({r.who, std::move(*write), 0});
@@ -84,9 +87,11 @@ void recorder_state::finished(pending& p, const apiserver::reply& reply) {
   } else if (reply.code == 429 || reply.code >= 500) {
     failed(p);
   } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
-    ++dropped;
+    drop(std::string(reply.message()));
     spdlog::error("events: audit_refused code={} message=\"{}\"", reply.code, corev1::event(p.write.event).message());
-  } // Anything else would fail again: a namespace that is being deleted, an object that is not valid.
+  } else if (reply.code != 404 && reply.code != 409 && reply.message().find("being terminated") == std::string::npos) {
+    drop(std::string(reply.message())); // The Events of a namespace that is being deleted are no loss.
+  }
 }
 
 void recorder_state::failed(pending& p) {
@@ -94,11 +99,8 @@ void recorder_state::failed(pending& p) {
     audits.push_front(std::move(p));
     return wait_a_while();
   }
-  if (++p.tries >= tunable("events.retries", config.tries_max)) {
-    ++dropped;
-    return;
-  }
-  waiting.push_front(std::move(p));
+  if (++p.tries >= tunable("events.retries", config.tries_max)) drop("the API server is unavailable");
+  else waiting.push_front(std::move(p));
   wait_a_while();
 }
 

@@ -4,6 +4,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/framework/events/event_correlator.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <deque>
@@ -40,8 +41,10 @@ struct recorder_state {
   void wait_a_while();
   void finished(pending& p, const apiserver::reply& reply);
   void failed(pending& p);
+  void drop(const std::string& cause);
 
   self_pointer self;
+  health::reporter problems{*self};
   environment_ptr env;
   recorder_config config;
   apiserver::apiserver_actor api; ///< null while there is no API server

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/vitals.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/api/json.hpp"
 #include <algorithm>
 #include <array>
@@ -33,6 +34,29 @@ supervisor_state::child vacancy() {
 /// Whether the child was created on demand and would not be created now.
 bool is_obsolete(const supervisor_state& s, std::size_t index) {
   return s.config.on_demand && index >= s.config.children.size() && !s.config.on_demand(s.children[index].spec.name);
+}
+
+constexpr const char* failing_reason = "ActorKeepsFailing";
+constexpr int reported_failures = 5;
+/// A child that has failed repeatedly counts as recovered when it has run for this long.
+constexpr std::chrono::seconds recovery_time{10};
+
+void report_failures(const supervisor_state& s, const supervisor_state::child& c, bool gives_up) {
+  if (!gives_up && c.history.failures < reported_failures) return;
+  health::reporter(*s.self).raise(
+      {failing_reason, c.spec.name, "it has failed " + std::to_string(c.history.failures) + " times: " + c.last_error,
+       gives_up ? "Resolve the error, and restart the node." : "Resolve the error. Troupe keeps restarting it."});
+  s.self->delayed_send(s.self, recovery_time, status_atom::value, c.spec.name, c.history.restarts);
+}
+
+/// Repeats until the child has recovered, has been removed, or has failed again, which starts a new timer.
+void check_recovery(const supervisor_state& s, const std::string& name, std::int64_t restarts) {
+  const auto c = std::ranges::find_if(s.children, [&](const auto& each) { return each.spec.name == name; });
+  const bool is_running = c != s.children.end() && c->now == supervisor_state::phase::running;
+  if (c == s.children.end() || (is_running && s.self->clock().now() - c->history.started >= recovery_time))
+    return health::reporter(*s.self).clear(failing_reason, name);
+  if (is_running || c->history.restarts == restarts)
+    s.self->delayed_send(s.self, recovery_time, status_atom::value, name, restarts);
 }
 
 std::string describe(const supervisor_state& s) {
@@ -159,7 +183,8 @@ void supervisor_state::failed(std::size_t index, supervision::exit_kind how, std
   auto decision = supervision::decide(c.spec.restart, c.history, how, self->clock().now());
   c.history = decision.history;
   using verdict = supervision::restart_verdict;
-  if (decision.verdict == verdict::leave) return;
+  if (decision.verdict == verdict::leave) return health::reporter(*self).clear(failing_reason, c.spec.name);
+  report_failures(*this, c, decision.verdict != verdict::restart);
   spdlog::warn("supervisor: child_ended name={} error=\"{}\" decision=\"{}\"", c.spec.name, c.last_error,
                decision.reason);
   if (decision.verdict == verdict::escalate) {
@@ -202,6 +227,7 @@ caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config 
       self->state.replace(*wanted);
       return promise;
     },
+    [=](status_atom, const std::string& name, std::int64_t restarts) { check_recovery(self->state, name, restarts); },
     [=](inspect_atom) { return describe(self->state); },
     [=](restart_atom, std::uint64_t index) {
       auto& state = self->state;

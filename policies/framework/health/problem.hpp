@@ -11,6 +11,8 @@ struct problem {
   std::string subject; ///< What is affected. An object is "pods/default/web" or "nodes/a", and a type is "pods".
   std::string cause;   ///< What failed and why. It must not contain secret data.
   std::string fix;     ///< What the administrator can do.
+  /// Set if a user's object causes the problem and only that user is affected. It then does not fail `troupe doctor`.
+  bool warning = false;
 };
 
 /// A problem as a node lists it.
