@@ -1,7 +1,9 @@
+#include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
+#include "tools/inspect/problems.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
@@ -75,6 +77,8 @@ int run_doctor(const doctor_settings& s) {
   const auto cluster = !s.skips("cluster") && (has_cluster || report.empty()) ? connect_for_checks(s, report) : nullptr;
   if (report.empty()) throw command_error("--skip leaves nothing to check");
   if (cluster) rules::append(report, examine_cluster(*cluster));
+  if (!cluster && !s.skips("host") && running_in(data_dir))
+    rules::append(report, rules::check_health(inspect::local_health(data_dir)));
   if (cluster && !s.skips("pod-traffic"))
     rules::append(report, examine_pod_traffic(*cluster, {"", s.image, std::chrono::seconds(s.timeout_s)}));
   fmt::print("{}", s.json() ? s.text_of(rules::report_document(report)) : rules::report_text(report));

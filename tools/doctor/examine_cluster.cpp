@@ -5,6 +5,7 @@
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
+#include "tools/inspect/problems.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/version.hpp"
@@ -95,6 +96,7 @@ rules::findings examine_cluster(api_client& cluster) {
   };
   if (const auto store = read("/troupe/v1/inspect/store", {"links", "store"}))
     rules::append(out, rules::check_store(*store));
+  rules::append(out, rules::check_health(inspect::cluster_health(cluster)));
   if (const auto nodes = read("/api/v1/nodes", {"nodes"}))
     rules::append(out, rules::check_conditions(api::list_at(*nodes, {"items"})));
   if (const auto members = read("/troupe/v1/nodes", {"versions", "clocks"})) {

@@ -72,6 +72,13 @@ CLI::App* add_components(CLI::App& to, const settings_ptr& s) {
   return c;
 }
 
+CLI::App* add_problems(CLI::App& to, const settings_ptr& s) {
+  auto* c = add(to, s, "problems", "Show the health problems of all nodes, with their causes and fixes",
+                "  troupe inspect problems\n  troupe inspect problems --direct host2 -o json");
+  add_node(c, s);
+  return c;
+}
+
 CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
                     const std::string& example_flags = "") {
   auto* c = add(to, s, name, what,
@@ -144,6 +151,7 @@ command_runner declare(CLI::App& app) {
                   "  troupe inspect top\n"
                   "  troupe inspect store");
   auto* components = add_components(*inspect, s);
+  auto* problems = add_problems(*inspect, s);
   auto* tree = add_tree(*inspect, s);
   auto* top = add_top(*inspect, s);
   auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");
@@ -176,6 +184,7 @@ command_runner declare(CLI::App& app) {
                             "  troupe inspect follow pod/web-1\n  troupe inspect follow deploy/web -o jsonl");
   return [=]() -> std::optional<int> {
     if (*components) return show_components(*s);
+    if (*problems) return show_problems(*s);
     if (*tree) return show_tree(*s);
     if (*top) return show_top(*s);
     if (*actor) return show_actor(*s);

@@ -84,6 +84,14 @@ std::string path_of(api_client& cluster, const inspect_settings& s, std::string_
   return fmt::format("/troupe/v1/inspect/actors/{}{}?node={}", selected.actor, verb, node);
 }
 
+tl::expected<endpoint, std::string> local_endpoint(const std::string& data_dir) {
+  auto to = node_in(data_dir);
+  if (!to) return to;
+  to->tls = true;
+  if (auto ok = show_certificate_of(data_dir, *to); !ok) return failure(ok.error());
+  return to;
+}
+
 tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s) {
   std::error_code error;
   auto& dir = s.where.data_dir;

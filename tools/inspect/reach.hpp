@@ -8,6 +8,9 @@ namespace troupe::tools::inspect {
 /// worker whose data directory --data-dir is. Nothing where he wants an API server. The error is a sentence.
 [[nodiscard]] tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s);
 
+/// Returns the link port of the node that runs in `data_dir`, with a certificate from that directory.
+[[nodiscard]] tl::expected<endpoint, std::string> local_endpoint(const std::string& data_dir);
+
 /// Longer than an inspector waits for the others, so that who is silent does not take the answers of the rest along.
 inline constexpr std::chrono::seconds usual_patience{8};
 

@@ -5,9 +5,11 @@
 #include "policies/diagnostics/why/checks.hpp"
 #include "policies/diagnostics/why/connection.hpp"
 #include "policies/diagnostics/why/gather.hpp"
+#include "policies/diagnostics/why/health_rules.hpp"
 #include "policies/diagnostics/why/scan.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/inspect/api_reader.hpp"
+#include "tools/inspect/problems.hpp"
 #include "tools/options/output.hpp"
 #include <fmt/format.h>
 
@@ -81,11 +83,23 @@ int report(api_reader& cluster, const inspect_settings& s, const std::vector<ins
   return cause && s.exit_code ? problem_found : 0;
 }
 
+/// Reads the health problems, and warns about everything that could not be read.
+inspection::health_report read_health(api_reader& cluster, std::set<std::string> unreadable) {
+  auto health = cluster_health(cluster.client());
+  unreadable.merge(inspection::unreadable_health(health));
+  warn_unreadable(unreadable);
+  if (!health.problems.empty())
+    fmt::print(stderr, "The nodes report health problems or incidents; 'troupe inspect problems' lists all {}.\n",
+               health.problems.size());
+  return health;
+}
+
 int explain_object(api_reader& cluster, const inspect_settings& s) {
   const auto target = cluster.find_target(s.object);
   const auto e = cluster.require([&](auto& notes) { return gather(target, cluster.ns(), notes); });
-  warn_unreadable(e.unreadable);
-  return report(cluster, s, why(e, now()), inspection::no_reasons_text(e.object));
+  auto reasons = why(e, now());
+  add_health_reasons(reasons, e, read_health(cluster, e.unreadable));
+  return report(cluster, s, reasons, inspection::no_reasons_text(e.object));
 }
 
 int explain_connection(api_reader& cluster, const inspect_settings& s) {
@@ -97,7 +111,7 @@ int explain_connection(api_reader& cluster, const inspect_settings& s) {
                                            colon == std::string::npos ? "" : s.to.substr(colon + 1),
                                            s.protocol};
   const auto found = cluster.require([&](auto& notes) { return inspection::explain_connection(query, notes, now()); });
-  warn_unreadable(found.unreadable);
+  read_health(cluster, found.unreadable);
   std::string summary = found.allowed.empty() ? "Not checked: the destination has no pods.\n" : "";
   for (const auto& path : found.allowed)
     summary += fmt::format("Allowed: {}\n", path);
@@ -109,8 +123,8 @@ int explain_connection(api_reader& cluster, const inspect_settings& s) {
 
 int list_problems(api_reader& cluster, const inspect_settings& s) {
   const auto ns = s.all_namespaces ? std::string() : cluster.ns();
-  const auto found = cluster.require([&](auto& notes) { return scan(ns, notes, now()); });
-  warn_unreadable(found.unreadable);
+  auto found = cluster.require([&](auto& notes) { return scan(ns, notes, now()); });
+  add_health_problems(found, ns, read_health(cluster, found.unreadable));
   std::vector<json::object> documents;
   for (const auto& [cause, affected] : found.problems) {
     const auto log = documents.size() < logs_max ? log_of(cluster.client(), cause) : std::vector<std::string>();

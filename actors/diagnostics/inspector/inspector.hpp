@@ -111,7 +111,7 @@ struct inspector_state {
   void serve_object(const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool way);
   struct inquiry;
   void go_on(const std::shared_ptr<inquiry>& i);
-  void tell_reasons(const inquiry& i);
+  void tell_reasons(const inquiry& i, api::json::array node_problems);
   void tell_way(const std::shared_ptr<inquiry>& i);
 
   // inspector.cpp

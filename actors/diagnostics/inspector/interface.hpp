@@ -13,6 +13,7 @@ inline constexpr std::string_view inspector_role = "inspector"; ///< in the own 
 ///   GET    inspect/actors[?all=true][&node=<name>]    a sample of all actors of each node
 ///   GET    inspect/actors/<id>?node=<name>            all that is known of one, and its state
 ///   GET    inspect/store[?node=<name>]                each node's member of each shard
+///   GET    inspect/problems[?node=<name>]             the health problems of each node
 ///   GET    inspect/history[?minutes=<n>][&node=<name>]  CPU, memory, requests and latencies of the last hours
 ///   GET    inspect/steps?objects=<type>/[<ns>/]<name>,…  what each process has noted of these objects lately
 ///   GET    inspect/why?object=<type>/<name>[&namespace=<ns>]     what blocks an object; control-plane nodes only

@@ -4,6 +4,7 @@
 #include "policies/diagnostics/inspector/follow.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/gather.hpp"
+#include "policies/diagnostics/why/health_rules.hpp"
 
 // Questions about objects of the API: they are read as the asker.
 namespace troupe::actors::inspector {
@@ -66,7 +67,9 @@ void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
   }
   auto gaps = i->notes.take_gaps();
   if (gaps.empty() && !of) return refuse(*i->x, status_of(of.error()));
-  if (gaps.empty()) return i->way ? tell_way(i) : tell_reasons(*i);
+  if (gaps.empty() && i->way) return tell_way(i);
+  if (gaps.empty())
+    return gather({{"what", "problems"}}, {}, [=, this](json::array all) { tell_reasons(*i, std::move(all)); });
   if (!has_api_server())
     return refuse(*i->x, api::service_unavailable("there is no API server in this process: use a node that has one"));
   i->missing = gaps.reads.size() + (gaps.actors ? 1 : 0);
@@ -91,10 +94,14 @@ void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
     });
 }
 
-void inspector_state::tell_reasons(const inquiry& i) {
+void inspector_state::tell_reasons(const inquiry& i, json::array node_problems) {
   if (!i.found) return refuse(*i.x, status_of(i.found.error()));
   json::array out;
-  const auto reasons = inspection::why(*i.found, config.env ? config.env->now() : api::time_point());
+  auto reasons = inspection::why(*i.found, config.env ? config.env->now() : api::time_point());
+  const auto report = inspection::read_health_report({{"nodes", std::move(node_problems)}});
+  inspection::add_health_reasons(reasons, *i.found, report);
+  auto unreadable = i.found->unreadable;
+  if (!report.unchecked.empty()) unreadable.insert("the health of some nodes");
   const auto* cause = inspection::root_cause(reasons);
   for (auto& r : reasons) {
     auto entry = document(r);
@@ -107,7 +114,7 @@ void inspector_state::tell_reasons(const inquiry& i) {
            {"reasons", std::move(out)},
            {"checked", scope.checked},
            {"notChecked", scope.not_checked},
-           {"unreadable", json::array(i.found->unreadable.begin(), i.found->unreadable.end())},
+           {"unreadable", json::array(unreadable.begin(), unreadable.end())},
            {"healthy", scope.has_rules && inspection::settled(i.found->object) && reasons.empty()}});
 }
 

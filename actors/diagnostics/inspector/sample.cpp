@@ -3,7 +3,9 @@
 #include "actors/framework/base/insight.hpp"
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vitals.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/stores.hpp"
+#include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -108,6 +110,11 @@ void inspector_state::answer(const json::object& question, on_answer then) {
     return describe_actor(static_cast<std::uint64_t>(api::int_at(question, {"id"})), std::move(then));
   if (what == "store") return describe_store(std::move(then));
   if (what == "history") return then(history_of(question));
+  if (what == "problems") {
+    auto out = response();
+    out["problems"] = inspection::problem_documents(health::problems_of(self->home_system()));
+    return then(std::move(out));
+  }
   if (what == "steps") {
     auto out = response();
     out["steps"] = steps_of(question);

@@ -52,6 +52,18 @@ findings check_store(const api::json::object& inspection) {
   return out;
 }
 
+findings check_health(const inspection::health_report& report) {
+  findings out;
+  for (const auto& each : report.problems)
+    out.push_back({"health", each.ongoing && !each.warning ? verdict::failed : verdict::warning,
+                   fmt::format("Node {} {} {}", each.node, each.ongoing ? "reports" : "recently reported", each.reason),
+                   each.fix, inspection::problem_message(each)});
+  for (const auto& [node, error] : report.unchecked)
+    out.push_back({"health", verdict::skipped, "Cannot read the health problems of " + node,
+                   "Run 'troupe status' as root on the host.", error});
+  return or_passed(std::move(out), "health", fmt::format("{0} of {0} nodes report no problems", report.checked));
+}
+
 findings check_conditions(const api::json::array& nodes) {
   findings out;
   for (const auto& node : nodes) {

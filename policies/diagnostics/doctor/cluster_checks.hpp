@@ -1,12 +1,15 @@
 #pragma once
 #include "policies/api/time.hpp"
 #include "policies/diagnostics/doctor/finding.hpp"
+#include "policies/diagnostics/inspector/health_report.hpp"
 #include <optional>
 
 namespace troupe::policies::doctor {
 
 /// Checks the links to all nodes, the store and its disks, from the response of /troupe/v1/inspect/store.
 [[nodiscard]] findings check_store(const api::json::object& inspection);
+/// Ongoing errors fail the check. Warnings and past incidents do not.
+[[nodiscard]] findings check_health(const inspection::health_report& report);
 /// Checks the conditions of Node objects.
 [[nodiscard]] findings check_conditions(const api::json::array& nodes);
 /// `members` are the items of /troupe/v1/nodes.

@@ -217,6 +217,7 @@ constexpr std::array symptoms{"BackOff",
 } // namespace
 
 advice advice_for(const reason& found) {
+  if (!found.fix.empty()) return {depth::indirect, found.fix};
   for (const auto& rule : advice_rules) {
     if ((!rule.code.empty() && rule.code != found.code) || found.text.find(rule.text) == std::string::npos) continue;
     const auto object = found.ns.empty() ? found.object : found.object + " -n " + found.ns;

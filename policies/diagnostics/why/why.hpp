@@ -28,6 +28,7 @@ struct reason {
   std::string text;
   std::string ns = {};
   std::optional<log_source> log = {};
+  std::string fix = {}; ///< Set for a health problem. `advice_for` has the fixes of the other reasons.
   bool operator==(const reason&) const = default;
 };
 

@@ -12,6 +12,7 @@ import { useAnswer, useObjects, useTable } from "../parts/use";
 import { link, objectLink } from "../route";
 import { bytes, figure, quantity, t } from "../text";
 import { Cause } from "./cause";
+import { HealthProblems, useHealth } from "./health";
 import { LoadInBrief } from "./load";
 
 /** What is not done after so many seconds needs attention. */
@@ -130,7 +131,7 @@ function Trouble({ kind, row, text }: { kind: Kind; row: Row; text: string }) {
   );
 }
 
-function Troubles({ among }: { among: Watched[] }) {
+function Troubles({ among, healthy }: { among: Watched[]; healthy: boolean }) {
   const all = among.flatMap(({ kind, unwell }) => (kind ? unwell.map((each) => ({ ...each, kind })) : []));
   const overdue = all.filter(
     ({ row, text }) => toneOf(text) === "bad" || (!row.deleting && now.value - row.created > patience),
@@ -145,7 +146,9 @@ function Troubles({ among }: { among: Watched[] }) {
       ? "unknownHealth"
       : all.length
         ? "starting"
-        : "noTroubles";
+        : healthy
+          ? "noTroubles"
+          : "noWorkloadTroubles";
   return (
     <Panel
       title={t("troubles")}
@@ -170,6 +173,7 @@ export function Overview() {
   const statefulSets = useWatched("statefulsets.apps");
   const pods = useWatched("pods");
   const claims = useWatched("persistentvolumeclaims");
+  const health = useHealth();
   const isEmpty = [pods, deployments].every(({ table }) => table.state.value === "live" && !table.items.value.length);
   return (
     <div class="page">
@@ -191,7 +195,8 @@ export function Overview() {
         <Count of={pods} />
         {nodes.table.state.value !== "refused" && <Usage />}
       </div>
-      <Troubles among={[nodes, deployments, statefulSets, claims, pods]} />
+      <HealthProblems health={health} />
+      <Troubles among={[nodes, deployments, statefulSets, claims, pods]} healthy={health.confirmed} />
       <LoadInBrief />
       <Panel title={t("warnings")}>
         <Events ns={scope.value} query={{ fieldSelector: "type=Warning" }} most={8} withObjects />

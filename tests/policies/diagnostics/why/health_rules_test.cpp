@@ -1,0 +1,41 @@
+#include "policies/diagnostics/why/advice.hpp"
+#include "policies/diagnostics/why/health_rules.hpp"
+#include <gmock/gmock.h>
+
+namespace troupe::policies::inspection {
+namespace {
+
+struct health_rules_test : testing::Test {
+  std::vector<std::string> fixes_for(const char* object) const {
+    std::vector<reason> reasons;
+    add_health_reasons(reasons, {api::json::parse(object).as_object()}, report);
+    std::vector<std::string> out;
+    for (const auto& each : reasons)
+      out.push_back(advice_for(each).fix);
+    return out;
+  }
+
+  const health_report report{{{{"WriteConflict", "services/shop/web", "", "own", true}, "a"},
+                              {{"ObjectUnreadable", "secrets/bank/key", "", "other namespace"}, "a"},
+                              {{"CacheFailing", "services", "", "type"}, "b"},
+                              {{"BackupFailing", "", "", "node"}, "a"},
+                              {{"ActorCrashed", "services", "", "past"}, "a", "", false}}};
+};
+
+TEST_F(health_rules_test, an_object_gets_only_the_problems_that_concern_it) {
+  EXPECT_THAT(fixes_for(R"({"kind":"Service","metadata":{"namespace":"shop","name":"web"}})"),
+              testing::ElementsAre("own", "type"));
+  EXPECT_THAT(fixes_for(R"({"kind":"Node","metadata":{"name":"a"}})"), testing::ElementsAre("node"));
+}
+
+TEST_F(health_rules_test, a_scan_omits_other_namespaces) {
+  scan_result shop, all;
+  add_health_problems(shop, "shop", report);
+  add_health_problems(all, "", report);
+  ASSERT_EQ(shop.problems.size(), 3U);
+  EXPECT_EQ(shop.problems[0].cause.object, "services/web");
+  EXPECT_EQ(all.problems.size(), 4U);
+}
+
+} // namespace
+} // namespace troupe::policies::inspection
