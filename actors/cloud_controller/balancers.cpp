@@ -1,6 +1,7 @@
 #include "actors/cloud_controller/controller.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/balancer.hpp"
+#include "policies/framework/controller/loop_guard.hpp"
 
 /// A Service has the finalizer before the provider hears of it, and loses it when the provider has said that nothing is
 /// left. What comes late all the same is found when the provider's list is compared with the Services.
@@ -9,6 +10,11 @@ namespace troupe::actors::cloud {
 namespace {
 
 const apiserver::resource_path services_path{"", "v1", "services"};
+
+using policies::controllers::write_conflict_reason;
+constexpr const char* overwrite_cause = "another controller keeps changing the load balancer's address; backing off";
+constexpr const char* overwrite_fix = "To use another load balancer, such as MetalLB, start Troupe with --disable "
+                                      "load-balancer, or give the Service a loadBalancerClass.";
 
 std::string sync_failure(std::string_view verb, std::string_view why) {
   return fmt::format("Error syncing load balancer: failed to {} load balancer: {}", verb, why);
@@ -56,8 +62,11 @@ void controller_state::ensure(const task& t, const api::object_ptr& service) {
   auto request = rules::ensure_request(*service, std::move(told));
   const std::string version(api::string_at(request, {"version"}));
   auto& known = balancers.at(t.key);
-  if (doubted.erase(t.key) == 0 && known.version == version && known.status == rules::status_fingerprint(*service))
-    return done(t);
+  if (doubted.erase(t.key) == 0 && known.version == version) {
+    if (known.status == rules::status_fingerprint(*service)) return done(t);
+    if (const auto now = self->clock().now(); now < known.overwrites.due())
+      return done(t, std::chrono::ceil<api::duration>(known.overwrites.due() - now));
+  }
   known.version.clear(); // Whatever becomes of the request, the provider may no longer have what it had.
   if (known.spec != rules::spec_fingerprint(*service))
     record(*service, false, "EnsuringLoadBalancer", "Ensuring load balancer");
@@ -76,15 +85,29 @@ void controller_state::ensured(const task& t, const api::object_ptr& service, co
     auto& known = balancers.at(t.key);
     const auto spec = rules::spec_fingerprint(*service);
     const bool news = known.spec != spec || known.refusal != refusal;
-    if (!refusal.empty() && news)
+    const auto status = rules::status_fingerprint(*written);
+    const bool is_repeat = !news && written != service && status == known.status;
+    if (is_repeat) known.overwrites.repeat(self->clock().now());
+    if (is_repeat && known.overwrites.is_looping(self->clock().now()))
+      record(*service, true, write_conflict_reason, fmt::format("{}. {}", overwrite_cause, overwrite_fix));
+    else if (!refusal.empty() && news)
       record(*service, true, "SyncLoadBalancerFailed", sync_failure("ensure", refusal));
     else if (news)
       record(*service, false, "EnsuredLoadBalancer", "Ensured load balancer");
     else if (written != service)
       record(*service, false, "UpdatedLoadBalancer", "Updated load balancer with new hosts");
-    known = {known.uid, version, spec, rules::status_fingerprint(*written), known.written, refusal};
+    known = {known.uid, version, spec, status, known.written, refusal, known.overwrites};
     done(t);
   });
+}
+
+void controller_state::report_overwrites(const task& t) {
+  const auto now = self->clock().now();
+  const auto known = balancers.find(t.key);
+  if (known == balancers.end() || !known->second.overwrites.is_looping(now))
+    return problems.clear(write_conflict_reason, t.subject());
+  problems.raise({write_conflict_reason, t.subject(), overwrite_cause, overwrite_fix, true});
+  queue.add_after(t, now, known->second.overwrites.expiry() - now);
 }
 
 void controller_state::clean_up(const task& t, const api::object_ptr& service) {

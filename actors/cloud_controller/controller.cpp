@@ -14,6 +14,15 @@
 /// The loop: informers fill the queue, tasks ask the provider and write what it says.
 namespace troupe::actors::cloud {
 
+namespace {
+constexpr const char* sync_reason = "CloudSyncFailing";
+} // namespace
+
+std::string task::subject() const {
+  constexpr std::array<const char*, 5> names{"provider", "services/", "load balancers", "nodes/", "routes"};
+  return names.at(static_cast<std::size_t>(what)) + key.text();
+}
+
 void controller_state::follow(const char* type) {
   if (followed.insert(type).second) dependencies(self, directory).follow(type);
 }
@@ -41,6 +50,7 @@ void controller_state::changed(const informer::update& u) {
     told_nodes.reset();
     for (auto& [key, unused] : balancers)
       queue.add({task::kind::balancer, key});
+    if (facts && facts->routes) queue.add({task::kind::routes});
   }
   for (auto& c : u.changes) {
     auto& object = c.after ? *c.after : *c.before;
@@ -109,6 +119,8 @@ void controller_state::describe_provider(const task& t) {
 }
 
 void controller_state::done(const task& t, std::optional<api::duration> again) {
+  problems.clear(sync_reason, t.subject());
+  if (t.what == task::kind::balancer) report_overwrites(t);
   queue.forget(t);
   if (again && again->count() > 0) queue.add_after(t, self->clock().now(), *again);
   queue.done(t);
@@ -120,6 +132,10 @@ void controller_state::retry(const task& t, std::string_view why) {
     last_failure = why;
     spdlog::warn("cloud: retrying key=\"{}\" error={}", t.key.text(), api::json::serialize(api::json::string(why)));
   }
+  problems.raise({sync_reason, t.subject(), std::string(why.empty() ? "another client keeps changing the object" : why),
+                  "Check the cloud provider and the object's Events. The cloud controller keeps retrying.",
+                  t.what == task::kind::balancer},
+                 std::chrono::minutes(2));
   queue.retry(t, self->clock().now());
   queue.done(t);
   pump();

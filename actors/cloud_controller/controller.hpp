@@ -5,8 +5,10 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/cloud_controller/pod_routes.hpp"
+#include "policies/framework/queueing/loop_backoff.hpp"
 #include "policies/framework/queueing/retry_queue.hpp"
 #include <set>
 
@@ -30,6 +32,8 @@ struct task {
   kind what = kind::describe;
   api::object_key key{}; ///< of a Service or a node
   auto operator<=>(const task&) const = default;
+  /// The subject of its health problems.
+  [[nodiscard]] std::string subject() const;
 };
 
 struct controller_state {
@@ -48,6 +52,7 @@ struct controller_state {
     std::uint64_t status = 0;
     std::int64_t written = 0; ///< revision of the last write: older versions of the Service say nothing
     std::string refusal;      ///< of that request; empty: it was granted
+    policies::queueing::loop_backoff overwrites; ///< Of the status, by another client.
   };
 
   // controller.cpp
@@ -67,6 +72,8 @@ struct controller_state {
   void sync_balancer(const task& t);
   void ensure(const task& t, const api::object_ptr& service);
   void ensured(const task& t, const api::object_ptr& service, const std::string& version, const rules::answer& a);
+  /// Reports whether another client keeps overwriting the status, and schedules the next check.
+  void report_overwrites(const task& t);
   void clean_up(const task& t, const api::object_ptr& service);
   void remove_stray(const task& t, const std::string& uid);
   /// A merge patch; nothing to write is a success. After a failure the task is retried.
@@ -83,6 +90,7 @@ struct controller_state {
                   const std::string& failure);
 
   self_pointer self;
+  health::reporter problems{*self};
   environment_ptr env;
   controller_config config;
   directory::directory_actor directory;

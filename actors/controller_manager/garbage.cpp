@@ -1,8 +1,10 @@
 #include "actors/controller_manager/garbage.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/tunable.hpp"
 #include <caf/actor_cast.hpp>
@@ -29,6 +31,8 @@ std::optional<std::pair<apiserver::resource_path, api::object_key>> place_of(con
                    api::object_key{type->namespaced ? ns : "", o.name}};
 }
 
+std::string failure_text(const apiserver::reply& r) { return fmt::format("{} (status {})", r.message(), r.code); }
+
 } // namespace
 
 /// Events have no dependents and are nobody's; they end by their own time.
@@ -51,19 +55,21 @@ void garbage_state::process_backlog() {
   backlog.empty() ? pump() : self->send(self, load_atom::value);
 }
 
+void garbage_state::remove(const api::object& object) {
+  if (const std::string own(object.uid()); failing.contains(own)) queue.add(own);
+  for (auto& uid : graph.erase(object)) {
+    if (!graph.has_dependents(uid)) absent.erase(uid); // Nobody asks for it any more.
+    queue.add(uid);
+  }
+}
+
 void garbage_state::changed(const informer::update& u) {
-  auto add_all = [this](const std::vector<std::string>& uids) {
-    for (auto& uid : uids) queue.add(uid);
-  };
+  if (u.replace && seen.contains(u.type))
+    for (const auto& removal : informer::removals(graph.objects_of(u.type), u)) remove(*removal.before);
   for (auto& c : u.changes) {
-    if (c.after) {
-      add_all(graph.put(u.type, c.after));
-    } else {
-      auto concerned = graph.erase(*c.before);
-      for (auto& uid : concerned)
-        if (!graph.has_dependents(uid)) absent.erase(uid); // Nobody asks for it any more.
-      add_all(concerned);
-    }
+    if (c.before && (!c.after || c.after->uid() != c.before->uid())) remove(*c.before);
+    if (c.after)
+      for (auto& uid : graph.put(u.type, c.after)) queue.add(uid);
   }
   if (expected.contains(u.type)) seen.insert(u.type);
 }
@@ -85,8 +91,8 @@ void garbage_state::pump() {
   pumping = false;
   // Others have their turn before the rest.
   if (begun == looks_in_turn && !std::exchange(continuing, true)) self->send(self, run_atom::value);
-  if (auto due = queue.next_due(); due && !armed) {
-    armed = true;
+  if (auto due = queue.next_due(); due && (!armed || *due < *armed)) {
+    armed = due;
     self->delayed_send(self,
                        std::chrono::duration_cast<caf::timespan>(std::max(*due - now, policies::queueing::duration{0})),
                        tick_atom::value);
@@ -108,17 +114,18 @@ void garbage_state::verify(const std::string& uid, std::vector<controllers::owne
   for (; !rest->empty() && owners.size() < tunable("garbage.lookups", lookups_max); rest->pop_back())
     owners.push_back(std::move(rest->back()));
   auto open = std::make_shared<std::size_t>(owners.size());
-  auto failed = std::make_shared<bool>(false);
+  auto error = std::make_shared<std::string>();
   auto one_done = [=, this] {
     if (--*open > 0) return;
-    if (*failed) return done(uid, false);
+    if (!error->empty()) return done(uid, *error);
     rest->empty() ? work(uid) : verify(uid, std::move(*rest), ns);
   };
   for (auto& owner : owners) {
     auto place = place_of(*env->types(), owner, ns);
     if (!place) {
       // Nobody knows whether such an owner exists: its dependents are left alone.
-      *failed = true;
+      *error = fmt::format("its owner {} has the type {} {}, which is unknown or cannot own it", owner.name,
+                           owner.api_version, owner.kind);
       one_done();
       continue;
     }
@@ -127,38 +134,45 @@ void garbage_state::verify(const std::string& uid, std::vector<controllers::owne
       .then(
         [=, this](const shared<apiserver::reply>& r) {
           if (r->code == 404 || (r->ok() && r->object->uid() != owner.uid)) absent.add(owner, ns);
-          else
-            *failed = true; // It is there: the informer will show it, and then the graph knows.
+          else *error = r->ok() ? "the informer does not show its owner " + owner.name : failure_text(*r);
           one_done();
         },
-        [=](caf::error&) {
-          *failed = true;
+        [=](caf::error& e) {
+          *error = text_of(e);
           one_done();
         });
   }
 }
 
 void garbage_state::run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch) {
-  if (batch >= p->batches.size()) return done(uid, true);
+  if (batch >= p->batches.size()) return done(uid, {});
   auto open = std::make_shared<std::size_t>(p->batches[batch].size());
-  auto ok = std::make_shared<bool>(true);
+  auto error = std::make_shared<std::string>();
   for (auto& s : p->batches[batch])
     self->request(api, config.call_timeout, call_atom::value, call_of(*env->types(), s))
       .then(
         [=, this](const shared<apiserver::reply>& r) {
-          if (!is_success(s, *r)) *ok = false;
-          if (--*open == 0) *ok ? run(uid, p, batch + 1) : done(uid, false);
+          if (!is_success(s, *r)) *error = failure_text(*r);
+          if (--*open == 0) error->empty() ? run(uid, p, batch + 1) : done(uid, *error);
         },
-        [=, this](caf::error&) {
-          *ok = false;
-          if (--*open == 0) done(uid, false);
+        [=, this](caf::error& e) {
+          *error = text_of(e);
+          if (--*open == 0) done(uid, *error);
         });
 }
 
-void garbage_state::done(const std::string& uid, bool ok) {
+void garbage_state::done(const std::string& uid, const std::string& error) {
+  constexpr const char* reason = "GarbageCollectionFailing";
   --in_work;
-  if (ok) queue.forget(uid);
-  else queue.retry(uid, self->clock().now());
+  if (const auto* node = error.empty() ? nullptr : graph.find(uid)) {
+    queue.retry(uid, self->clock().now());
+    const auto& subject = failing[uid] = node->type.text() + "/" + node->object->key().text();
+    problems.raise({reason, subject, error, "Resolve the error, or correct the object's ownerReferences.", true},
+                   failure_grace);
+  } else {
+    queue.forget(uid);
+    if (const auto reported = failing.extract(uid)) problems.clear(reason, reported.mapped());
+  }
   queue.done(uid);
   pump();
 }
@@ -199,7 +213,7 @@ caf::behavior garbage_collector(garbage_state::self_pointer self, environment_pt
       [=](load_atom) { self->state.process_backlog(); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
       [=](tick_atom) {
-        self->state.armed = false;
+        if (self->state.armed <= self->clock().now()) self->state.armed.reset();
         self->state.pump();
       },
       [=](run_atom) {

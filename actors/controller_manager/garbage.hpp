@@ -13,14 +13,18 @@ struct garbage_state {
 
   void process_backlog();
   void changed(const informer::update& u);
+  void remove(const api::object& object);
   void types_changed(const policies::schema::registry& types);
   void pump();
   void work(const std::string& uid);
   void verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns);
   void run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch);
-  void done(const std::string& uid, bool ok);
+  /// An empty error means success.
+  void done(const std::string& uid, const std::string& error);
 
   self_pointer self;
+  health::reporter problems{*self};
+  std::map<std::string, std::string> failing; ///< The subjects of the reported problems, by UID.
   environment_ptr env;
   controller_config config;
   directory::directory_actor directory;
@@ -31,7 +35,7 @@ struct garbage_state {
   std::set<api::group_resource> seen, expected;
   policies::queueing::retry_queue<std::string> queue;
   std::size_t in_work = 0;
-  bool armed = false;
+  std::optional<policies::queueing::instant> armed; ///< When the queue's timer fires.
   bool types_known = true; ///< false: more are expected when the server has read all of its types
   bool pumping = false;    ///< uids are being taken from the queue
   bool continuing = false; ///< a message to go on with the queue is under way

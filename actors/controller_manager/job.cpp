@@ -45,7 +45,8 @@ binding job() {
                 controllers::job_view all{view.of(controllers::jobs_type), view.of(pods)};
                 if (controllers::is_stray_pod_key(key)) return controllers::plan_stray_pod(all, key, now);
                 return controllers::plan_job(all, key, *memory, now);
-              }};
+              },
+          .creates_pods_once = true};
 }
 
 binding cron_job() {

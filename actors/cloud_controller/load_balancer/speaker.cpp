@@ -4,6 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/services/backends.hpp"
 #include "policies/api/services/balanced_service.hpp"
@@ -79,16 +80,19 @@ void speaker_state::look_after(caf::timespan delay) {
 void speaker_state::look() {
   looking = false;
   wanted = policy::announcements_of({services, slices, nodes, config.cluster_id, config.node_name});
-  if (!network && wanted.empty()) return;
+  constexpr const char* reason = "AnnouncementFailed";
+  if (!network && wanted.empty()) return health::reporter(*self).clear(reason);
   if (!network) {
     auto opened = config.open([weak = self->address()](net::lan::advertisement said) {
       if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value, std::move(said));
     });
     if (!opened) {
-      spdlog::error("speaker: not_announcing error=\"{}\"", opened.error());
+      health::reporter(*self).raise({reason, "", "cannot announce load balancer addresses: " + opened.error(),
+                                     "Run the node as root, and check its network interfaces."});
       return look_after(config.retry);
     }
     network = std::move(*opened);
+    health::reporter(*self).clear(reason);
   }
   std::map<any_ip, policy::candidacy> standings;
   for (auto& [address, what] : wanted)

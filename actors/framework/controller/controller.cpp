@@ -83,8 +83,13 @@ void controller_state::changed(const informer::update& u) {
 
 /// An object that a rule cannot take must not keep the controller from all others.
 void controller_state::add_keys(const api::group_resource& type, const informer::change& c) {
+  const auto* pod_owner =
+      type.resource == "pods" && c.before && !what.creates_pods_once ? c.before->controller_owner() : nullptr;
   try {
     what.keys(type, c, view, [&](const api::object_key& key) {
+      if (const auto owner = pod_owner ? view.of(what.key_type()).find(key) : nullptr;
+          owner && owner->uid() == api::string_at(*pod_owner, {"uid"}))
+        loops.pod_changed(*owner, *c.before, c.after.pointer().get(), env->now());
       const auto now = self->clock().now();
       const auto cooling = cooldowns.find(key);
       if (cooling == cooldowns.end() || (type == what.key_type() && changes_intent(c))) {
@@ -97,8 +102,7 @@ void controller_state::add_keys(const api::group_resource& type, const informer:
       meter->adds->fetch_add(1, std::memory_order_relaxed);
     });
   } catch (const std::exception& e) {
-    spdlog::error("controller: keys_failed name={} type={} key={} error=\"{}\"", what.name, type.text(),
-                  (c.after ? c.after : c.before)->key().text(), e.what());
+    report_exception(type.text() + "/" + (c.after ? c.after : c.before)->key().text(), e);
   }
 }
 
@@ -139,10 +143,13 @@ void controller_state::begin(const api::object_key& key) {
   try {
     j.plan = what.plan(view, key, env->now());
   } catch (const std::exception& e) {
-    spdlog::error("controller: plan_failed name={} key={} error=\"{}\"", what.name, key.text(), e.what());
+    report_exception(subject_of(key), e);
     queue.retry(key, self->clock().now());
     return queue.done(key);
   }
+  j.owner = view.of(what.key_type()).find(key);
+  throttle(key, j);
+  if (unconfirmed) j.owner ? unconfirmed->assign_names(key, j.plan, view.of({"", "pods"})) : unconfirmed->forget(key);
   j.round = ++rounds;
   if (j.plan.cooldown_max > api::duration::zero())
     cooldowns[key].end = j.begun + j.plan.cooldown(last ? last.mapped().changes : 0);
@@ -186,6 +193,9 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
   s.meter.emplace(s.what.name);
   s.env = std::move(env);
   s.config = config;
+  s.config.calls_max = tunable("controller.calls", config.calls_max);
+  s.what.in_work_max = tunable("controller.keys_in_work", s.what.in_work_max);
+  if (s.what.creates_pods_once) s.unconfirmed = std::make_unique<controllers::unconfirmed_pods>(s.env->random()());
   s.queue = policies::queueing::retry_queue<api::object_key>(config.retry);
   const dependencies needs(self, directory);
   needs.bind("apiserver", s.api, [&s] { s.pump(); });
@@ -214,10 +224,7 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
         self->state.pump();
       },
       [=](cancel_atom, const std::string& ns, const std::string& object_name, std::uint64_t round) {
-        auto& state = self->state;
-        auto found = state.jobs.find({ns, object_name});
-        if (found != state.jobs.end() && found->second.round == round && !found->second.echoes.empty())
-          state.release({ns, object_name});
+        self->state.echo_timed_out({ns, object_name}, round);
       },
   };
 }

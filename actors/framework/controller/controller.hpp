@@ -5,11 +5,14 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/backlog.hpp"
 #include "actors/framework/metrics/queue_meter.hpp"
 #include "actors/framework/types/interface.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/framework/controller/loop_guard.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/framework/controller/unconfirmed_pods.hpp"
 #include "policies/framework/queueing/retry_queue.hpp"
 #include <functional>
 #include <map>
@@ -53,13 +56,20 @@ struct binding {
   /// Called when a complete list replaces a type's objects. `keys` has seen the removals by then, and afterwards
   /// sees every object as new.
   std::function<void()> on_replace = nullptr;
+  /// Set for a controller whose pods must not run twice. It must have its own backoff for pods that fail.
+  bool creates_pods_once = false;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
 };
+
+/// A key that keeps failing for this long is a health problem.
+inline constexpr std::chrono::minutes failure_grace{2};
 
 struct controller_config {
   caf::timespan call_timeout{std::chrono::seconds(15)};
   /// How long a key waits for the informers to show its own writes before it is planned all the same.
   caf::timespan echo_timeout{std::chrono::seconds(5)};
+  /// The same for a creation, which an outdated view would repeat.
+  caf::timespan creation_echo_timeout{std::chrono::minutes(5)};
   policies::queueing::retry_config retry{};
   /// The keys in work share this number of requests in flight. Without a limit, a few large ReplicaSets would fill the
   /// API server's queues, and all other clients would wait behind them.
@@ -79,6 +89,7 @@ struct controller_state {
     api::object_key key;
     std::string uid;             ///< of a removal: gone or being deleted is enough
     std::int64_t revision = 0;   ///< of any other write
+    bool created = false;
   };
   struct cooldown {
     policies::queueing::instant end;
@@ -87,6 +98,7 @@ struct controller_state {
   /// One key in work.
   struct job {
     controllers::plan plan;
+    api::object_ptr owner;       ///< The object of the key; null if there is none.
     std::size_t next_batch = 0;
     controllers::batch unsent;   ///< The rest of the current batch, in reverse order.
     std::size_t open = 0;        ///< steps under way
@@ -124,12 +136,24 @@ struct controller_state {
   void finish(const api::object_key& key);
   void release(const api::object_key& key);
   void check_echoes();
+  void echo_timed_out(const api::object_key& key, std::uint64_t round);
   [[nodiscard]] bool shown(const echo& e) const;
   void record(const controllers::event& e, std::string_view object_name, std::string_view error) const;
   /// For who follows the way of what a step has made or taken away; `sent`: when it was asked for.
   void note(const api::object_key& key, const controllers::step& s, const apiserver::reply& r, api::time_point sent);
 
+  // problems.cpp
+  [[nodiscard]] std::string subject_of(const api::object_key& key) const;
+  /// An empty error means success.
+  void report_result(const api::object_key& key, const std::string& error) const;
+  void report_exception(const std::string& subject, const std::exception& error) const;
+  void throttle(const api::object_key& key, job& j);
+
   self_pointer self;
+  health::reporter problems{*self};
+  controllers::loop_guard loops;
+  std::map<api::object_key, std::string> looping; ///< The reasons that were reported.
+  std::unique_ptr<controllers::unconfirmed_pods> unconfirmed; ///< Null without `creates_pods_once`.
   binding what;
   environment_ptr env;
   controller_config config;

@@ -76,6 +76,14 @@ std::string told_by_node(const caf::error& e) {
   return text_of(e);
 }
 
+/// An update that changes nothing keeps its resourceVersion.
+bool has_changed(const controllers::step& s, const apiserver::reply& r) {
+  if (!r.ok() || !r.object) return false;
+  if (s.what != controllers::action::update) return !r.object->deleting();
+  return api::string_at(r.object->metadata(), {"resourceVersion"}) !=
+         api::string_at(s.body, {"metadata", "resourceVersion"});
+}
+
 } // namespace
 
 apiserver::call_ptr call_of(const policies::schema::registry& types, const controllers::step& s) {
@@ -245,11 +253,14 @@ void controller_state::step_done(const api::object_key& key, const controllers::
   }
   if (review || s.what == controllers::action::confirm_gone) return batch_done(key);
   auto& j = jobs.at(key);
+  const bool created = s.what == controllers::action::create;
+  if (created && unconfirmed) unconfirmed->confirm(key, s.key.name);
+  if (j.owner && has_changed(s, r)) loops.written(*j.owner, s, self->clock().now());
   std::string_view object_name = s.key.name;
   if (r.ok() && r.object && r.object->kind() != "Status") {
     object_name = r.object->name();
     if (r.object->revision() > 0 && what.types.end() != std::find(what.types.begin(), what.types.end(), s.type))
-      j.echoes.push_back({s.type, r.object->key(), {}, r.object->revision()});
+      j.echoes.push_back({s.type, r.object->key(), {}, r.object->revision(), created});
   } else if (s.what == controllers::action::remove && !s.uid.empty()) {
     j.echoes.push_back({s.type, s.key, s.uid, 0});
   }
@@ -290,6 +301,7 @@ void controller_state::finish(const api::object_key& key) {
   auto now = self->clock().now();
   const std::chrono::duration<double> took = now - j.begun;
   meter->work->observe(took.count());
+  report_result(key, j.error);
   if (j.error.empty()) {
     queue.forget(key);
   } else {
@@ -302,6 +314,17 @@ void controller_state::finish(const api::object_key& key) {
   std::erase_if(j.echoes, [this](auto& e) { return shown(e); });
   if (j.echoes.empty()) return release(key);
   self->delayed_send(self, config.echo_timeout, cancel_atom::value, key.ns, key.name, j.round);
+}
+
+void controller_state::echo_timed_out(const api::object_key& key, std::uint64_t round) {
+  const auto found = jobs.find(key);
+  if (found == jobs.end() || found->second.round != round || found->second.echoes.empty()) return;
+  const auto& j = found->second;
+  if (std::ranges::none_of(j.echoes, &echo::created) || self->clock().now() - j.begun >= config.creation_echo_timeout)
+    return release(key);
+  report_result(key, "its informer does not show an object that it has created");
+  queue.add(key); // The next pass clears the problem.
+  self->delayed_send(self, config.echo_timeout, cancel_atom::value, key.ns, key.name, round);
 }
 
 void controller_state::release(const api::object_key& key) {

@@ -1,20 +1,6 @@
 #include "policies/apiserver/strategy/context.hpp"
-#include "policies/text/encoding.hpp"
 
 namespace troupe::policies::strategy {
-
-std::string random_suffix(const random_source& random, std::size_t size) {
-  constexpr std::string_view alphabet = "bcdfghjklmnpqrstvwxz2456789";
-  std::string out;
-  for (std::size_t i = 0; i < size; ++i)
-    out += alphabet[random() % alphabet.size()];
-  return out;
-}
-
-std::string generate_name(std::string_view base, const random_source& random) {
-  constexpr std::size_t base_max = 58;
-  return std::string(text::first_bytes(base, base_max)) + random_suffix(random);
-}
 
 std::string random_uuid(const random_source& random) {
   std::uint64_t halves[]{random(), random()};

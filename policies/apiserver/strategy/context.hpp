@@ -16,10 +16,6 @@ struct context {
   const random_source& random;
 };
 
-/// `size` characters of the alphabet of generated names, which has no vowels and no look-alikes.
-[[nodiscard]] std::string random_suffix(const random_source& random, std::size_t size = 5);
-/// `base`, cut to 58 characters, with a suffix of 5 random ones (API conventions, generateName).
-[[nodiscard]] std::string generate_name(std::string_view base, const random_source& random);
 /// RFC 4122 version 4 UUID in lower case.
 [[nodiscard]] std::string random_uuid(const random_source& random);
 

@@ -1,4 +1,5 @@
 #include "policies/apiserver/strategy/strategy.hpp"
+#include "policies/api/generated_name.hpp"
 #include "policies/api/schema/disabled.hpp"
 #include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/validation/fields.hpp"
@@ -54,7 +55,7 @@ void prepare_for_create(const schema::descriptor& type, const hooks& kind, json:
   metadata["creationTimestamp"] = api::format_time(ctx.now);
   if (api::string_at(metadata, {"name"}).empty())
     if (auto base = std::string(api::string_at(metadata, {"generateName"})); !base.empty())
-      metadata["name"] = generate_name(base, ctx.random);
+      metadata["name"] = api::generate_name(base, ctx.random);
   if (!type.custom) schema::drop_disabled(type.storage_kind, body, nullptr);
   if (type.first_generation > 0) metadata["generation"] = type.first_generation;
   if (type.status_cleared_on_create && type.custom)

@@ -218,6 +218,13 @@ std::vector<const node*> owner_graph::dependents(std::string_view owner_uid) con
   return out;
 }
 
+api::object_table owner_graph::objects_of(const api::group_resource& type) const {
+  api::object_table out;
+  for (const auto& [uid, each] : nodes_)
+    if (each.type == type) out.put(each.object);
+  return out;
+}
+
 garbage_plan plan_garbage(const garbage_view& view, std::string_view uid) {
   garbage_plan out;
   auto* n = view.graph.find(uid);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/object_table.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <map>
 #include <set>
@@ -33,6 +34,7 @@ public:
   /// Null if there is none.
   [[nodiscard]] const node* find(std::string_view uid) const;
   [[nodiscard]] std::vector<const node*> dependents(std::string_view owner_uid) const;
+  [[nodiscard]] api::object_table objects_of(const api::group_resource& type) const;
   [[nodiscard]] bool has_dependents(std::string_view owner_uid) const { return dependents_.contains(owner_uid); }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
 

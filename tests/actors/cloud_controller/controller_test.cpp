@@ -202,5 +202,27 @@ TEST(remote_provider, pages_of_proxies_are_failures) {
   EXPECT_EQ(rules::read_answer(operation::describe, answer_of_http(429, "", "")).retry_after, 1s);
 }
 
+TEST(cloud_conflict, the_controller_backs_off_when_another_one_keeps_writing_the_status) {
+  cloud_cluster c;
+  c.add_service("s");
+  c.pass(1s);
+  const auto foreign = c.object(R"({"status":{"loadBalancer":{"ingress":[{"hostname":"other.example"}]}}})");
+  const auto is_restored = [&] {
+    const auto service = c.call(apiserver::get(apiserver::admin(), c.services, {"a", "s"})).object;
+    return policies::services::ingress_of(*service)[0].hostname() == "lb1.example";
+  };
+  int restored = 0;
+  for (int i = 0; i < 50; ++i) {
+    c.call(apiserver::merge_patch(apiserver::admin(), c.services, {"a", "s"}, foreign, "status"));
+    c.pass(100ms);
+    restored += is_restored();
+  }
+  EXPECT_LT(restored, 20);
+  EXPECT_EQ(health::problems_of(c.sys).at(0).subject, "services/a/s");
+  c.pass(90s);
+  EXPECT_TRUE(is_restored());
+  EXPECT_TRUE(health::problems_of(c.sys).empty());
+}
+
 } // namespace
 } // namespace troupe::actors::cloud

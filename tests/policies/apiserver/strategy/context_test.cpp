@@ -1,6 +1,9 @@
+#include "policies/api/generated_name.hpp"
 #include "tests/policies/apiserver/strategy/documents.hpp"
 
 namespace troupe::policies::strategy {
+
+using api::generate_name;
 
 TEST(context, names_get_five_characters_without_vowels) {
   fixture f;

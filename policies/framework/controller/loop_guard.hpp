@@ -1,0 +1,55 @@
+#pragma once
+#include "policies/framework/controller/plan.hpp"
+#include "policies/framework/health/problem.hpp"
+#include "policies/framework/queueing/loop_backoff.hpp"
+#include <list>
+#include <map>
+
+namespace troupe::policies::controllers {
+
+inline constexpr const char* write_conflict_reason = "WriteConflict";
+inline constexpr const char* failing_pods_reason = "PodsKeepFailing";
+
+/// Detects two loops in which every request succeeds, and slows them down:
+/// - Another client keeps undoing a write, so that the controller repeats it with the same content.
+/// - New pods fail or are deleted at once, so that the controller keeps replacing them.
+///
+/// The `owner` is the object that the controller reconciles. A change of its spec resets the backoff.
+class loop_guard {
+public:
+  /// Beyond this number of owners, the least recently written one is forgotten.
+  static constexpr std::size_t owners_max = 1024;
+  static constexpr std::size_t targets_max = 16; ///< For each owner.
+
+  /// Call this after a step has changed an object.
+  void written(const api::object& owner, const step& write, queueing::instant now);
+  /// Call this when a pod of the owner changes. `after` is null if the pod is gone.
+  void pod_changed(const api::object& owner, const api::object& before, const api::object* after, api::time_point now);
+
+  /// Removes the steps that are not due yet and those that depend on them, and makes the plan come back for them.
+  /// Returns the owner's current loop, without a subject.
+  std::optional<health::problem> throttle(const api::object& owner, plan& next, queueing::instant now);
+
+private:
+  struct last_write {
+    std::uint64_t content = 0;
+    queueing::loop_backoff backoff;
+  };
+  struct history {
+    std::string uid;
+    std::int64_t generation = 0;
+    std::map<std::string, last_write> writes{}; ///< By target.
+    queueing::loop_backoff replacements{};
+    std::string pod_failure{};
+    bool has_new_failure = false;
+
+    [[nodiscard]] queueing::instant due(const step& write) const;
+  };
+
+  history& history_of(const api::object& owner);
+
+  std::list<history> recent_; ///< The most recently used comes first.
+  std::map<std::string, std::list<history>::iterator, std::less<>> by_uid_;
+};
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,74 @@
+#include "policies/framework/controller/loop_guard.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::controllers {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct loop_guard_test : testing::Test {
+  static api::object_ptr owner_at(int generation) {
+    return api::object::make({{"metadata", {{"name", "web"}, {"uid", "1"}, {"generation", generation}}}});
+  }
+  static api::object_ptr pod_in(const char* phase) {
+    return api::object::make({{"metadata", {{"name", "p"}, {"creationTimestamp", "1970-01-01T00:00:00Z"}}},
+                              {"status", {{"phase", phase}, {"reason", "SysctlForbidden"}}}});
+  }
+  step status_write(int value) const { return update_status({"apps", "replicasets"}, *owner, {{"replicas", value}}); }
+
+  /// Runs a pass 100 ms after the previous one, and returns the number of steps that it performed.
+  std::size_t reconcile(const std::vector<step>& steps) {
+    now += 100ms;
+    plan next;
+    for (const auto& each : steps)
+      next.then(each);
+    found = guard.throttle(*owner, next, now);
+    EXPECT_TRUE(!found || next.requeue_after) << "the controller must come back to clear the problem";
+    for (const auto& each : next.batches)
+      guard.written(*owner, each.front(), now);
+    return next.batches.size();
+  }
+
+  loop_guard guard;
+  api::object_ptr owner = owner_at(1);
+  queueing::instant now{};
+  std::optional<health::problem> found;
+  const step new_pod = create({"", "pods"}, {{"metadata", {{"generateName", "web-"}}}});
+};
+
+TEST_F(loop_guard_test, a_write_that_keeps_being_undone_slows_down_but_a_new_value_does_not_wait) {
+  std::size_t writes = 0;
+  for (int i = 0; i < 600; ++i)
+    writes += reconcile({status_write(1)});
+  EXPECT_GT(writes, 12U);
+  EXPECT_LT(writes, 20U);
+  EXPECT_EQ(found.value().reason, write_conflict_reason);
+  EXPECT_EQ(reconcile({status_write(2)}), 1U);
+}
+
+TEST_F(loop_guard_test, a_busy_workload_is_not_a_loop) {
+  for (int i = 0; i < 100; ++i) {
+    guard.pod_changed(*owner, *pod_in("Running"), pod_in("Failed").get(), api::time_point(1h));
+    ASSERT_EQ(reconcile({new_pod, status_write(i % 2)}), 2U);
+  }
+  EXPECT_FALSE(found);
+}
+
+TEST_F(loop_guard_test, pods_that_fail_or_vanish_at_once_are_replaced_slowly_until_the_spec_changes) {
+  for (const auto& end : {pod_in("Failed"), api::object_ptr()}) {
+    std::size_t created = 0;
+    for (int i = 0; i < 600; ++i) {
+      guard.pod_changed(*owner, *pod_in("Pending"), end.get(), api::time_point(1s));
+      created += reconcile({new_pod});
+    }
+    EXPECT_LT(created, 20U);
+    EXPECT_EQ(found.value().reason, failing_pods_reason);
+    EXPECT_EQ(reconcile({new_pod, status_write(0)}), 1U) << "the status stays current";
+    owner = owner_at(static_cast<int>(owner->generation()) + 1);
+    EXPECT_EQ(reconcile({new_pod}), 1U);
+    EXPECT_FALSE(found);
+  }
+}
+
+} // namespace
+} // namespace troupe::policies::controllers
