@@ -4,6 +4,7 @@
 #include "actors/apiserver/interface/injected_faults.hpp"
 #include "actors/apiserver/sessions/list_session.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/authorization/product_path.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
@@ -134,7 +135,8 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     // After a 404, clients would assume that the type was deleted.
     if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
     if (!c.path.is_resource) {
-      const policies::routing::server_health health{registry_.has_store(), authorizer_.ready(), registry_.ready()};
+      const bool has_store = registry_.has_store() && !store::has_lost_quorum(env_.self()->system());
+      const policies::routing::server_health health{has_store, authorizer_.ready(), registry_.ready()};
       if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
       return;
     }

@@ -40,6 +40,7 @@ struct node_api_state {
   void assign(component_set components);
   void grant(component_set components);
   void offer_caches();
+  void on_down(const caf::actor_addr& actor);
   void offer_types();
   void offer_presences();
   void nodes_changed(const informer::update& update);
@@ -92,6 +93,15 @@ void node_api_state::grant(component_set components) {
   if (components.has_any(elected) && !std::exchange(follows_members, true)) needs.subscribe("membership");
 }
 
+/// A proxy stops if it or its cache throws. Without a new one, the node would keep its last state until it reconnects.
+void node_api_state::on_down(const caf::actor_addr& actor) {
+  constexpr std::chrono::seconds restart_delay{1};
+  const auto found = std::ranges::find_if(offered, [&](const auto& each) { return each.second.address() == actor; });
+  if (found == offered.end()) return;
+  replace(std::string(found->first), nullptr);
+  self->delayed_send(self, restart_delay, restart_atom::value);
+}
+
 void node_api_state::offer_caches() {
   auto obsolete = std::exchange(cache_roles, {});
   auto grants = policies::cluster::cache_grants(granted->load(), *types);
@@ -135,6 +145,10 @@ void node_api_state::offer_presences() {
 }
 
 void node_api_state::nodes_changed(const informer::update& update) {
+  constexpr std::string_view prefix = "kubelet/";
+  if (update.replace && update.all)
+    for (const auto& role : std::set<std::string>(relayed_roles))
+      if (role.starts_with(prefix) && !update.all->find({"", role.substr(prefix.size())})) end_relay(role);
   for (const auto& change : update.changes) {
     if (!change.after)
       end_relay("kubelet/" + std::string(change.before->name()));
@@ -167,6 +181,7 @@ void node_api_state::end_relay(const std::string& role) {
 void node_api_state::replace(const std::string& role, const caf::actor& actor) {
   const auto before = offered.extract(role);
   if (actor) offered.emplace(role, actor);
+  if (actor && (role == "apiserver" || cache_roles.contains(role))) self->monitor(actor);
   if (actor || before) offer(role, caf::actor_cast<caf::strong_actor_ptr>(actor));
   if (before) caf::anon_send_exit(before.mapped(), caf::exit_reason::user_shutdown);
 }
@@ -178,6 +193,7 @@ caf::behavior node_api(node_api_state::self_pointer self, const directory::direc
   s.node = node;
   s.offer = offer;
   s.config = config;
+  self->set_down_handler([&s](caf::down_msg& down) { s.on_down(down.source); });
   tell_state(self, [&s] {
     return api::json::object{{"node", s.node},
                              {"components", to_text(s.granted->load())},
@@ -185,6 +201,7 @@ caf::behavior node_api(node_api_state::self_pointer self, const directory::direc
   });
   return {
       [&s](changed_atom, const std::string& components) { s.assign(policies::cluster::known_components(components)); },
+      [&s](restart_atom) { s.grant(s.granted->load()); },
       [&s](tick_atom, std::uint64_t change) {
         if (change == s.changes) s.grant(s.assigned);
       },

@@ -6,6 +6,7 @@
 #include "actors/apiserver/sessions/watch_session.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/pipeline/route.hpp"
+#include <algorithm>
 #include <charconv>
 
 namespace troupe::actors::apiserver {
@@ -38,7 +39,8 @@ void session_factory::spawn_watch(http_call c, const http_exchange_ptr& x) {
   std::from_chars(timeout.data(), timeout.data() + timeout.size(), seconds);
   // The default timeout is random, so that clients do not all reconnect at once.
   if (seconds <= 0) seconds = 1800 + static_cast<std::int64_t>(env_.random()() % 1800);
-  config.timeout = caf::timespan{std::chrono::seconds(seconds)};
+  // A larger value could overflow, and end the watch at once.
+  config.timeout = std::min<std::chrono::seconds>(std::chrono::seconds(seconds), std::chrono::years(10));
   config.cache = cache;
   config.outside = remote_.handle();
   config.context = env_.shared_config();

@@ -4,7 +4,6 @@
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/actor_cast.hpp>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
@@ -19,10 +18,7 @@ bool flag(const call& c, const char* name, bool otherwise = false) {
 }
 
 std::int64_t number_option(const call& c, const char* name) {
-  auto text = query(c, name);
-  std::int64_t out = -1;
-  if (!text.empty()) std::from_chars(text.data(), text.data() + text.size(), out);
-  return out;
+  return text::parse_integer<std::int64_t>(query(c, name)).value_or(-1);
 }
 
 std::vector<std::string> command_of(const call& c) {
@@ -84,6 +80,9 @@ api::result<streams::request> stream_request_of(const http_call& c) {
   out.container = query(c.what, "container");
   auto& kind = c.path.subresource;
   if (kind == "log") {
+    for (const auto* name : {"tailLines", "limitBytes", "sinceSeconds"})
+      if (const auto value = query(c.what, name); !value.empty() && !text::parse_integer<std::int64_t>(value))
+        return api::failure(api::bad_request(fmt::format("{} must be an integer", name)));
     out.what = streams::kind::logs;
     out.follow = flag(c.what, "follow");
     out.previous = flag(c.what, "previous");

@@ -2,8 +2,8 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <fmt/format.h>
@@ -18,6 +18,11 @@ namespace controllers = policies::controllers;
 const apiserver::resource_path api_services{"apiregistration.k8s.io", "v1", "apiservices"};
 constexpr caf::timespan check_period = 15s, first_retry = 250ms;
 constexpr unsigned doublings_max = 4;
+constexpr auto bad_discovery = "APIServiceDiscoveryInvalid", status_not_written = "APIServiceStatusNotWritten";
+
+std::string subject_of(std::string_view service) {
+  return fmt::format("apiservices.apiregistration.k8s.io/{}", service);
+}
 
 bool is_local(const api::object& service) { return !service.spec().contains("service"); }
 
@@ -38,8 +43,16 @@ void record_availability(aggregator_state::entry& e, const controllers::conditio
 } // namespace
 
 void aggregator_state::changed(const informer::update& u) {
-  if (u.replace) all.clear();
+  const health::reporter problems(*self);
+  if (u.replace) {
+    all.clear();
+    problems.clear_all(bad_discovery);
+    problems.clear_all(status_not_written);
+  }
   for (auto& c : u.changes) {
+    if (c.before && (!c.after || c.before->spec() != c.after->spec()))
+      for (const auto* reason : {bad_discovery, status_not_written})
+        problems.clear(reason, subject_of(c.before->name()));
     if (!c.after) {
       all.erase(std::string(c.before->name()));
       continue;
@@ -87,6 +100,12 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
   std::shared_ptr<const api::json::object> resources;
   if (body) {
     auto listed = policies::schema::parse_document(policies::schema::body_format::json, *body);
+    if (listed && listed->is_object())
+      health::reporter(*self).clear(bad_discovery, subject_of(service));
+    else
+      health::reporter(*self).raise({bad_discovery, subject_of(service),
+                                     "its discovery document is not a JSON object, so its resources are unknown",
+                                     "Check the server that the APIService refers to, or delete the APIService."});
     resources = std::make_shared<const api::json::object>(listed && listed->is_object() ? listed->get_object()
                                                                                         : api::json::object());
     write_status(*e.known.service, {"Available", "True", "Passed", "all checks passed"});
@@ -102,12 +121,31 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
   publish();
 }
 
-/// A write that fails is made again at the next check.
 void aggregator_state::write_status(const api::object& service, const controllers::condition_change& available) {
   record_availability(all.at(std::string(service.name())), available);
   auto body = controllers::editable(service);
-  if (!api || !controllers::set_condition(api::ensure_object(body, {"status"}), available, env->now())) return;
-  actors::notify(api, call_atom::value, apiserver::update(apiserver::admin(), api_services, std::move(body), "status"));
+  if (!api || !controllers::set_condition(api::ensure_object(body, {"status"}), available, env->now()))
+    return health::reporter(*self).clear(status_not_written, subject_of(service.name()));
+  start_task(send_status(std::string(service.name()),
+                         apiserver::update(apiserver::admin(), api_services, std::move(body), "status")));
+}
+
+/// The next check repeats a write that fails.
+task<> aggregator_state::send_status(std::string service, shared<apiserver::call> update) {
+  std::string failure;
+  try {
+    const auto reply = co_await self->request(api, check_period, call_atom::value, update);
+    if (reply->ok()) co_return health::reporter(*self).clear(status_not_written, subject_of(service));
+    failure = fmt::format("the API server responded with {}", reply->code);
+  } catch (const request_error& error) {
+    failure = text_of(error.cause());
+  }
+  const auto found = all.find(service);
+  if (found == all.end()) co_return;
+  health::reporter(*self).raise({status_not_written, subject_of(service), "its status cannot be updated: " + failure,
+                                 "Check the store, and the admission webhooks that match APIServices."},
+                                60s);
+  if (is_local(*found->second.known.service)) check_again(service, check_period); // It has no periodic check.
 }
 
 caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr env, directory::directory_actor directory,

@@ -31,6 +31,7 @@ struct aggregator_state {
   void check(const std::string& service);
   void checked(const std::string& service, const outbound::answer& got);
   void write_status(const api::object& service, const policies::controllers::condition_change& available);
+  task<> send_status(std::string service, shared<apiserver::call> update);
   void check_again(const std::string& service, caf::timespan delay);
   void publish();
 

@@ -3,6 +3,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
@@ -57,17 +58,14 @@ void shard::tick() {
 }
 
 void shard::report_quorum() {
-  constexpr auto reason = "QuorumLost";
   const auto ticks_max = std::chrono::seconds(10) / config_.tick;
   const auto& fsm = member_.fsm();
   // A learner never campaigns, so it keeps a silent leader. A member without entries is still joining.
   if ((fsm.leader() && fsm.leader_silence() < config_.election_ticks) || member_.kv().applied_index() == 0) {
-    if (std::exchange(leaderless_ticks_, 0) >= ticks_max) health::reporter(*self_).clear_all(reason);
+    if (std::exchange(leaderless_ticks_, 0) >= ticks_max)
+      health::reporter(*self_).clear_all(quorum_problem(config_.shard).reason);
   } else if (++leaderless_ticks_ == ticks_max) {
-    health::reporter(*self_).raise(
-        {reason, fmt::format("shard {}", config_.shard),
-         "this member of the store has no leader, so it can serve neither writes nor watches",
-         "Run `troupe store members`, and start or reconnect the members that are down."});
+    health::reporter(*self_).raise(quorum_problem(config_.shard));
   }
 }
 

@@ -32,5 +32,11 @@ TEST(node_link, attaches_to_the_output_unless_told_otherwise) {
   EXPECT_FALSE(stream_request_of(asked("attach", {{"stdout", "False"}}))->out);
 }
 
+TEST(log_options, a_limit_that_is_not_a_number_is_rejected) {
+  EXPECT_EQ(stream_request_of(asked("log", {{"tailLines", "10"}}))->tail_lines, 10);
+  for (const auto* name : {"tailLines", "limitBytes", "sinceSeconds"})
+    EXPECT_FALSE(stream_request_of(asked("log", {{name, "10k"}}))) << name;
+}
+
 } // namespace
 } // namespace troupe::actors::apiserver

@@ -136,5 +136,37 @@ TEST_F(watch_session_test, a_table_has_its_columns_once_and_marks_the_end_of_the
   EXPECT_THAT(c.got->body, HasSubstr(R"("k8s.io/initial-events-end":"true")"));
 }
 
+TEST_F(watch_session_test, watches_end_and_are_rejected_while_the_store_is_unreachable_for_long) {
+  const auto offer_store = [this](bool reachable, seconds duration) {
+    const auto member = reachable ? caf::actor_cast<caf::strong_actor_ptr>(shard) : nullptr;
+    actors::notify(dir, offer_atom::value, std::string("store/0"), member);
+    pass(duration);
+    settle();
+  };
+  put_large(1);
+  const auto client = watch({.after = last});
+  offer_store(false, seconds(3));
+  offer_store(true, seconds(9));
+  EXPECT_FALSE(client.got->complete);
+
+  offer_store(false, seconds(9));
+  EXPECT_TRUE(client.got->complete);
+  EXPECT_EQ(client.got->body, "") << "the client can resume without a list";
+  EXPECT_EQ(watch({.after = last}).got->status, 503);
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "WatchesUnavailable");
+
+  offer_store(true, seconds(5));
+  EXPECT_EQ(watch({.after = last}).got->status, 200);
+  EXPECT_TRUE(health::problems_of(sys).empty());
+}
+
+TEST_F(watch_session_test, a_watch_ends_when_its_cache_is_killed) {
+  const auto client = watch({});
+  const auto cache = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("watch_cache/configmaps"));
+  caf::anon_send_exit(caf::actor_cast<caf::actor>(cache.value_or(nullptr)), caf::exit_reason::kill);
+  settle();
+  EXPECT_TRUE(client.got->complete);
+}
+
 } // namespace
 } // namespace troupe::actors::apiserver

@@ -62,6 +62,19 @@ TEST_F(pod_objects, an_optional_object_that_the_informer_does_not_show_yet_is_th
   EXPECT_TRUE(volumes["v"].front().contains("k"));
 }
 
+TEST_F(pod_objects, an_optional_volume_keeps_its_files_while_its_object_is_unreadable) {
+  start();
+  config_map("cm", "1");
+  create_pod(with_optional_volume);
+  cluster.fail_next = 1000;
+  cluster.remove("configmaps", {"default", "cm"});
+  run();
+  EXPECT_TRUE(volumes["v"].back().contains("k"));
+  cluster.fail_next = 0;
+  advance(10s);
+  EXPECT_FALSE(volumes["v"].back().contains("k")) << "the API server has confirmed the deletion";
+}
+
 TEST_F(pod_objects, an_environment_that_is_missing_is_a_config_error_until_it_appears) {
   start();
   create_pod(with_env);

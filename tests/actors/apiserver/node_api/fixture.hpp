@@ -113,8 +113,8 @@ public:
       : fixture_(f), type_(type) {
     directory_ = f.own(f.sys.spawn(directory::directory));
     config.type = type;
-    auto m = f.own(f.sys.spawn(informer::informer, config, directory_));
-    self_->send(caf::actor_cast<caf::actor>(m), watch_atom::value, caf::actor_cast<caf::actor>(self_), std::string{});
+    informer_handle = f.own(f.sys.spawn(informer::informer, config, directory_));
+    self_->send(informer_handle, watch_atom::value, caf::actor_cast<caf::actor>(self_), std::string{});
   }
   void connect(const role_players& api) {
     for (auto& [role, player] : api)
@@ -142,6 +142,7 @@ public:
     return out;
   }
 
+  informer::informer_actor informer_handle;
   api::object_table table;
   std::size_t changes = 0;
 

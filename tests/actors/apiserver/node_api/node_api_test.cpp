@@ -149,5 +149,32 @@ TEST_F(node_api_test, a_watch_that_is_too_old_falls_back_to_a_list) {
   EXPECT_EQ(host.names(), list{"a/missed"});
 }
 
+TEST_F(node_api_test, a_failed_cache_is_replaced) {
+  start();
+  put(pods, "a", "x", on("n1"));
+  kill(caf::actor_cast<caf::actor>(cache_of(open("n1"), "pods")));
+  pass(1100ms);
+  EXPECT_EQ(names(cache_of(*offered, "pods")), list{"a/x"});
+}
+
+TEST_F(node_api_test, the_periodic_check_repairs_only_an_informer_that_differs) {
+  start();
+  put(pods, "a", "x", on("n1"));
+  worker node(*this, pods);
+  node.connect(open("n1"));
+  const auto check = [this] {
+    sched.advance_time(8min);
+    run();
+  };
+  check();
+  EXPECT_TRUE(health::problems_of(sys).empty());
+
+  const auto followed = caf::actor_cast<caf::abstract_actor*>(node.informer_handle);
+  static_cast<informer::informer_state::self_pointer>(followed)->state.objects.clear();
+  check();
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "InformerInconsistent");
+  EXPECT_EQ(node.names(), list{"a/x"});
+}
+
 } // namespace
 } // namespace troupe::actors::node_api

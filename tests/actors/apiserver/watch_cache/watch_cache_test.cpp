@@ -263,5 +263,18 @@ TEST_F(watch_cache_test, loads_more_objects_than_fit_into_one_page) {
   EXPECT_EQ(ask<shared<list_result>>(cache, list_atom::value, share(list_query{})).value()->items.size(), 1001U);
 }
 
+TEST_F(watch_cache_test, a_watch_receives_all_of_a_batch_that_is_longer_than_the_window) {
+  start_store();
+  start_cache(2);
+  watch(put(pods, "a", "x"));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::strong_actor_ptr());
+  run();
+  for (int i = 0; i < 10; ++i) put(pods, "a", std::to_string(i));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
+  receive_all();
+  EXPECT_EQ(received.size(), 10U);
+  EXPECT_EQ(ended, event_batch::end::open);
+}
+
 } // namespace
 } // namespace troupe::actors::watch_cache

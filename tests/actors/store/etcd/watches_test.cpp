@@ -151,5 +151,16 @@ TEST_F(own_keys_test, events_of_other_keys_are_not_the_clients_and_its_own_come_
   EXPECT_EQ(take(), "0:created 0:/registry/pods/default/web=1");
 }
 
+TEST_F(watches_test, the_stream_ends_when_the_quorum_is_lost) {
+  create(1);
+  pass(std::chrono::seconds(10));
+  EXPECT_TRUE(s->ended.empty());
+  const store::member_change absent_voter{{{store::member_change::kind::add_voter, 2}}};
+  actors::notify(shard, call_atom::value, share(store::command_request(absent_voter)));
+  pass(std::chrono::seconds(10));
+  EXPECT_EQ(s->ended.at(0),
+            (net::etcd::status{net::etcd::code::unavailable, "etcdserver: the member has lost the quorum"}));
+}
+
 } // namespace
 } // namespace troupe::actors::etcd

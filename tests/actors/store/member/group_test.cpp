@@ -3,6 +3,7 @@
 #include "actors/framework/directory/directory.hpp"
 #include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "actors/store/member/shard_files.hpp"
@@ -283,6 +284,19 @@ TEST_F(group_test, the_autopilot_grows_the_group_with_the_cluster) {
   auto s = status(1);
   ASSERT_EQ(s.members.size(), 3U);
   for (auto& m : s.members) EXPECT_TRUE(m.voter) << m.id;
+}
+
+TEST_F(group_test, a_lost_quorum_is_reported_but_an_election_is_not) {
+  grow_to_three();
+  end(members.at(1));
+  pass(12s);
+  EXPECT_FALSE(has_lost_quorum(sys));
+  end(members.at(2));
+  pass(13s);
+  EXPECT_TRUE(has_lost_quorum(sys));
+  start(2, true);
+  pass(4s);
+  EXPECT_FALSE(has_lost_quorum(sys));
 }
 
 } // namespace

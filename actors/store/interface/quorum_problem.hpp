@@ -1,0 +1,22 @@
+#pragma once
+#include "actors/framework/health/reporter.hpp"
+#include <algorithm>
+
+namespace troupe::actors::store {
+
+/// The problem that a member raises while it has no leader.
+[[nodiscard]] inline health::problem quorum_problem(std::uint32_t shard) {
+  return {"QuorumLost", "shard " + std::to_string(shard),
+          "this member of the store has no leader, so it can serve neither writes nor watches",
+          "Run `troupe store members`, and start or reconnect the members that are down."};
+}
+
+/// Whether this process has a member of shard 0 with that problem. Every consistent read needs that shard.
+[[nodiscard]] inline bool has_lost_quorum(caf::actor_system& system) {
+  const auto wanted = quorum_problem(0);
+  return std::ranges::any_of(health::problems_of(system), [&](const health::listed_problem& each) {
+    return each.reason == wanted.reason && each.subject == wanted.subject;
+  });
+}
+
+} // namespace troupe::actors::store

@@ -1,0 +1,19 @@
+#include "actors/framework/informer/difference.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::actors::informer {
+namespace {
+
+TEST(difference, a_recreated_object_is_removed_and_then_added) {
+  api::object_table old, fresh;
+  old.put(api::object::parse(R"({"metadata":{"name":"x","uid":"first"}})", 1));
+  fresh.put(api::object::parse(R"({"metadata":{"name":"x","uid":"second"}})", 3));
+  const auto changes = difference(old, fresh);
+  ASSERT_EQ(changes.size(), 2U);
+  EXPECT_TRUE(changes[0].before && !changes[0].after);
+  EXPECT_TRUE(!changes[1].before && changes[1].after);
+  EXPECT_TRUE(difference(fresh, fresh).empty());
+}
+
+} // namespace
+} // namespace troupe::actors::informer
