@@ -34,6 +34,7 @@ def test_request_handling(outer: Kubectl) -> None:
         for path in ("/api/v1/namespaces/default", f"{MAPS}/missing", "/apis/missing", "/apis"):
             expect_in('\n  "kind": "', send(path, {"User-Agent": "curl/8"})[1])
             expect_in('\n  "kind": "', send(f"{path}?pretty=true")[1])
+            expect_equal(send(path)[1][-2:], "}\n")
             expect_in('"kind":"', send(path, {"User-Agent": "Mozilla/5.0", "Sec-Fetch-Dest": "empty"})[1])
         expect_not_in("kind", json.loads(send("/api/v1/namespaces")[1])["items"][0])
 

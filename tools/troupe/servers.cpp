@@ -36,7 +36,7 @@ net::http::error_body describe_error(int code, std::string_view message) {
       s.code = code;
       s.message = message;
   }
-  return {"application/json", api::json::serialize(s.document())};
+  return {"application/json", api::json::serialize(s.document()) + '\n'};
 }
 
 /// That of the API's objects is the cluster's own; this one keeps clients of etcd from filling the disk.
