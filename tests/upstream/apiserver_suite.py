@@ -32,8 +32,8 @@ class Server(threading.local):
     def __init__(self, tls: ssl.SSLContext, client_host: Host, address: str, timeout: int) -> None:
         self.connection = Connection(tls, client_host, (address, API_PORT), timeout)
 
-    def request(self, method: str, path: str, body: Manifest | None = None) -> Response:
-        headers = {"Content-Type": "application/json", "Accept": "application/json"}
+    def request(self, method: str, path: str, body: Any = None, content_type: str = "application/json") -> Response:
+        headers = {"Content-Type": content_type, "Accept": "application/json"}
         try:
             self.connection.request(method, path, None if body is None else json.dumps(body), headers)
             response = self.connection.getresponse()

@@ -22,7 +22,7 @@ sys.dont_write_bytecode = True
 sys.path[0] = str(HERE.parent)
 
 # The package must be imported first, because it adds the directories of the other test modules to the path.
-from upstream import apiserver_suite, cmd_suite, e2e_suite, images, results, suite  # noqa: E402
+from upstream import apiserver_suite, cmd_suite, e2e_suite, images, results, suite, updates_suite  # noqa: E402
 
 # isort: split
 from harness import Failure  # noqa: E402
@@ -52,6 +52,10 @@ EXAMPLES = {
     "apiserver": """\
   # Compare the responses for Services, and print the report as JSON
   %(prog)s --kube-apiserver k8s/kube-apiserver --source kubernetes --focus '^Service ' -o json
+""",
+    "updates": """\
+  # Compare every transition of every NetworkPolicy field, with every method
+  %(prog)s --kube-apiserver k8s/kube-apiserver --set all --all-pairs --focus '^NetworkPolicy '
 """,
 }
 
@@ -132,6 +136,22 @@ def add_run_flags(parser: argparse.ArgumentParser, name: str, jobs: int, timeout
     add("--record", type=label, metavar="TEXT", help="Write the results to that list; TEXT names the commit and the versions")
 
 
+def add_updates_flags(sub: argparse.ArgumentParser) -> None:
+    add_binary(sub, "--kube-apiserver", "kube-apiserver binary", required=True)
+    add_binary(sub, "--etcd", "etcd binary", default="etcd")
+    sub.add_argument("--all-pairs", action="store_true", help="Make every transition instead of visiting each state once")
+    sub.add_argument("--seed", type=int, default=1, metavar="NUMBER", help="Seed for the default set (default: 1)")
+    sub.add_argument(
+        "--recordings",
+        type=new_path,
+        default="build/upstream/recordings",
+        metavar="DIR",
+        help="Directory that keeps kube-apiserver's responses for later runs (default: %(default)s)",
+    )
+    add_run_flags(sub, "updates", jobs=1, timeout=60, sets=updates_suite.SETS)
+    sub.set_defaults(suite=updates_suite.UpdatesSuite)
+
+
 def parse_arguments() -> argparse.Namespace:
     formatter = argparse.RawDescriptionHelpFormatter
     examples = "".join(text.replace("%(prog)s", f"%(prog)s {name}") for name, text in EXAMPLES.items())
@@ -196,6 +216,7 @@ def parse_arguments() -> argparse.Namespace:
     sub.add_argument("--seed", type=int, default=1, metavar="NUMBER", help="Seed for the variations (default: 1)")
     add_run_flags(sub, "apiserver", jobs=1, timeout=60, sets=suite.SETS)
     sub.set_defaults(suite=apiserver_suite.ApiserverSuite)
+    add_updates_flags(command("updates", "Compare the updates and patches of Troupe and kube-apiserver"))
     options = parser.parse_args()
     if options.command == "cmd" and options.built_in:
         commands.choices["cmd"].set_defaults(results="build/upstream/cmd-built-in", expected=HERE / "expected/cmd-built-in.tsv")

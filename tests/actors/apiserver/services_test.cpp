@@ -40,6 +40,18 @@ TEST_F(services_test, concurrent_creations_on_all_workers_never_share_an_address
   EXPECT_EQ(ports.size(), std::size_t(2 * count));
 }
 
+TEST_F(services_test, a_changed_cluster_ip_is_reported_as_immutable_whatever_the_new_address_is) {
+  start_api();
+  ASSERT_EQ(make("x", R"("clusterIP":"10.96.0.77","ports":[{"port":80}])").code, 201);
+  ASSERT_EQ(make("y").code, 201);
+  for (const std::string address : {"172.31.9.9", "10.96.0.77", "10.96.0.78"}) {
+    const auto patch = object(R"({"spec":{"clusterIP":")" + address + R"("}})");
+    const auto changed = call(merge_patch(admin(), services, {"a", "y"}, patch));
+    EXPECT_TRUE(changed.message().ends_with("may not change once set")) << changed.message();
+  }
+  EXPECT_EQ(make("z", R"("clusterIP":"10.96.0.77","ports":[{"port":80}])").code, 422);
+}
+
 TEST_F(services_test, what_a_service_held_is_free_after_it) {
   start_api();
   constexpr auto wanted = R"("clusterIP":"10.96.0.77","ports":[{"port":80}])";

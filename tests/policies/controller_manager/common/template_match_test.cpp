@@ -59,6 +59,31 @@ struct template_hash_upgrade : testing::Test {
     }
   }
 
+  /// With `observed`, the generation stays the same, as it did in earlier releases.
+  void set_empty_field(std::string_view name, bool observed = false) {
+    for (const auto& type : {deployments, stateful_sets, daemon_sets}) {
+      auto body = editable(*w.table(type).find({type.resource, "web"}));
+      api::ensure_object(body, {"spec", "template", "spec", name});
+      api::set_at(body, {"spec", "updateStrategy"},
+                  document("{'type':'RollingUpdate','rollingUpdate':{'maxUnavailable':1}}"));
+      if (!observed) api::set_at(body, {"metadata", "generation"}, api::int_at(body, {"metadata", "generation"}) + 1);
+      w.put(type, std::move(body));
+    }
+    settle();
+  }
+
+  void set_in_spec(const api::group_resource& type, std::string_view name, const json::value& value) {
+    w.edit(type, {type.resource, "web"}, [&](json::object& body) { api::set_at(body, {"spec", name}, value); });
+    settle();
+  }
+
+  int pods_with(std::string_view field) {
+    int count = 0;
+    for (const auto& pod : w.table(pods))
+      count += pod->spec().contains(field) ? 1 : 0;
+    return count;
+  }
+
   std::vector<std::string> uids(const api::group_resource& type) {
     std::vector<std::string> out;
     for (const auto& each : w.table(type))
@@ -86,6 +111,32 @@ TEST_F(template_hash_upgrade, recreating_a_deleted_revision_keeps_the_pods) {
   EXPECT_EQ(uids(pods), before);
   EXPECT_EQ(w.table(revisions_type).size(), 2u);
   EXPECT_EQ(w.table(replica_sets).size(), 1u);
+}
+
+TEST_F(template_hash_upgrade, a_new_empty_field_is_rolled_out) {
+  set_empty_field("dnsConfig");
+  EXPECT_EQ(pods_with("dnsConfig"), 3);
+  EXPECT_EQ(w.table(replica_sets).size(), 2u);
+  EXPECT_EQ(w.table(revisions_type).size(), 4u);
+}
+
+TEST_F(template_hash_upgrade, an_empty_field_that_is_added_during_a_pause_is_rolled_out_afterwards) {
+  set_in_spec(deployments, "paused", true);
+  set_empty_field("dnsConfig");
+  EXPECT_EQ(pods_with("dnsConfig"), 2);
+  set_in_spec(deployments, "paused", false);
+  EXPECT_EQ(pods_with("dnsConfig"), 3);
+}
+
+TEST_F(template_hash_upgrade, an_empty_field_that_an_earlier_release_ignored_waits_for_the_next_template_change) {
+  const auto before = std::tuple(uids(pods), uids(replica_sets), uids(revisions_type));
+  set_empty_field("dnsConfig", true);
+  for (const auto& type : {deployments, stateful_sets, daemon_sets})
+    set_in_spec(type, "revisionHistoryLimit", 5);
+  EXPECT_EQ(std::tuple(uids(pods), uids(replica_sets), uids(revisions_type)), before);
+  EXPECT_EQ(std::ranges::count_if(w.events, [](auto& e) { return e.starts_with("Warning TemplateNotRolledOut"); }), 3);
+  set_empty_field("securityContext");
+  EXPECT_EQ(pods_with("dnsConfig"), 3);
 }
 
 } // namespace
