@@ -61,20 +61,22 @@ result<range_response> state::range_at(const range_request& r, revision at) cons
     if (!r.count_only) out.kvs.push_back(materialize(found, !r.keys_only));
     return out;
   }
+  std::size_t page_bytes = 0;
   auto visit = [&](const live& v) {
     ++out.count;
     if (r.count_only) return true;
-    if (r.limit > 0 && out.count > r.limit) {
+    if ((r.limit > 0 && out.count > r.limit) || (r.bytes_max > 0 && page_bytes >= r.bytes_max)) {
       out.more = true;
       return !r.skip_count;
     }
-    out.kvs.push_back(materialize(v, !r.keys_only));
+    const auto& kv = *out.kvs.emplace_back(materialize(v, !r.keys_only));
+    page_bytes += kv.key.size() + (kv.value ? kv.value->size() : 0);
     return true;
   };
   // An explicit revision is never newer than what is committed, except the newest itself.
   auto done = r.at == 0 ? walk_newest(r.keys, visit) : walk(r.keys, at, visit);
   if (!done) return tl::unexpected(done.error());
-  if (r.skip_count && out.more) out.count = r.limit;
+  if (r.skip_count && out.more) out.count = std::ssize(out.kvs);
   return out;
 }
 

@@ -52,6 +52,8 @@ struct range_request {
   bool skip_count = false;
   /// False: answered from what this member has applied, which may be stale (etcd's `serializable`). Ignored in a txn.
   bool linearizable = true;
+  /// Also ends the page once it has this many bytes; 0 = no limit. It is not encoded, so only a local member sees it.
+  std::size_t bytes_max = 0;
 };
 
 struct range_response {

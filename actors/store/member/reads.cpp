@@ -6,13 +6,9 @@ namespace troupe::actors::store {
 namespace {
 
 /// Ends a page after about 8 MiB. The caller continues after its last key.
-void shorten_page(mvcc::range_response& page) {
-  constexpr std::size_t bytes_max = 8 << 20;
-  std::size_t count = 0;
-  for (std::size_t bytes = 0; count < page.kvs.size() && bytes < bytes_max; ++count)
-    bytes += page.kvs[count]->key.size() + (page.kvs[count]->value ? page.kvs[count]->value->size() : 0);
-  page.more = page.more || count < page.kvs.size();
-  page.kvs.resize(count);
+mvcc::range_request remote_page(mvcc::range_request request) {
+  request.bytes_max = 8 << 20;
+  return request;
 }
 
 } // namespace
@@ -70,8 +66,8 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
 
 void read_queue::respond(const read& pending) {
   if (!pending.request) return pending.caller.deliver(member_.kv().current());
-  auto found = member_.kv().range(*pending.request);
-  if (found && pending.is_remote_page) shorten_page(*found);
+  auto& kv = member_.kv();
+  auto found = pending.is_remote_page ? kv.range(remote_page(*pending.request)) : kv.range(*pending.request);
   if (found) return pending.caller.deliver(share(std::move(*found)));
   pending.caller.deliver(to_error(found.error()));
   if (found.error().code == mvcc::errc::storage) member_.fail("read", found.error().detail);

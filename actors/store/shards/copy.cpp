@@ -1,3 +1,4 @@
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/shards/mover.hpp"
 #include <spdlog/spdlog.h>
 
@@ -46,6 +47,9 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
   const auto found = co_await list(step.to, count, "count");
   if (found->count != copied) {
     spdlog::error("mover: copy_differs type={} read={} there={}", step.type, copied, found->count);
+    health::reporter(*self).record({"ShardMoveFailing", step.type,
+                                    "the copy has a different number of keys than the source",
+                                    "The copy is repeated. If this continues, run 'troupe store check'."});
     throw postponed();
   }
   spdlog::info("mover: type_copied type={} keys={} from={} to={} fence={} since={}", step.type, copied, step.shard,
@@ -65,6 +69,7 @@ task<std::int64_t> mover_state::copy_keys(const cluster::shard_step& step, const
   range.keys = mvcc::key_range::prefix(prefix);
   range.limit = config.page_keys;
   range.skip_count = true;
+  range.bytes_max = config.import_bytes;
   for (std::int64_t copied = 0;;) {
     const auto page = co_await list(step.shard, range, "read_page");
     for (std::size_t next = 0; next < page->kvs.size();) {
@@ -86,7 +91,8 @@ task<std::int64_t> mover_state::copy_keys(const cluster::shard_step& step, const
 }
 
 task<> mover_state::forget(std::uint32_t shard, const std::string& prefix) {
-  const mvcc::placement_request request = mvcc::forget_request{prefix, 1000};
+  constexpr std::uint32_t keys_per_step = 64; // A member serves no request while it reads their versions.
+  const mvcc::placement_request request = mvcc::forget_request{prefix, keys_per_step};
   for (;;) {
     co_await check_map();
     const auto response = co_await place(shard, request);
