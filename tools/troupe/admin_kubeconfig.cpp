@@ -216,7 +216,8 @@ tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& d
   const auto path = fs::absolute(extra_file, error).string();
   if (auto written = edit_kubeconfig_file(path, merge); !written)
     return tl::make_unexpected(fmt::format("cannot update --kubeconfig: {}", written.error()));
-  (void)net::certificates::save_private(data_dir + std::string(merged_path_file), path);
+  if (const auto saved = net::certificates::save_private(data_dir + std::string(merged_path_file), path); !saved)
+    fmt::print(stderr, "troupe: warning: a purge will leave the context in {}: {}\n", path, saved.error().message);
   return context;
 }
 

@@ -28,6 +28,7 @@ bool key_watch::restart_due(bool serving) {
   const bool outdated = recorded_.wanted.number > std::max(running_.number, recorded_.running.number);
   const bool unreported = serving && running_.number > recorded_.running.number;
   const auto now = std::chrono::steady_clock::now();
+  if (!outdated && !unreported) last_error_.clear();
   if ((!outdated && !unreported) || now < next_attempt_) return false;
   next_attempt_ = now + std::chrono::seconds(2);
   try {

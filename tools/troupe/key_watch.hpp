@@ -15,6 +15,8 @@ public:
 
   /// Returns true once new keys are saved. `serving` says whether the node is part of a working cluster. Blocks.
   [[nodiscard]] bool restart_due(bool serving);
+  /// Why the node cannot take its next step in a rotation. Empty if nothing prevents it.
+  [[nodiscard]] const std::string& obstacle() const { return last_error_; }
 
 private:
   actors::cluster::cluster_config config_;

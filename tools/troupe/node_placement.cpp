@@ -90,9 +90,10 @@ bool placement_watch::restart_due(bool requested) {
   if (auto wanted = assigned_placement(running_); !requested && same_process(running_, wanted)) {
     obstacle_.clear();
     if (describe(wanted) == describe(running_)) return false;
-    running_ = std::move(wanted);
-    if (const auto saved = save_instance(running_); !saved)
-      spdlog::warn("troupe: placement_not_saved why=\"{}\"", saved.error());
+    if (const auto saved = save_instance(wanted))
+      running_ = std::move(wanted);
+    else
+      obstacle_ = saved.error();
     return false;
   }
   auto obstacle = prepare_placement(running_);

@@ -32,6 +32,8 @@ public:
   /// Returns true once the process should restart. `requested` says that its placement actor has asked for that.
   /// New credentials are fetched first, because the cluster may need this process's store to issue them.
   [[nodiscard]] bool restart_due(bool requested);
+  /// Why the assigned placement cannot be applied. Empty if nothing prevents it.
+  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
 
 private:
   actors::cluster::cluster_config running_;

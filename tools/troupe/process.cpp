@@ -28,7 +28,6 @@
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/maintenance.hpp"
 #include "tools/troupe/node_join.hpp"
-#include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/servers.hpp"
@@ -42,7 +41,6 @@
 #include <caf/send.hpp>
 #include <cstdlib>
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <thread>
 
 namespace troupe::tools {
@@ -67,6 +65,8 @@ struct cluster_process::impl {
   cluster_config config;
   system_config system_settings;
   std::unique_ptr<caf::actor_system> system;
+  std::optional<caf::scoped_actor> main_thread; ///< Owns `problems`
+  actors::health::reporter problems;
   actors::environment_ptr env;
   std::shared_ptr<actors::store::shard_files> files;       ///< null without the store
   std::shared_ptr<actors::store::sync_board> syncs = std::make_shared<actors::store::sync_board>();
@@ -108,13 +108,7 @@ struct cluster_process::impl {
 };
 
 actors::store::store_config cluster_process::impl::store_settings() const {
-  actors::store::store_config store;
-  if (config.sync) store.path = config.data_dir + "/store";
-  store.self = config.node_id;
-  // A founder that gets the store back must join the existing group, not start a second one.
-  const auto is_peer = [&](const auto& n) { return n.id != config.node_id && n.has(component::store); };
-  store.join = !config.founder || std::ranges::any_of(saved_roster(config.data_dir), is_peer);
-  store.patience = std::chrono::seconds(2);
+  auto store = store_settings_of(config);
   store.syncs = syncs;
   store.channels = channels;
   return store;
@@ -232,8 +226,9 @@ void cluster_process::impl::spawn_renewal(const pki& keys) {
   c.use = [this, minder = links, ca = keys.authority_pem](const net::certificates::credential& fresh) {
     record_node_certificate(fresh);
     note_certificate("node", fresh.certificate_pem);
-    if (kubelet_server)
-      if (auto context = api_context(fresh, ca)) kubelet_server->use(std::move(*context));
+    auto context = api_context(fresh, ca);
+    if (!context) problems.raise({"CertificateNotUsed", "kubelet", context.error(), "Restart this node."});
+    else if (kubelet_server) kubelet_server->use(std::move(*context));
     actors::notify(minder, actors::link::renew_atom::value,
                    net::link::credential{fresh.certificate_pem, fresh.key.private_pem(), ca});
   };
@@ -247,12 +242,12 @@ void cluster_process::impl::spawn_server_renewal(const pki& keys) {
   c.use = [this, keys, ca = keys.authority_pem](const net::certificates::credential& leaf) {
     const auto fresh = keys.with_chain(leaf);
     auto context = api_context(fresh, ca);
-    if (!context) return spdlog::error("troupe: api_certificate_not_used why=\"{}\"", context.error());
+    if (!context) return problems.raise({"CertificateNotUsed", "apiserver", context.error(), "Restart this node."});
     server->use(std::move(*context));
     note_certificate("apiserver", fresh.certificate_pem);
     if (!etcd) return;
     if (auto ok = etcd->use({fresh.certificate_pem, fresh.key.private_pem(), ca}); !ok)
-      spdlog::error("troupe: etcd_certificate_not_used why=\"{}\"", ok.error());
+      problems.raise({"CertificateNotUsed", "etcd", ok.error(), "Restart this node."});
   };
   services->own(system->spawn(actors::join::renewal, env, std::move(c)));
 }
@@ -263,7 +258,7 @@ actors::cluster::api_server_parts cluster_process::impl::api_parts(const pki& ke
   if (auto proxy = front_proxy_of(keys))
     parts.front_proxy = {proxy->authority_pem, proxy->client.certificate_pem, proxy->client.key.private_pem()};
   else
-    spdlog::error("apiserver: no_front_proxy error=\"{}\"", proxy.error());
+    problems.raise({"CertificateNotUsed", "front-proxy", proxy.error(), "Restart this node."});
   return parts;
 }
 
@@ -326,6 +321,7 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   i->open_door(keys);
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);
   i->system = std::make_unique<caf::actor_system>(i->system_settings);
+  i->problems = actors::health::reporter(*i->main_thread.emplace(*i->system, /*hide=*/true));
   i->directory = i->system->spawn(actors::directory::directory);
   i->spawn_links();
   i->spawn_renewal(keys);
@@ -341,6 +337,7 @@ cluster_process::cluster_process(std::unique_ptr<impl> i) : impl_(std::move(i)) 
 cluster_process::~cluster_process() { stop(); }
 
 const cluster_config& cluster_process::config() const noexcept { return impl_->config; }
+const actors::health::reporter& cluster_process::problems() const noexcept { return impl_->problems; }
 bool cluster_process::failed() const noexcept { return impl_->root_ended; }
 bool cluster_process::removed() const noexcept { return impl_->removed_from_cluster; }
 bool cluster_process::started_offline() const noexcept { return impl_->started_offline; }
@@ -377,6 +374,7 @@ void cluster_process::stop() {
   while (!impl_->root_ended && std::chrono::steady_clock::now() < limit)
     std::this_thread::sleep_for(std::chrono::milliseconds(2));
   impl_->services->stop();
+  impl_->main_thread.reset();
   // Last, so that what the others said at their end still gets out.
   caf::anon_send_exit(impl_->links, caf::exit_reason::user_shutdown);
   impl_->links = nullptr;

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/diagnostics/chaos/means.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/discovery/secret.hpp"
 #include "tools/troupe/actor_queries.hpp"
 #include "tools/troupe/pki.hpp"
@@ -43,6 +44,8 @@ public:
   [[nodiscard]] std::string awaited() const;
   /// Whether this process's node can run pods. Blocks for a moment.
   [[nodiscard]] node_readiness readiness() const;
+  /// Reports the problems of code that runs outside the actors.
+  [[nodiscard]] const actors::health::reporter& problems() const noexcept;
 
 private:
   struct impl;

@@ -48,7 +48,8 @@ void note_removal(const std::string& data_dir) {
 
 std::optional<std::string> noted_removal(const std::string& data_dir) {
   auto text = net::certificates::load(file_in(data_dir));
-  if (!text) return std::nullopt;
+  if (std::error_code unknown; !text)
+    return std::filesystem::exists(file_in(data_dir), unknown) ? std::optional<std::string>("") : std::nullopt;
   boost::system::error_code error;
   auto document = json::parse(*text, error);
   return error ? std::string() : std::string(api::string_at(document, {"noted"}));
@@ -57,6 +58,7 @@ std::optional<std::string> noted_removal(const std::string& data_dir) {
 void forget_removal(const std::string& data_dir) {
   std::error_code error;
   std::filesystem::remove(file_in(data_dir), error);
+  if (error) spdlog::warn("troupe: removal_not_cleared why=\"{}\"", error.message());
 }
 
 int leave_cluster(const actors::cluster::cluster_config& config) {

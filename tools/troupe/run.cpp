@@ -20,6 +20,7 @@
 #include "tools/troupe/node_network.hpp"
 #include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/process.hpp"
+#include "tools/troupe/process_problems.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/resident.hpp"
 #include "tools/troupe/restart.hpp"
@@ -114,14 +115,6 @@ int leave(cluster_process& cluster) {
   return leave_cluster(config);
 }
 
-void refresh_reserve(storage::engine::disk_reserve& reserve, storage::engine::disk_level& last) {
-  const auto level = reserve.refresh();
-  if (level == std::exchange(last, level)) return;
-  if (level == storage::engine::disk_level::ample) return spdlog::info("store: disk_has_room");
-  spdlog::warn("store: disk_full rejects=\"{}\"",
-               level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates");
-}
-
 bool is_stop_signal(int number) { return number == SIGINT || number == SIGTERM || number == SIGHUP; }
 
 int stop_on_signal(cluster_process& cluster) {
@@ -145,6 +138,7 @@ struct restart_triggers {
 
   /// If a restart is due, this returns only after a failure, with the exit status.
   std::optional<int> restart_if_due(cluster_process& cluster, bool serving, int ready_fd) {
+    report_obstacles(cluster.problems(), placement.obstacle(), keys.obstacle());
     if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
     else if (keys.restart_due(serving)) spdlog::info("troupe: restarting why=\"the cluster's keys changed\"");
     else if (serving && network.came()) spdlog::info("troupe: network_came");
@@ -162,7 +156,8 @@ int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& 
   constexpr int seconds_between_releases = 60, releases_between_sweeps = 5;
   auto disk = storage::engine::disk_level::ample;
   for (int second = 0;; ++second) {
-    refresh_reserve(reserve, disk);
+    if (const auto level = reserve.refresh(); level != std::exchange(disk, level))
+      report_disk_level(cluster.problems(), level);
     timespec limit{1, 0};
     int s = sigtimedwait(&signals, nullptr, &limit);
     if (is_stop_signal(s)) return stop_on_signal(cluster);

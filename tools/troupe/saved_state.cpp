@@ -174,6 +174,17 @@ tl::expected<void, std::string> check_saved_shards(const cluster_config& config)
   return tl::make_unexpected(error.what());
 }
 
+actors::store::store_config store_settings_of(const cluster_config& config) {
+  actors::store::store_config store;
+  if (config.sync) store.path = config.data_dir + "/store";
+  store.self = config.node_id;
+  // A founder that gets the store back must join the existing group, not start a second one.
+  const auto is_peer = [&](const auto& n) { return n.id != config.node_id && n.has(component::store); };
+  store.join = !config.founder || std::ranges::any_of(saved_roster(config.data_dir), is_peer);
+  store.patience = std::chrono::seconds(2);
+  return store;
+}
+
 std::shared_ptr<actors::store::shard_files> open_saved_store(const cluster_config& config,
                                                              const actors::store::store_config& store) {
   using storage::engine::errc;

@@ -22,6 +22,8 @@ void end_initialization(const std::string& data_dir);
 /// Checks the replicas of the additional shards. It may open shard 0, so the caller must hold the directory's lock.
 [[nodiscard]] tl::expected<void, std::string> check_saved_shards(const actors::cluster::cluster_config& config);
 
+[[nodiscard]] actors::store::store_config store_settings_of(const actors::cluster::cluster_config& config);
+
 /// Opens the replica of shard 0. Throws a `command_error`.
 [[nodiscard]] std::shared_ptr<actors::store::shard_files>
 open_saved_store(const actors::cluster::cluster_config& config, const actors::store::store_config& store);

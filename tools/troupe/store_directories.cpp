@@ -14,6 +14,8 @@ std::vector<std::filesystem::path> stores_in(const std::filesystem::path& data_d
     const auto name = entry.path().filename().string();
     if (name == "store" || name.starts_with("store-")) out.push_back(entry.path());
   }
+  if (error && error != std::errc::no_such_file_or_directory && error != std::errc::not_a_directory)
+    throw command_error(fmt::format("cannot read {}: {}", data_dir.string(), error.message()));
   std::sort(out.rbegin(), out.rend()); // Without "store" there is no cluster, so an interrupted move is harmless.
   return out;
 }

@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/access_defaults.hpp"
+#include "actors/cluster/assembly/default_object_problem.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -102,6 +103,7 @@ void access_defaults_state::answered(std::string_view failure) {
   --open;
   if (!failure.empty()) {
     spdlog::warn("access_defaults: write_failed error=\"{}\"", failure);
+    default_object_failed(*self, "clusterroles", failure);
     writes.clear(); // Later stages build on this one.
   }
   next();

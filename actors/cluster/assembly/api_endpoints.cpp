@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/api_endpoints.hpp"
+#include "actors/cluster/assembly/default_object_problem.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -18,6 +19,9 @@ namespace json = api::json;
 
 const apiserver::resource_path service_type{"", "v1", "services"}, endpoint_type{"", "v1", "endpoints"},
   slice_type{"discovery.k8s.io", "v1", "endpointslices"};
+
+constexpr const char* api_endpoints_subject = "endpoints/default/kubernetes";
+constexpr const char* api_service_subject = "services/default/kubernetes";
 
 apiserver::user api_user() { return apiserver::component("system:kube-controller-manager"); }
 
@@ -86,9 +90,10 @@ task<> api_endpoints_state::run() {
   bool synced = false;
   try {
     synced = co_await sync();
-  } catch (const request_error&) {
-    synced = false;
+  } catch (const request_error& error) {
+    default_object_failed(*self, api_endpoints_subject, error.what());
   }
+  if (synced) default_object_written(*self, api_endpoints_subject);
   busy = false;
   retry_delay = synced ? caf::timespan{0} : std::clamp(retry_delay * 2, config.retry_delay, config.retry_delay_max);
   if (!synced) later(retry_delay);
@@ -102,7 +107,10 @@ task<bool> api_endpoints_state::sync() {
   if (!api) co_return false;
   const auto list = apiserver::list(api_user(), slice_type, "default");
   const auto slices = co_await self->request(api, config.call_timeout, call_atom::value, list);
-  if ((!endpoints->ok() && endpoints->code != 404) || !slices->ok()) co_return false;
+  if ((!endpoints->ok() && endpoints->code != 404) || !slices->ok()) {
+    default_object_failed(*self, api_endpoints_subject, (slices->ok() ? endpoints : slices)->message());
+    co_return false;
+  }
   plan(*endpoints, *slices);
   while (api && !calls.empty()) {
     const auto call = calls.front();
@@ -110,6 +118,7 @@ task<bool> api_endpoints_state::sync() {
     const auto response = co_await self->request(api, config.call_timeout, call_atom::value, call);
     if (response->ok()) continue;
     spdlog::warn("api_endpoints: refused code={} message=\"{}\"", response->code, response->message());
+    default_object_failed(*self, api_endpoints_subject, response->message());
     co_return false;
   }
   co_return calls.empty();
@@ -151,14 +160,22 @@ void api_endpoints_state::services_changed(const informer::update& u) {
 
 void api_endpoints_state::restore_service() {
   restoring = false;
-  if (service_there) return;
+  if (service_there) return default_object_written(*self, api_service_subject);
   restoring = true;
   auto again_later = [this] { self->delayed_send(self, config.restore_delay, retry_atom::value); };
   if (!api) return again_later();
   spdlog::info("api_endpoints: service_restored");
   self->request(api, config.call_timeout, call_atom::value,
                 apiserver::create(api_user(), service_type, config.service))
-    .then([=](const shared<apiserver::reply>&) { again_later(); }, [=](caf::error&) { again_later(); });
+    .then(
+      [=, this](const shared<apiserver::reply>& created) {
+        if (!created->ok()) default_object_failed(*self, api_service_subject, created->message());
+        again_later();
+      },
+      [=, this](caf::error& error) {
+        default_object_failed(*self, api_service_subject, text_of(error));
+        again_later();
+      });
 }
 
 namespace {

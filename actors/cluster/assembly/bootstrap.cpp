@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/bootstrap.hpp"
+#include "actors/cluster/assembly/default_object_problem.hpp"
 #include "actors/cluster/assembly/new_store.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
@@ -15,7 +16,7 @@
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 namespace troupe::actors::cluster {
 
@@ -132,6 +133,22 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
   return out;
 }
 
+std::string subject_of(const apiserver::call& call) {
+  const auto key = call.object->key();
+  return fmt::format("{}/{}{}", call.resource, key.ns.empty() ? "" : key.ns + "/", key.name);
+}
+
+/// Reports a failed request for the first object in `calls`. Returns false if the request will be retried.
+bool is_settled(bootstrap_state& s, const apiserver::reply& reply, bool retries) {
+  if (reply.ok()) return true;
+  auto subject = subject_of(*s.calls.front());
+  if (retries) default_object_failed(*s.self, std::move(subject), reply.message());
+  else
+    health::reporter(*s.self).record({"DefaultObjectRejected", std::move(subject), std::string(reply.message()),
+                                      "Remove the cause, and then restart this node."});
+  return !retries;
+}
+
 } // namespace
 
 json::object kubernetes_service(const cluster_config& c) {
@@ -154,23 +171,21 @@ task<bool> bootstrap_state::ensure_first() {
   if (existing->ok() && has_other_authorities(*existing->object, *calls.front()->object)) {
     const auto update = apiserver::update(apiserver::admin(), config_maps, calls.front()->object->body());
     const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
-    if (!updated->ok()) spdlog::error("bootstrap: authorities_not_published message=\"{}\"", updated->message());
-    co_return !is_temporary(*updated);
+    co_return is_settled(*this, *updated, is_temporary(*updated));
   }
   if (const auto grown = existing->ok() ? with_second_cidr(*existing->object, *calls.front()->object) : std::nullopt) {
     const auto update = apiserver::update(apiserver::admin(), service_ranges, *grown);
     const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
-    if (!updated->ok()) spdlog::error("bootstrap: service_cidr_not_updated message=\"{}\"", updated->message());
-    co_return !is_temporary(*updated) && updated->code != 409;
+    co_return is_settled(*this, *updated, is_temporary(*updated) || updated->code == 409);
   }
-  if (existing->code != 404) co_return existing->ok();
+  if (existing->code != 404) co_return is_settled(*this, *existing, true);
 
   // If there is another default class, the StorageClass is skipped and the IngressClass is not made the default.
   const bool ingress = calls.front()->type() == policies::ingress::classes_type;
   if (ingress || calls.front()->type() == policies::volumes::classes_type) {
     const auto list = apiserver::list(apiserver::admin(), ingress ? ingress_classes : storage_classes);
     const auto classes = co_await self->request(api, call_timeout, call_atom::value, list);
-    if (!classes->ok()) co_return false;
+    if (!is_settled(*this, *classes, true)) co_return false;
     if (ingress) {
       bool first = std::ranges::none_of(classes->items, [](auto& c) { return policies::ingress::is_default(*c); });
       calls.front() = apiserver::create(apiserver::admin(), ingress_classes, policies::ingress::own_class(first));
@@ -184,11 +199,8 @@ task<bool> bootstrap_state::ensure_first() {
   const auto create = calls.front();
   const auto created = co_await self->request(api, call_timeout, call_atom::value, create);
   if (created->ok() || created->reason() == "AlreadyExists") co_return true;
-  spdlog::debug("bootstrap: call_failed code={} message=\"{}\"", created->code, created->message());
   // Caches start in any order, so these errors are temporary.
-  if (is_temporary(*created) || created->code == 403 || created->code == 404) co_return false;
-  spdlog::error("bootstrap: object_refused message=\"{}\"", created->message());
-  co_return true;
+  co_return is_settled(*this, *created, is_temporary(*created) || created->code == 403 || created->code == 404);
 }
 
 task<> bootstrap_state::run() {
@@ -196,9 +208,11 @@ task<> bootstrap_state::run() {
     while (api && started && !calls.empty()) {
       const bool exists = co_await ensure_first();
       if (!exists) co_return self->delayed_send(self, retry_delay, retry_atom::value);
+      default_object_written(*self, subject_of(*calls.front()));
       calls.pop_front();
     }
-  } catch (const request_error&) {
+  } catch (const request_error& error) {
+    if (!calls.empty()) default_object_failed(*self, subject_of(*calls.front()), error.what());
     co_return self->delayed_send(self, retry_delay, retry_atom::value);
   }
   if (!api || !started) co_return;

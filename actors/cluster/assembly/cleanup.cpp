@@ -1,6 +1,7 @@
 #include "actors/cluster/assembly/cleanup.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/reporter.hpp"
 
 namespace troupe::actors::cluster {
 
@@ -14,8 +15,11 @@ caf::behavior cleanup_actor(stateful<cleanup_state>* self, const std::string& co
                             const cleanup_function& remove) {
   tell_state(self, [component] { return api::json::object{{"component", component}}; });
   self->send(self, run_atom::value);
-  return {[self, remove](run_atom) {
+  return {[self, component, remove](run_atom) {
     const auto errors = remove();
+    if (!errors.empty())
+      health::reporter(*self).record({"CleanupFailed", component, errors.front(),
+                                      "Kernel objects of a stopped component may remain. Restart this node to retry."});
     self->quit(errors.empty() ? caf::error() : make_error(errc::unavailable, errors.front()));
   }};
 }

@@ -5,6 +5,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/election/election.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -46,24 +47,43 @@ void membership_state::load() {
       .then(
           [=, this](const shared<store::mvcc::range_response>& found) {
             if (asked != watch) return;
+            health::reporter(*self).clear("NodeRecordsNotLoaded");
             loaded(*found);
             follow(found->header_revision);
           },
           [=, this](caf::error& e) {
-            spdlog::debug("membership: load_failed error=\"{}\"", text_of(e));
-            if (asked == watch) retry();
+            if (asked != watch) return;
+            health::reporter(*self).raise({"NodeRecordsNotLoaded",
+                                           {},
+                                           "cannot read the nodes from the store: " + text_of(e),
+                                           "Run 'troupe store members', and start the members that are away."},
+                                          std::chrono::seconds(60));
+            retry();
           });
 }
 
 void membership_state::loaded(const store::mvcc::range_response& found) {
   std::vector<node_record> fresh;
+  std::string unreadable;
   for (auto& kv : found.kvs) {
     auto record = policies::cluster::decode_node_record(*kv->value);
-    if (record)
+    if (record) {
       fresh.push_back(std::move(*record));
-    else
-      spdlog::error("membership: record_refused key={} error=\"{}\"", kv->key, record.error());
+      continue;
+    }
+    unreadable = fmt::format("cannot read {}: {}", kv->key, record.error());
+    // Keep the last readable record. Without one, the node would be removed from the store's members.
+    const auto has_key = [&](const node_record& n) { return policies::cluster::node_record_key(n.id) == kv->key; };
+    if (nodes) std::ranges::copy_if(*nodes, std::back_inserter(fresh), has_key);
   }
+  if (unreadable.empty())
+    health::reporter(*self).clear("NodeRecordUnreadable");
+  else
+    health::reporter(*self).raise(
+        {"NodeRecordUnreadable",
+         {},
+         unreadable,
+         "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
   announce(found);
   nodes = share(std::move(fresh));
   for (auto& s : subscribers)

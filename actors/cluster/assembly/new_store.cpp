@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/new_store.hpp"
+#include "actors/cluster/assembly/default_object_problem.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -54,7 +55,8 @@ task<> new_store_state::run() {
     if (!written->succeeded) co_return again();
     spdlog::info("cluster: secrets_encrypted");
     confirm();
-  } catch (const request_error&) {
+  } catch (const request_error& error) {
+    default_object_failed(*self, "store/0", error.what());
     again();
   }
 }

@@ -4,11 +4,11 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/types/interface.hpp"
 #include "policies/framework/grants.hpp"
 #include <caf/binary_deserializer.hpp>
-#include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
 
@@ -45,7 +45,12 @@ void type_mirror_state::fetch() {
             publish(bytes);
             if (source != asked) fetch();
           },
-          [this, retry_delay](caf::error&) {
+          [this, retry_delay](caf::error& error) {
+            health::reporter(*self).raise({"ResourceTypesOutdated",
+                                           {},
+                                           "cannot get the resource types: " + text_of(error),
+                                           "Check the link to the API server hosts."},
+                                          std::chrono::seconds(60));
             fetching = false;
             self->delayed_send(self, retry_delay, retry_atom::value);
           });
@@ -55,7 +60,11 @@ void type_mirror_state::publish(const std::string& bytes) {
   caf::binary_deserializer reader(self->system(), bytes.data(), bytes.size());
   types::type_set set;
   if (const auto error = inspect(static_cast<caf::deserializer&>(reader), set))
-    return spdlog::error("type_mirror: decode_failed error=\"{}\"", text_of(error));
+    return health::reporter(*self).raise({"ResourceTypesOutdated",
+                                          {},
+                                          "cannot decode the resource types: " + text_of(error),
+                                          "Run the same version on all nodes."});
+  health::reporter(*self).clear("ResourceTypesOutdated");
   env->serve(set.types);
   for (const auto& subscriber : subscribers)
     actors::notify(subscriber, changed_atom::value, set);

@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/role_label.hpp"
+#include "actors/cluster/assembly/default_object_problem.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -19,7 +20,8 @@ void role_label_state::label() {
       [this, of](const shared<apiserver::reply>& r) {
         if (of != attempt) return;
         done = r->ok();
-        if (done) return;
+        if (done) return default_object_written(*self, "nodes/" + config.node);
+        if (r->code != 404) default_object_failed(*self, "nodes/" + config.node, r->message());
         // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
         if (r->code != 404 && r->code != 503)
           spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());

@@ -53,8 +53,8 @@ void leave_others(const cluster_config& c) {
     spdlog::warn("runtime: left_behind what=\"{}\"", one);
   if (embedded)
     ::unlink(endpoint_file(c).c_str());
-  else if (auto made = files::make_directories(c.run_dir); made)
-    (void)files::write(endpoint_file(c), c.runtime_endpoint);
+  else if (!files::make_directories(c.run_dir) || !files::write(endpoint_file(c), c.runtime_endpoint))
+    spdlog::warn("runtime: endpoint_not_saved path={}", endpoint_file(c));
 }
 
 } // namespace

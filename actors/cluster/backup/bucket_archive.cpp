@@ -46,8 +46,10 @@ public:
     const auto download = [this](char* to, std::size_t max) { return bucket_.read({to, max}); };
     const auto stored = bucket_.get(name).and_then([&] { return verified_fingerprint(download); });
     if (stored == *original) return {};
-    std::ignore = bucket_.remove(name); // Otherwise the next round would take the copy for a good one.
-    return tl::unexpected(fmt::format("verify the uploaded {}: {}", name, stored ? "it differs" : stored.error()));
+    const auto removed = bucket_.remove(name); // Otherwise the next round would take the copy for a good one.
+    return tl::unexpected(
+        fmt::format("verify the uploaded {}: {}{}", name, stored ? "it differs" : stored.error(),
+                    removed ? "" : "; delete it from the bucket, because Troupe could not: " + removed.error()));
   }
 
 private:

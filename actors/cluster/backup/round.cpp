@@ -66,7 +66,8 @@ outcome<void> round_state::begin() {
   result.saved = own.newest(*present, taken);
   if (request.list_only || !policies::cluster::is_backup_due(result.saved, config.interval, env->now())) return {};
   for (const auto& file : *present)
-    if (own.is_partial(file)) std::ignore = config.local->remove(file);
+    if (const auto removed = own.is_partial(file) ? config.local->remove(file) : outcome<void>(); !removed)
+      spdlog::warn("backup: partial_file_not_removed name={} error=\"{}\"", file, removed.error());
   return config.local->create(own.at(taken)).map([this](std::unique_ptr<draft> created) {
     output = std::make_shared<draft_outlet>(std::move(created));
     writer = spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output));

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/host_reporter.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 
 namespace troupe::actors::backup {
@@ -75,7 +76,20 @@ void schedule_state::round_ended(const caf::error& reason) {
 /// Runs at least every few minutes, because the wall clock can be set, and a round can hang.
 void schedule_state::check() {
   const auto now = env->now();
-  reporter.report(policies::cluster::backup_problem(last, config.interval, now));
+  const auto problem = policies::cluster::backup_problem(last, config.interval, now);
+  reporter.report(problem);
+  // After a long stop, the newest backup is old only until the first round has run.
+  const auto first_round =
+      std::chrono::ceil<std::chrono::seconds>(2 * policies::cluster::backup_retry_delay(config.interval));
+  const health::reporter problems(*self);
+  if (problem.reason.empty())
+    problems.clear("BackupDegraded");
+  else
+    problems.raise({"BackupDegraded",
+                    {},
+                    problem.message,
+                    "Check the store, the backup directory and the S3 settings. The backup is retried."},
+                   last.failure.reason.empty() ? first_round : std::chrono::seconds(0));
   const auto remaining = next_round.value_or(now) - now;
   const bool clock_was_set_back = remaining > config.interval;
   if (!round && (remaining <= api::duration{0} || clock_was_set_back)) start_round(false);

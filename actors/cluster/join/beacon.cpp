@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -39,9 +40,13 @@ void beacon_state::go_on() {
   }
   auto started = start();
   if (!started) {
-    spdlog::error("beacon: listen_failed error=\"{}\"", started.error());
+    health::reporter(*self).raise({"DiscoveryUnavailable",
+                                   {},
+                                   "cannot listen for discovery queries: " + started.error(),
+                                   "Free UDP port 6442, or join nodes with a token."});
     return retry();
   }
+  health::reporter(*self).clear("DiscoveryUnavailable");
   publish = std::move(*started);
   tell();
 }

@@ -79,6 +79,9 @@ void registrar_state::check_store(const job_ptr& j, const registry& all) {
   self->request(shards, config.timeout, status_atom::value)
       .then(
           [=, this](const shared<shards::shards_status>& found) {
+            if (found->members.size() < found->map.shards.size())
+              return j->done(refusal(api::service_unavailable(
+                  "a shard did not respond, so it cannot be checked; 'troupe store shards' shows which one")));
             auto wanted = wanted_revisions(j->what.body);
             auto asking = std::make_shared<check_job>();
             asking->done = j->done;

@@ -144,7 +144,12 @@ void registrar_state::mind_mark(const policies::cluster::node_record& node) {
   if (std::exchange(marks[node.id], node.leaving) == node.leaving || node.leaving == 0 || node.removed) return;
   later(3 * config.vote_patience, [=, this, id = node.id, mark = node.leaving] {
     auto j = std::make_shared<job>();
-    j->done = [](const answer&) {};
+    j->done = [this, node](const answer& failure) {
+      spdlog::warn("registrar: leaving_mark_not_cleared name={} response={}", node.name, failure.body);
+      if (marks[node.id] != node.leaving) return;
+      marks.erase(node.id);
+      mind_mark(node);
+    };
     start(j, [=, this](const job_ptr& same, const registry& all) {
       auto* found = all.node(id);
       if (!found || found->value.removed || found->value.leaving != mark) return;

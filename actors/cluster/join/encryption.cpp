@@ -5,6 +5,7 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
 #include <caf/actor_cast.hpp>
+#include <spdlog/spdlog.h>
 
 // Encryption of the store: which types, with which key, and the values that are still as they were.
 namespace troupe::actors::join {
@@ -126,6 +127,7 @@ void registrar_state::renew_some(const job_ptr& j, const renewal_step& what) {
   if (!what.after.empty()) range.keys.key = std::max(prefix, what.after + '\0');
   range.limit = step_max;
   range.skip_count = true;
+  range.bytes_max = 8 << 20;
   self->request(what.in, config.timeout, list_atom::value, share(std::move(range)))
       .then(
           [=, this](const shared<mvcc::range_response>& found) {
@@ -163,7 +165,10 @@ void registrar_state::renew_some(const job_ptr& j, const renewal_step& what) {
                         s->written += done->succeeded ? 1 : 0;
                         end();
                       },
-                      [=](caf::error&) { end(); });
+                      [=](caf::error& e) {
+                        spdlog::warn("registrar: value_not_rewritten key={} error=\"{}\"", kv->key, text_of(e));
+                        end();
+                      });
             }
             end();
           },

@@ -2,9 +2,11 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/events/host_reporter.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/certificate_expiry.hpp"
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
 
@@ -20,7 +22,8 @@ struct expiry_monitor_state {
 
   void update(const std::string& certificate, const std::string& pem) {
     const auto facts = net::certificates::inspect(pem);
-    if (!facts) return;
+    if (!facts)
+      return spdlog::error("certificates: unreadable name={} error=\"{}\"", certificate, facts.error().message);
     const auto expiration = std::chrono::floor<std::chrono::seconds>(facts->not_after);
     expirations[certificate] = expiration;
     auto& gauge = gauges[certificate];
@@ -47,7 +50,16 @@ caf::behavior expiry_monitor(stateful<expiry_monitor_state>* self, const environ
   return {
       [&s](changed_atom, const std::string& certificate, const std::string& pem) { s.update(certificate, pem); },
       [&s, self, env](tick_atom) {
-        s.reporter.report(policies::cluster::expiry_problem(s.expirations, env->now()));
+        const auto problem = policies::cluster::expiry_problem(s.expirations, env->now());
+        s.reporter.report(problem);
+        if (problem.reason.empty())
+          health::reporter(*self).clear("CertificateExpiring");
+        else
+          health::reporter(*self).raise(
+              {"CertificateExpiring",
+               {},
+               problem.message,
+               "For the CA, run 'troupe rotate ca'. For other certificates, check why their renewal fails."});
         self->delayed_send(self, expiry_check_interval, tick_atom::value);
       },
   };

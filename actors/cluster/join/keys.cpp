@@ -33,6 +33,8 @@ answer key_report(const registrar_config& config, const registry& all) {
 /// Returns the records that a request changes.
 api::result<std::vector<node_record>> instructions(const registrar_state& r, const api::json::object& request,
                                                    const registry& all) {
+  // A rotation that skips a node locks it out.
+  if (!all.unreadable.empty()) return api::failure(api::internal_error(all.unreadable));
   const auto nodes = all.records();
   const auto name = api::string_at(request, {"step"});
   const auto current = joining::rollout_of(nodes).version.number;

@@ -94,6 +94,8 @@ void registrar_state::list_node_objects(const job_ptr& j) {
 void registrar_state::judge_join(const job_ptr& j, const joining::join_request& r, const registry& all) {
   auto* token = token_of(all, r);
   if (auto ok = joining::check_token(token ? &token->value : nullptr, now()); !ok) return j->done(refusal(ok.error()));
+  // An unreadable record may hold the name or the pod CIDR that the new node would get.
+  if (!all.unreadable.empty()) return j->done(refusal(api::internal_error(all.unreadable)));
   if (!all.node(config.node_id)) return j->done(refusal(api::service_unavailable("the cluster is starting")));
   if (auto conflict = joining::join_network_conflict(r, config.settings); !conflict.empty())
     return j->done(refusal(api::bad_request(std::move(conflict))));
@@ -151,6 +153,8 @@ void registrar_state::renew(const job_ptr& j) {
 
 void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_request& r, const registry& all) {
   auto* found = all.node(j->what.node->id);
+  // A node that is told of its removal stops its pods.
+  if (!found && !all.unreadable.empty()) return j->done(refusal(api::internal_error(all.unreadable)));
   if (!found || found->value.removed || found->value.name != j->what.node->name) return j->done(refusal(removed()));
   // A node whose clock went wrong is told by TLS; one that is here already keeps its place.
   if (auto fit = joining::version_fit(r.program, config.program); fit != joining::fit::good)

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/transport.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -113,10 +114,13 @@ void registrar_state::nodes_changed(const informer::update& update) {
     if (c.after || !c.before) continue;
     auto j = std::make_shared<job>();
     auto node = std::string(c.before->name());
-    j->done = [node](const answer& a) {
+    j->done = [this, node](const answer& a) {
       // Most Node objects that go are those of nodes that were taken out before, or are simulated.
-      if (a.code >= 400 && a.code != 404)
-        spdlog::warn("registrar: deleted_node_stays name={} answer={}", node, a.body);
+      if (a.code < 400 || a.code == 404) return;
+      spdlog::warn("registrar: deleted_node_stays name={} answer={}", node, a.body);
+      health::reporter(*self).record({"NodeNotRemoved", "nodes/" + node,
+                                      "the Node was deleted, but the host may still be a member of the cluster",
+                                      fmt::format("Run 'troupe node remove {}'.", node)});
     };
     start(j, [this, node](const job_ptr& same, const registry& all) {
       // A host without the kubelet has no Node of its own.

@@ -74,7 +74,7 @@ registry read_registry(const mvcc::range_response& found) {
       if (record)
         out.nodes.push_back({std::move(*record), kv->mod_revision});
       else
-        spdlog::error("registrar: record_refused key={} error=\"{}\"", key, record.error());
+        out.unreadable = fmt::format("cannot read {}: {}", key, record.error());
     } else if (key.starts_with(joining::token_records_prefix)) {
       auto token = joining::decode_token_record(value);
       auto id = token ? token->id : std::string();
@@ -89,6 +89,7 @@ registry read_registry(const mvcc::range_response& found) {
       out.last_id = {number_in(value), kv->mod_revision};
     } else if (key == cluster::shard_map_key) {
       auto map = cluster::decode_shard_map(value);
+      if (!map) out.unreadable = fmt::format("cannot read {}: {}", key, map.error());
       out.encrypted = map && map->encrypted;
       out.needs_keyring = out.encrypted && map->encrypted->needs_keyring;
       if (out.encrypted) out.encryption_key = map->encrypted->key;

@@ -28,6 +28,7 @@ struct registry {
   bool has_placed_shards = false; ///< Releases without placement cannot read the shard map.
   bool needs_keyring = false;     ///< Releases without key rotation cannot read the shard map.
   std::string encryption_key;     ///< The ID of the key for new values, or empty
+  std::string unreadable;         ///< Describes a node record or shard map that cannot be decoded, if any
 
   /// Fails for a control-plane node whose release cannot read the shard map.
   [[nodiscard]] api::result<void> check_release(const policies::cluster::node_record& node) const;
@@ -39,7 +40,7 @@ struct registry {
 
 /// Everything below this prefix.
 [[nodiscard]] store::mvcc::range_request registry_range();
-/// What cannot be read is logged and left out.
+/// What cannot be read is left out. Check `unreadable` before you conclude that a node does not exist.
 [[nodiscard]] registry read_registry(const store::mvcc::range_response& found);
 
 /// At most 16 API servers of control-plane nodes. That of the node `own` comes first: it is the one that whoever asks

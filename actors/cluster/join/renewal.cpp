@@ -2,6 +2,7 @@
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/certificates/signing_request.hpp"
 #include <algorithm>
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -77,6 +78,7 @@ void renewal_state::renew() {
 }
 
 void renewal_state::succeeded(const certificates::credential& fresh) {
+  health::reporter(*self).clear("CertificateNotRenewed", config.common_name);
   config.current = fresh;
   auto facts = certificates::inspect(fresh.certificate_pem);
   spdlog::info("renewal: certificate_renewed serial={} until={}", facts->serial,
@@ -89,6 +91,9 @@ void renewal_state::succeeded(const certificates::credential& fresh) {
 void renewal_state::failed(const renewal_failure& why) {
   spdlog::warn("renewal: not_renewed error=\"{}\"", why.message);
   if (why.removed) return config.removed();
+  health::reporter(*self).raise({"CertificateNotRenewed", config.common_name, why.message,
+                                 "Check that this node can reach an API server and write to its data directory."},
+                                std::chrono::seconds(30));
   wait(config.retry);
 }
 

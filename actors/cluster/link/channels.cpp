@@ -2,6 +2,7 @@
 #include "actors/framework/base/send.hpp"
 #include "storage/raft/encoding.hpp"
 #include <caf/actor_cast.hpp>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {
 
@@ -47,7 +48,7 @@ void channels::arrived(std::uint64_t to, std::string_view said) {
   }
   if (!member) return; // It has ended, and the sender will hear of that.
   auto message = storage::raft::decode_envelope(said);
-  if (!message) return;
+  if (!message) return spdlog::warn("link: raft_message_invalid bytes={}", said.size());
   actors::notify(caf::actor_cast<store::member_actor>(member), peer_atom::value, share(std::move(*message)));
 }
 

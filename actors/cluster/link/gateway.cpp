@@ -1,5 +1,6 @@
 #include "actors/cluster/link/gateway.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/reach.hpp"
 #include <spdlog/spdlog.h>
 
@@ -39,7 +40,11 @@ void gateway_state::told(const shared<node_list>& nodes) {
 
 void gateway_state::told(const std::string& encoded_nodes) {
   if (!peer.control_plane) return;
-  if (auto nodes = policies::cluster::decode_nodes(encoded_nodes)) told(share(std::move(*nodes)));
+  auto nodes = policies::cluster::decode_nodes(encoded_nodes);
+  if (nodes) return told(share(std::move(*nodes)));
+  health::reporter(*self).record({"PeerMessageInvalid", "nodes/" + peer.name,
+                                  "cannot read its list of nodes: " + nodes.error(),
+                                  "Run the same version on all nodes."});
 }
 
 namespace {

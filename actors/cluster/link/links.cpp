@@ -3,6 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
@@ -55,9 +56,7 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   if (nodes && *nodes == fresh) return;
   nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
-  if (!config.nodes_file.empty())
-    if (auto ok = save_nodes(config.nodes_file, *nodes); !ok)
-      spdlog::warn("link: roster_not_saved why=\"{}\"", ok.error());
+  if (!config.nodes_file.empty() && !retries_save) save_roster();
   if (std::any_of(links.begin(), links.end(), [this](auto& l) { return is_removed(l.second.peer.id); }))
     self->delayed_send(self, config.farewell, remove_atom::value);
   for (auto& r : *nodes)
@@ -69,6 +68,16 @@ void links_state::nodes_changed(const shared<node_list>& received) {
     apply_record(l);
     send_nodes(l, encoded);
   }
+}
+
+/// Changes of the placement and of the keys reach the process only through this file.
+void links_state::save_roster() {
+  const auto saved = save_nodes(config.nodes_file, *nodes);
+  retries_save = !saved;
+  if (saved) return health::reporter(*self).clear("RosterNotSaved");
+  health::reporter(*self).raise(
+      {"RosterNotSaved", {}, saved.error(), "Free space on the disk of the data directory, or repair it."});
+  self->delayed_send(self, std::chrono::seconds(2), write_atom::value);
 }
 
 /// A control-plane node follows the store, but may have left it before it saw its own new placement.
@@ -306,8 +315,9 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
             self->state.peer_offered(link, role, player);
           },
           [=](renew_atom, const net::link::credential& own) {
-            if (auto ok = self->state.outside->renew(own); !ok)
-              spdlog::error("link: not_renewed why=\"{}\"", ok.error());
+            const auto used = self->state.outside->renew(own);
+            if (used) return health::reporter(*self).clear("CertificateNotUsed", "link");
+            health::reporter(*self).raise({"CertificateNotUsed", "link", used.error(), "Restart this node."});
           },
           [=](status_atom) { return self->state.views(); },
           [=](open_atom, const net::link::channel_ptr& c, std::uint64_t dialed) { self->state.opened(c, dialed); },
@@ -318,6 +328,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
             self->state.own_role(role, player);
           },
           [=](retry_atom, std::uint64_t node) { self->state.dial(node); },
+          [=](write_atom) { self->state.save_roster(); },
           [=](remove_atom) { self->state.drop_removed(); }};
 }
 

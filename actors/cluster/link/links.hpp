@@ -86,6 +86,7 @@ struct links_state {
   void offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player);
   void drop(std::uint64_t link, std::string_view why);
   void drop_removed();
+  void save_roster();
   void again(std::uint64_t node);
 
   self_pointer self;
@@ -104,6 +105,7 @@ struct links_state {
   std::map<std::uint64_t, dialing> dials;     ///< by node
   std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process
   std::uint64_t last = 0;
+  bool retries_save = false; ///< The timer for the next `save_roster` is set.
 };
 
 /// `links(self, env, directory, transport, config)`.

@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/events/host_reporter.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -95,10 +96,15 @@ void applier_state::pass_ended() {
   failed_passes = errors.empty() ? 0 : std::min(failed_passes + 1, backoff_steps + 1);
   const bool retries_early = failed_passes > 0 && failed_passes <= backoff_steps;
   due = self->clock().now() + (retries_early ? std::chrono::seconds(1 << failed_passes) : manifest_resync_interval);
+  if (errors.empty()) health::reporter(*self).clear("ManifestsNotApplied");
   if (errors.empty()) return reporter.report({});
   if (failed_passes <= quiet_passes) return;
   const auto more = errors.size() > 1 ? fmt::format(" (and {} more errors)", errors.size() - 1) : std::string();
   reporter.report({"ApplyFailed", errors.front() + more});
+  health::reporter(*self).raise({"ManifestsNotApplied",
+                                 {},
+                                 errors.front() + more,
+                                 "Correct or remove the file in this node's manifests directory."});
 }
 
 caf::behavior manifest_applier(applier_state::self_pointer self, const environment_ptr& env,

@@ -52,7 +52,8 @@ class directory_source final : public manifest_source {
 public:
   explicit directory_source(fs::path root) : root_(std::move(root)) {}
 
-  [[nodiscard]] bool exists() const override { return ::access(root_.c_str(), F_OK) == 0; }
+  /// An unreadable directory exists, so that `read` reports it.
+  [[nodiscard]] bool exists() const override { return ::access(root_.c_str(), F_OK) == 0 || errno != ENOENT; }
 
   [[nodiscard]] std::string version() const override {
     std::error_code error;

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/transport.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -41,6 +42,13 @@ policies::cluster::ballot ballot_for(const store_status& s, const autopilot_stat
   return b;
 }
 
+void report_rejected_change(const autopilot_state& s, const caf::error& error) {
+  health::reporter(*s.self).raise({"MembershipChangeFailing", fmt::format("store/{}", s.config.shard),
+                                   "cannot change the shard's members: " + text_of(error),
+                                   "Run 'troupe store members', and start the members that are away."},
+                                  std::chrono::seconds(60));
+}
+
 } // namespace
 
 void autopilot_state::again() { self->delayed_send(self, config.interval, tick_atom::value); }
@@ -51,6 +59,7 @@ task<> autopilot_state::look() {
     const auto status = co_await self->request(store, config.timeout, status_atom::value);
     meter->show(status);
     if (!status.leading) heard.clear();
+    if (!status.leading) health::reporter(*self).clear_all("MembershipChangeFailing");
     if (!status.leading || status.changing) co_return again();
 
     mvcc::range_request range;
@@ -80,6 +89,7 @@ task<> autopilot_state::look() {
           co_await self->request(config.ballots, config.timeout, ballot_atom::value, config.shard, ballot);
       if (!recorded) co_return again();
     }
+    if (wanted.empty()) health::reporter(*self).clear_all("MembershipChangeFailing");
     if (wanted.empty()) co_return again();
     carry_out(status.term, wanted);
   } catch (const request_error&) {
@@ -180,6 +190,7 @@ void autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
     .then([this](const shared<command_response>&) { self->send(self, tick_atom::value); },
           [this](caf::error& e) {
             spdlog::info("store: membership_refused why=\"{}\"", text_of(e));
+            report_rejected_change(*this, e);
             again();
           });
 }

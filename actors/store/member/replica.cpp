@@ -1,9 +1,13 @@
 #include "actors/store/member/replica.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
+
+constexpr const char* damaged_replica_fix =
+    "Check this node's disk. If its data is damaged, remove the node and join it again, or restore a backup.";
 
 caf::error store_stopped(errc code) { return make_error(code, "the store stopped"); }
 
@@ -23,9 +27,23 @@ command_response replica::response() const {
 
 bool replica::step(raft::server_id from, const raft::message& message) {
   const auto ok = fsm_->step(from, message);
-  if (ok || ok.error() != raft::step_errc::diverged) return true;
-  fail("step", "a peer would overwrite a committed entry");
-  return false;
+  if (ok) return true;
+  if (ok.error() == raft::step_errc::diverged) {
+    fail("step", "a peer would overwrite a committed entry");
+    return false;
+  }
+  health::reporter(*self_).record({"PeerMessageInvalid", subject(),
+                                   fmt::format("member {} sent an invalid Raft message", from.value),
+                                   "Run 'troupe store check', and check that member's version."});
+  return true;
+}
+
+void replica::tick() {
+  if (const auto index = fsm_->take_unreadable())
+    health::reporter(*self_).record({"RaftLogUnreadable", subject(),
+                                     fmt::format("cannot read the log from entry {}", index.value),
+                                     damaged_replica_fix});
+  fsm_->tick();
 }
 
 void replica::wake() {
@@ -48,6 +66,8 @@ bool replica::end_request() {
 void replica::fail(std::string_view operation, std::string_view reason) {
   if (stopped_) return;
   spdlog::critical("store: shard_failed member={} doing={} why=\"{}\"", fsm_->id().value, operation, reason);
+  health::reporter(*self_).record(
+      {"ReplicaFailed", subject(), fmt::format("{}: {}", operation, reason), damaged_replica_fix});
   stop_(make_error(errc::storage_failed, std::string(reason)));
 }
 

@@ -44,6 +44,11 @@ public:
   /// Passes a peer's message to Raft. Returns false if that stopped the shard.
   bool step(raft::server_id from, const raft::message& message);
 
+  /// Advances Raft's clock, and reports a log entry that Raft could not read.
+  void tick();
+  /// Names the shard in health problems.
+  [[nodiscard]] std::string subject() const { return "store/" + std::to_string(files_->shard); }
+
   /// Schedules a turn behind the messages in the mailbox, so that they share it.
   void wake();
   void begin_turn() { turn_scheduled_ = false; }

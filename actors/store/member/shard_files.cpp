@@ -51,10 +51,17 @@ log_result open_log_database(const store_config& c) {
   return storage::log::open(std::move(*opened));
 }
 
+engine::result<void> remove_from_replica(const store_config& c, std::string_view name) {
+  if (const auto removed = net::owned::directory(c.path).remove(name); !removed)
+    return engine::failure(
+        engine::error{engine::errc::io, fmt::format("delete {}/{}: {}", c.path, name, removed.error())});
+  return {};
+}
+
 /// Up to layout 1 the log was a database. It stays until the directory is declared to have the new layout, so that a
 /// crash on the way costs nothing.
 engine::result<void> copy_old_log(const store_config& c) {
-  (void)net::owned::directory(c.path).remove("journal");
+  if (auto ok = remove_from_replica(c, "journal"); !ok) return ok;
   auto from = open_log_database(c);
   if (!from) return tl::unexpected(from.error());
   if ((*from)->fresh()) return engine::failure(engine::error{engine::errc::damaged, c.path + "/log is empty"});
@@ -133,10 +140,11 @@ engine::result<void> io_error(std::string_view doing, const std::error_code& e) 
   return engine::failure(engine::error{engine::errc::io, fmt::format("{}: {}", doing, e.message())});
 }
 
-void drop_incoming(const store_config& c) {
-  std::error_code ignored;
-  fs::remove(incoming_mark(c), ignored);
-  for (auto* name : {"state.incoming", "state.old"}) (void)net::owned::directory(c.path).remove(name);
+/// A leftover would be merged into the next snapshot.
+engine::result<void> drop_incoming(const store_config& c) {
+  for (const auto* name : {"state.incoming.complete", "state.incoming", "state.old"})
+    if (auto ok = remove_from_replica(c, name); !ok) return ok;
+  return {};
 }
 
 /// Renames so that at every instant a restart finds either state.
@@ -144,25 +152,23 @@ engine::result<void> swap_directories(const store_config& c) {
   std::error_code error;
   auto state = c.path + "/state", old = c.path + "/state.old";
   if (fs::exists(incoming_path(c))) {
-    if (auto removed = net::owned::directory(c.path).remove("state.old"); !removed)
-      return engine::failure(engine::error{engine::errc::io, "install the received state: " + removed.error()});
+    if (auto ok = remove_from_replica(c, "state.old"); !ok) return ok;
     if (fs::exists(state)) fs::rename(state, old, error);
     if (!error) fs::rename(incoming_path(c), state, error);
     if (error) return io_error("install the received state", error);
     if (auto ok = engine::sync_directory(c.path); !ok) return ok;
   }
-  drop_incoming(c);
-  return {};
+  return drop_incoming(c);
 }
 
 /// A crash may have come between the end of a transfer and its installation. The log tells whether it was to be
 /// installed: then it begins behind it.
 engine::result<void> settle_incoming(const store_config& c, const raft::log_reader& log) {
   std::ifstream mark(incoming_mark(c));
+  if (!mark && errno != ENOENT) return io_error("read " + incoming_mark(c), {errno, std::generic_category()});
   std::uint64_t index = 0;
   if (mark >> index && index > 0 && log.snapshot().index.value == index) return swap_directories(c);
-  drop_incoming(c);
-  return {};
+  return drop_incoming(c);
 }
 
 } // namespace
@@ -194,7 +200,7 @@ engine::result<std::shared_ptr<engine::engine>> shard_files::make_incoming(const
   incoming.reset();
   auto options = state_options(c);
   if (kept(c)) {
-    drop_incoming(c);
+    if (auto ok = drop_incoming(c); !ok) return tl::unexpected(ok.error());
     options.path = incoming_path(c);
   } else {
     options.path += fmt::format("-{}", ++made_);
@@ -278,7 +284,7 @@ engine::result<std::shared_ptr<shard_files>> open_shard(const store_config& c) {
   if (auto ok = check_fit(*files); !ok) return tl::unexpected(ok.error());
   if (keeps) {
     if (auto ok = files->directory->complete(); !ok) return tl::unexpected(ok.error());
-    (void)net::owned::directory(c.path).remove("log");
+    if (auto ok = remove_from_replica(c, "log"); !ok) return tl::unexpected(ok.error());
   }
   return files;
 }

@@ -1,6 +1,7 @@
 #include "actors/store/member/snapshots.hpp"
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/member/snapshot_stream.hpp"
 #include <caf/actor_cast.hpp>
@@ -14,7 +15,8 @@ void snapshot_transfer::send(raft::server_id to) {
   const auto peer = peers_.find(to.value);
   const auto meta = fsm.describe({member_.kv().applied_index()});
   auto view = member_.kv().snapshot();
-  if (peer == peers_.end() || !meta || !view) return fsm.snapshot_sent(to, raft::snapshot_outcome::failed);
+  if (!view) return member_.fail("snapshot", view.error().text());
+  if (peer == peers_.end() || !meta) return fsm.snapshot_sent(to, raft::snapshot_outcome::failed);
   spdlog::info("store: snapshot_begun to={} index={}", to.value, meta->index.value);
   auto* self = member_.self();
   const auto& files = member_.files();
@@ -36,6 +38,11 @@ void snapshot_transfer::sent(const snapshot_sent& done) {
   if (member_.stopped()) return;
   if (done.error.empty()) spdlog::info("store: snapshot_sent to={}", done.to.value);
   else spdlog::warn("store: snapshot_failed to={} why=\"{}\"", done.to.value, done.error);
+  if (!done.error.empty() && peers_.contains(done.to.value))
+    health::reporter(*member_.self())
+        .record({"SnapshotFailed", member_.subject(),
+                 fmt::format("cannot send a snapshot to member {}: {}", done.to.value, done.error),
+                 "The leader retries. Check that member's disk and network."});
   const auto outcome = done.error.empty() ? raft::snapshot_outcome::sent : raft::snapshot_outcome::failed;
   member_.fsm().snapshot_sent(done.to, outcome);
   member_.wake();
@@ -62,6 +69,9 @@ void snapshot_transfer::received(const snapshot_received& done) {
   last_stream_ = done.stream;
   if (!done.error.empty()) {
     spdlog::warn("store: snapshot_refused from={} why=\"{}\"", done.from.value, done.error);
+    health::reporter(*member_.self())
+        .record({"SnapshotFailed", member_.subject(), "cannot store the leader's snapshot: " + done.error,
+                 "Check this node's disk and its free space."});
     return;
   }
   if (!member_.step(done.from, raft::install_snapshot{done.term, done.meta})) return;

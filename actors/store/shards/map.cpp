@@ -1,5 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -69,7 +70,11 @@ bool shards_state::take(const store::mvcc::range_response& found) {
   auto stored = stored_map_in(found);
   // Keep the previous map: a default one would direct writes to the wrong shard.
   if (!stored) {
-    spdlog::critical("shards: map_refused error=\"{}\"", stored.error());
+    health::reporter(*self).raise(
+        {"ShardMapUnreadable",
+         {},
+         stored.error(),
+         "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
     return false;
   }
   accept(std::move(stored->map), revision);
@@ -77,6 +82,7 @@ bool shards_state::take(const store::mvcc::range_response& found) {
 }
 
 void shards_state::accept(shard_map fresh, store::mvcc::revision revision) {
+  health::reporter(*self).clear("ShardMapUnreadable");
   map_revision = revision;
   map = share(std::move(fresh));
   for (auto& s : subscribers) actors::notify(s, changed_atom::value, map);

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -19,6 +20,7 @@ using kind = cluster::shard_step::kind;
 
 void mover_state::map_told(const shared<shard_map>& m) {
   members.follow(*m);
+  if (map && m->moves != map->moves) health::reporter(*self).clear_all("ShardMoveStalled");
   if (busy) {
     told = m;
     return;
@@ -32,7 +34,13 @@ void mover_state::map_told(const shared<shard_map>& m) {
 void mover_state::again() {
   if (told) map = std::exchange(told, {});
   busy = map && cluster::unfinished(*map);
-  if (busy) self->delayed_send(self, config.interval, tick_atom::value);
+  if (!busy) return health::reporter(*self).clear_all("ShardMoveStalled");
+  health::reporter(*self).raise({"ShardMoveStalled",
+                                 {},
+                                 "a new shard or a move between shards has made no progress for five minutes",
+                                 "Run 'troupe store shards', and start the hosts of any shard without a leader."},
+                                std::chrono::seconds(300));
+  self->delayed_send(self, config.interval, tick_atom::value);
 }
 
 void mover_state::look() { start_task(handle_failures(load_map())); }
@@ -138,6 +146,7 @@ task<> mover_state::write_map(const shared<shard_map>& next) {
   const auto txn = share(map_update(*next, map_revision));
   const auto done = co_await self->request(shard_0, config.timeout, write_atom::value, txn);
   if (!done->succeeded) throw map_conflict();
+  if (next->moves != map->moves) health::reporter(*self).clear_all("ShardMoveStalled");
   map = next;
   map_revision = done->header_revision;
 }
