@@ -6,6 +6,7 @@
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/documents/words.hpp"
+#include "tools/inspect/problems.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/data_directory.hpp"
@@ -155,10 +156,13 @@ int run_status(const std::string& data_dir, const std::string& format) {
   auto folder = folder_of(data_dir);
   auto pid = running_in(folder);
   auto removed = noted_removal(folder);
+  const auto health = pid ? inspect::local_health(folder) : policies::inspection::health_report();
   if (is_document(format)) {
     json::object document{{"dataDir", folder}, {"running", pid.has_value()}};
     if (pid) document["pid"] = *pid;
     if (auto config = load_instance(folder)) document["node"] = describe(*config);
+    if (health.checked > 0) document["problems"] = policies::inspection::problem_documents(health.problems);
+    if (!health.unchecked.empty()) document["problemsError"] = health.unchecked.begin()->second;
     if (removed) {
       document["removed"] = true;
       document["removalNoted"] = *removed;
@@ -167,6 +171,7 @@ int run_status(const std::string& data_dir, const std::string& format) {
   } else if (pid) {
     fmt::print("running in {} (process {})\n", folder, *pid);
     if (const auto config = load_instance(folder)) fmt::print("{}", placement_lines(*config));
+    fmt::print("{}", health_text(health));
   } else {
     fmt::print("not running in {}\n", folder);
   }
@@ -232,7 +237,7 @@ Examples:
   # Delete a test cluster quickly
   troupe down --data-dir /var/lib/troupe-test --purge --force)");
 
-  auto* status = program.add_subcommand("status", "Show whether the node on this machine is running");
+  auto* status = program.add_subcommand("status", "Show whether the node on this machine is running, and its problems");
   declare_node_selection(*status, *flags);
   status->footer("The exit status is 0 if the node is running and 1 if it is not.\n\nExamples:\n  troupe status\n"
                  "  troupe status --data-dir /var/lib/troupe-test -o json");
