@@ -32,9 +32,16 @@ void admission_view::apply(const informer::update& update) {
       newer.push_back(std::move(have));
   informer::apply_changes(table, update);
   for (auto& object : newer) table.put(std::move(object));
+  // An informer that lists again does not report an object that was created and deleted in between.
+  std::erase_if(read_directly_[update.type], [&](const api::object_key& key) {
+    if (const auto have = table.find(key); have && have->revision() > update.revision) return false;
+    if (update.all && !update.all->find(key)) table.erase(key);
+    return true;
+  });
 }
 
 void admission_view::put(const api::group_resource& type, api::object_ptr object) {
+  read_directly_[type].insert(object->key());
   tables_[type].put(std::move(object));
 }
 

@@ -3,6 +3,7 @@
 #include "policies/api/object_table.hpp"
 #include "policies/apiserver/interface/admission_attributes.hpp"
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ public:
 
 private:
   std::map<api::group_resource, api::object_table> tables_;
+  std::map<api::group_resource, std::set<api::object_key>> read_directly_; ///< Until the informer has passed them.
   bool has_quotas_ = false, has_limit_ranges_ = false;
 };
 
