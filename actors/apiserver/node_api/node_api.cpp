@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include "policies/framework/grants.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -19,6 +20,7 @@ using policies::cluster::cache_view;
 using policies::cluster::component;
 using policies::cluster::component_set;
 
+constexpr std::chrono::seconds restart_delay{1};
 constexpr component_set elected{component::scheduler, component::controller_manager, component::cloud_controller};
 constexpr component_set kubelet_clients{component::controller_manager, component::metrics};
 
@@ -41,6 +43,7 @@ struct node_api_state {
   void grant(component_set components);
   void offer_caches();
   void on_down(const caf::actor_addr& actor);
+  void restart();
   void offer_types();
   void offer_presences();
   void nodes_changed(const informer::update& update);
@@ -65,6 +68,7 @@ struct node_api_state {
   std::map<std::string, caf::strong_actor_ptr> kubelets; ///< The provider of each relayed kubelet role, or null
   bool knows_types = false;                              ///< `types` includes the custom resources.
   bool follows_types = false, follows_nodes = false, follows_members = false;
+  bool withdrawn = false; ///< This host has lost the quorum, and offers neither the API nor caches.
 };
 
 void node_api_state::assign(component_set components) {
@@ -76,7 +80,7 @@ void node_api_state::assign(component_set components) {
 
 void node_api_state::grant(component_set components) {
   const auto before = granted->exchange(components);
-  if (!offered.contains("apiserver"))
+  if (!withdrawn && !offered.contains("apiserver"))
     replace("apiserver",
             caf::actor_cast<caf::actor>(self->spawn(api_proxy, node, granted_components(granted), config, directory)));
   offer_caches();
@@ -95,14 +99,24 @@ void node_api_state::grant(component_set components) {
 
 /// A proxy stops if it or its cache throws. Without a new one, the node would keep its last state until it reconnects.
 void node_api_state::on_down(const caf::actor_addr& actor) {
-  constexpr std::chrono::seconds restart_delay{1};
   const auto found = std::ranges::find_if(offered, [&](const auto& each) { return each.second.address() == actor; });
   if (found == offered.end()) return;
   replace(std::string(found->first), nullptr);
   self->delayed_send(self, restart_delay, restart_atom::value);
 }
 
+/// Without a quorum, the offers are withdrawn, so that the node switches to another control-plane host.
+void node_api_state::restart() {
+  withdrawn = store::has_lost_quorum(self->system());
+  if (!withdrawn) return grant(granted->load());
+  replace("apiserver", nullptr);
+  for (const auto& role : std::exchange(cache_roles, {}))
+    replace(role, nullptr);
+  self->delayed_send(self, restart_delay, restart_atom::value);
+}
+
 void node_api_state::offer_caches() {
+  if (withdrawn) return;
   auto obsolete = std::exchange(cache_roles, {});
   auto grants = policies::cluster::cache_grants(granted->load(), *types);
   // The node uses one view of a type. It may switch to a narrower one before the wider one is revoked.
@@ -201,7 +215,7 @@ caf::behavior node_api(node_api_state::self_pointer self, const directory::direc
   });
   return {
       [&s](changed_atom, const std::string& components) { s.assign(policies::cluster::known_components(components)); },
-      [&s](restart_atom) { s.grant(s.granted->load()); },
+      [&s](restart_atom) { s.restart(); },
       [&s](tick_atom, std::uint64_t change) {
         if (change == s.changes) s.grant(s.assigned);
       },

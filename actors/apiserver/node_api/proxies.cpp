@@ -6,6 +6,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/annotator.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include "policies/framework/grants.hpp"
 #include "policies/framework/tunable.hpp"
 #include <caf/actor_cast.hpp>
@@ -85,7 +86,9 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
 
 void api_proxy_state::finish(answer& promise, shared<reply> r) {
   --under_way;
+  const bool is_cut_off = r->code >= 500 && store::has_lost_quorum(self->system());
   promise.deliver(std::move(r));
+  if (is_cut_off) self->quit(); // The node API then withdraws its offers.
 }
 
 void api_proxy_state::find_api(const shared<call>& c, answer promise) {

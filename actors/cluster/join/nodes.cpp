@@ -112,6 +112,7 @@ void registrar_state::nodes_changed(const informer::update& update) {
   if (update.replace) return;
   for (auto& c : update.changes) {
     if (c.after || !c.before) continue;
+    if (update.all && update.all->find(c.before->key())) continue; // It has rejoined while this host was behind.
     auto j = std::make_shared<job>();
     auto node = std::string(c.before->name());
     j->done = [this, node](const answer& a) {

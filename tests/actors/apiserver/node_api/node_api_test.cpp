@@ -1,5 +1,7 @@
+#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/node/kubelet.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
 
 namespace troupe::actors::node_api {
@@ -154,6 +156,24 @@ TEST_F(node_api_test, a_failed_cache_is_replaced) {
   put(pods, "a", "x", on("n1"));
   kill(caf::actor_cast<caf::actor>(cache_of(open("n1"), "pods")));
   pass(1100ms);
+  EXPECT_EQ(names(cache_of(*offered, "pods")), list{"a/x"});
+}
+
+TEST_F(node_api_test, a_host_without_a_quorum_withdraws_its_offers_and_the_node_keeps_its_pods) {
+  start();
+  put(pods, "a", "x", on("n1"));
+  worker node(*this, pods);
+  node.connect(open("n1"));
+  const health::reporter member(*self.ptr());
+  member.raise(store::quorum_problem(0));
+  actors::notify(caf::actor_cast<caf::actor>(offered->at("apiserver")), call_atom::value,
+                 apiserver::get(apiserver::node("n1"), {"", "v1", "pods"}, {"a", "x"}));
+  pass(9s);
+  EXPECT_TRUE(offered->empty());
+  EXPECT_EQ(node.names(), list{"a/x"});
+  member.clear_all("QuorumLost");
+  pass(2s);
+  EXPECT_TRUE(offered->contains("apiserver"));
   EXPECT_EQ(names(cache_of(*offered, "pods")), list{"a/x"});
 }
 
