@@ -24,7 +24,7 @@ struct worker_parts {
 
   provider_client::means provider_means() {
     return {[this](auto call, auto then) { remote.send(std::move(call), std::move(then)); },
-            [this] { return env.now(); }};
+            [this] { return env.now(); }, health::reporter(*env.self())};
   }
 
   [[nodiscard]] api::json::object describe() const {

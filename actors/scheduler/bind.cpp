@@ -8,12 +8,6 @@ namespace troupe::actors::scheduler {
 
 namespace scheduling = policies::scheduling;
 
-namespace {
-
-void ignore(const apiserver::reply*) {} // What failed is tried again with the pod's next attempt.
-
-} // namespace
-
 void scheduler_state::write(shared<apiserver::call> call, done_function done) {
   ++writes;
   const auto finish = [this, timer = apiserver::call_timer(call->what),
@@ -27,6 +21,20 @@ void scheduler_state::write(shared<apiserver::call> call, done_function done) {
   self->request(api, config.call_timeout, call_atom::value, std::move(call))
       .then([finish](const shared<apiserver::reply>& reply) { finish(&*reply); },
             [finish](caf::error&) { finish(nullptr); });
+}
+
+void scheduler_state::write_for(const scheduling::pod_ptr& pod, const shared<apiserver::call>& call) {
+  write(call, [this, pod, call](const apiserver::reply* reply) {
+    // After 404 or 409 the object has changed, which the informer is about to show.
+    if (reply && (reply->ok() || reply->code == 404 || reply->code == 409)) return;
+    const auto waiting = queue.find(pod->key);
+    if (!waiting || waiting->uid != pod->uid || assumed.contains(pod->key)) return;
+    events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling",
+                   fmt::format("cannot {} {} {}/{}: {}", call->what == apiserver::verb::remove ? "delete" : "update",
+                               call->resource, call->ns, call->name,
+                               reply ? reply->message() : "timed out waiting for the API server"));
+    queue.failed(pod->key, self->clock().now());
+  });
 }
 
 void scheduler_state::place(const scheduling::pod_ptr& pod) {
@@ -102,20 +110,18 @@ void scheduler_state::refuse(const scheduling::pod_ptr& pod, scheduling::diagnos
 void scheduler_state::evict(const scheduling::pod_ptr& pod, const scheduling::preemption_result& result) {
   for (auto& victim : result.victims) {
     if (victim->deleting || assumed.contains(victim->key)) continue;
-    write(
-        apiserver::strategic_patch(identity(), pods_path, victim->key, scheduling::victim_patch(env->now()), "status"),
-        ignore);
-    write(apiserver::remove(identity(), pods_path, victim->key,
-                            {{"preconditions", api::json::object{{"uid", victim->uid}}}}),
-          ignore);
+    write_for(pod, apiserver::strategic_patch(identity(), pods_path, victim->key, scheduling::victim_patch(env->now()),
+                                              "status"));
+    write_for(pod, apiserver::remove(identity(), pods_path, victim->key,
+                                     {{"preconditions", api::json::object{{"uid", victim->uid}}}}));
     events::record(recorder, identity(), config.scheduler_name, "", *victim->object, false, "Preempted",
                    fmt::format("Preempted by pod {} on node {}", pod->uid, result.node));
   }
   for (auto& other : all.outranked_on(result.node, pod->priority)) {
     all.withdraw(other->key);
-    write(apiserver::strategic_patch(identity(), pods_path, other->key,
-                                     {{"status", api::json::object{{"nominatedNodeName", nullptr}}}}, "status"),
-          ignore);
+    write_for(pod,
+              apiserver::strategic_patch(identity(), pods_path, other->key,
+                                         {{"status", api::json::object{{"nominatedNodeName", nullptr}}}}, "status"));
   }
   all.nominate(pod, result.node);
 }
@@ -126,7 +132,7 @@ void scheduler_state::report(const scheduling::pod_ptr& pod, const scheduling::r
   events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling", why.message);
   auto patch = scheduling::condition_patch(*pod->object, why, env->now());
   if (!patch || !api) return;
-  write(apiserver::strategic_patch(identity(), pods_path, pod->key, *patch, "status"), ignore);
+  write_for(pod, apiserver::strategic_patch(identity(), pods_path, pod->key, *patch, "status"));
 }
 
 } // namespace troupe::actors::scheduler

@@ -151,9 +151,7 @@ void scheduler_state::deallocate_claims(const scheduling::pod_ptr& pod, const sc
   for (auto& claim : scheduling::claims_to_deallocate(*pod, all, why)) {
     api::json::object body(claim->body(), api::json::storage_ptr());
     resourcev1::resource_claim_editor(body).set_status({});
-    // What fails is tried again with the pod's next attempt.
-    write(apiserver::update(identity(), resource_claims_path, std::move(body), "status"),
-          [](const apiserver::reply*) {});
+    write_for(pod, apiserver::update(identity(), resource_claims_path, std::move(body), "status"));
   }
 }
 

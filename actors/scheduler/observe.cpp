@@ -174,6 +174,7 @@ void scheduler_state::node_seen(const api::object_ptr& object) {
 }
 
 void scheduler_state::namespaces_changed(const informer::update& u) {
+  namespaces_known = true;
   for (auto& c : u.changes) {
     if (c.after)
       all.put_namespace(c.after);

@@ -61,6 +61,8 @@ struct scheduler_state {
   void bound(const policies::scheduling::pod_ptr& pod, const std::string& node, const apiserver::reply* reply);
   /// Sends a call; `done` gets the answer, or null if there was none in time.
   void write(shared<apiserver::call> call, done_function done);
+  /// Sends a write on behalf of an unschedulable pod. If it fails, records an Event and retries the pod.
+  void write_for(const policies::scheduling::pod_ptr& pod, const shared<apiserver::call>& call);
 
   // Pods that get their volumes with their node (claims.cpp).
   void reserve(const policies::scheduling::pod_ptr& pod, const std::string& node);
@@ -122,7 +124,10 @@ struct scheduler_state {
   std::size_t writes = 0;
   scheduler_meter meter;
   bool pods_known = false, nodes_known = false, budgets_known = false; ///< nothing is placed before all are
-  [[nodiscard]] bool synced() const noexcept { return pods_known && nodes_known && budgets_known && backlog.empty(); }
+  bool namespaces_known = false; ///< Without their labels, a namespaceSelector would match the wrong pods.
+  [[nodiscard]] bool synced() const noexcept {
+    return pods_known && nodes_known && budgets_known && namespaces_known && backlog.empty();
+  }
   bool run_sent = false;
   std::uint64_t timer = 0; ///< of the newest timer; older ones do nothing
   std::optional<policies::queueing::instant> timer_due;

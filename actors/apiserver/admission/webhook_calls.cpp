@@ -1,5 +1,6 @@
 #include "actors/apiserver/admission/webhook_calls.hpp"
 #include "actors/apiserver/interface/injected_faults.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
 #include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
@@ -49,6 +50,11 @@ webhooks::subject subject_of(const operation& op, const admission_input& input) 
           c.name.empty() && input.object ? std::string(input.object->name()) : c.name};
 }
 
+bool failed_open(const webhooks::verdict& verdict) {
+  return std::ranges::any_of(verdict.notes.annotations,
+                             [](auto& each) { return each.first.starts_with("failed-open."); });
+}
+
 void take_notes(operation& op, api::notes& notes) {
   op.notes.warnings.insert(op.notes.warnings.end(), notes.warnings.begin(), notes.warnings.end());
   op.notes.annotations.merge(notes.annotations);
@@ -93,7 +99,17 @@ void dynamic_admission::call_webhook(const operation_ptr& op, const webhooks::we
     if (delay == review->timeout())
       return then(review->judge(tl::unexpected<std::string>("context deadline exceeded")));
     remote_.send(outbound::review(review->destination(), review->request(), review->timeout()),
-                 [=](const outbound::answer& got) { then(review->judge(got.success())); });
+                 [=, this](const outbound::answer& got) {
+                   const auto response = got.success();
+                   auto verdict = review->judge(response);
+                   if (failed_open(verdict))
+                     health::reporter(*env_.self())
+                         .record({"WebhookSkipped", std::string(hook->name()),
+                                  "a request was admitted without this webhook: " +
+                                      (response ? "its response is invalid" : response.error()),
+                                  "Repair the webhook, or set its failurePolicy to Fail."});
+                   then(std::move(verdict));
+                 });
   };
   delay.count() == 0 ? send() : env_.after(caf::timespan{delay}, send);
 }
@@ -205,10 +221,19 @@ void dynamic_admission::call_validating(const operation_ptr& op, const admission
 }
 
 void dynamic_admission::admit(const operation_ptr& op, const admission_input& input, const on_object& then) {
-  call_mutating(op, input, {}, [=, this](const object_handle& object) {
-    auto now = input;
-    now.object = object;
-    call_validating(op, now, [=] { then(object); });
+  const auto call_all = [=, this] {
+    call_mutating(op, input, {}, [=, this](const object_handle& object) {
+      auto now = input;
+      now.object = object;
+      call_validating(op, now, [=] { then(object); });
+    });
+  };
+  const api::object_key ns{"", op->ns()};
+  if (ns.name.empty() || view_.find(namespaces_type, ns)) return call_all();
+  // The informer lags, and a namespaceSelector needs the labels.
+  reader_.fetch(op, namespaces_type, ns, -1, [call_all, this](const object_handle& found) {
+    if (found) view_.put(namespaces_type, found);
+    call_all();
   });
 }
 

@@ -21,7 +21,7 @@ public:
   using on_object = object_reader::on_object;
 
   dynamic_admission(worker_env& env, cache_client& caches, remote_client& remote, object_reader& reader,
-                    const authorizer& access, const admission_view& view)
+                    const authorizer& access, admission_view& view)
       : env_(env), caches_(caches), remote_(remote), reader_(reader), authorizer_(access), view_(view) {}
 
   void apply(const informer::update& update) { admitters_.apply(update); }
@@ -65,7 +65,7 @@ private:
   remote_client& remote_;
   object_reader& reader_;
   const authorizer& authorizer_;
-  const admission_view& view_;
+  admission_view& view_;
   admitter_view admitters_;
 };
 

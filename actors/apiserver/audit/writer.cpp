@@ -1,6 +1,7 @@
 #include "actors/apiserver/audit/writer.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/owned/directory.hpp"
 #include <caf/actor_cast.hpp>
 #include <cerrno>
@@ -45,7 +46,7 @@ tl::expected<void, std::string> log_file::open() {
   std::error_code error;
   // Whatever is in the folder, nobody else finds the log in a new one.
   if (!folder.empty() && !fs::exists(folder, error) && fs::create_directories(folder, error))
-    (void)net::owned::directory(folder).set_mode(0700);
+    if (!net::owned::directory(folder).set_mode(0700)) spdlog::warn("audit: cannot_restrict path={}", folder.string());
   fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (fd_ < 0) return failure("open", path_);
   struct stat found{};
@@ -89,13 +90,16 @@ void log_file::remove_outdated(api::time_point now) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
     there.push_back(at->path().filename().string());
+  if (error) spdlog::warn("audit: cannot_list path={} error=\"{}\"", folder.string(), error.message());
   for (auto& name : policies::audit::outdated(fs::path(path_).filename().string(), there, keep_, now))
-    fs::remove(folder / name, error);
+    if (fs::remove(folder / name, error); error)
+      spdlog::warn("audit: cannot_delete file={} error=\"{}\"", name, error.message());
 }
 
 void writer_state::write() {
   std::string error, lines;
   std::uint64_t together = 0;
+  const auto written_before = written;
   auto flush = [&] {
     if (together == 0) return;
     auto ok = to->write(lines, from->now());
@@ -114,9 +118,17 @@ void writer_state::write() {
   flush();
   auto lost = from->lost();
   auto now = from->now();
+  const health::reporter problems(*self);
+  if (!error.empty())
+    problems.raise({"AuditLogUnwritable", "audit log", "audit events are lost: " + error,
+                    "Free disk space, or correct --audit-log-path and its permissions."});
+  else if (written > written_before)
+    problems.clear_all("AuditLogUnwritable");
   if (lost == told || now - told_at < silence) return;
   spdlog::error("audit: events_lost count={} why=\"{}\"", lost - told,
                 error.empty() ? "events arrived faster than they could be written" : error);
+  problems.record({"AuditEventsLost", "audit log", fmt::format("{} audit events were not written", lost),
+                   "Check the disk of the audit log, or log fewer requests with --audit-policy-file."});
   told = lost;
   told_at = now;
 }

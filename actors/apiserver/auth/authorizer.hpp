@@ -23,6 +23,7 @@ public:
   void apply(const informer::update& update) {
     access_view::takes(update.type) ? rbac_.apply(update) : references_.apply(update);
   }
+  [[nodiscard]] bool has_rules() const { return rbac_.complete(); }
   [[nodiscard]] bool ready() const { return references_.complete() && rbac_.complete(); }
   [[nodiscard]] authorization::authorization_view rules() const { return {&rbac_.roles, &references_.graph}; }
 

@@ -41,8 +41,13 @@ void provider_client::read_keys(const authentication::issuer& of, std::function<
   known.waiting.push_back(std::move(then));
   if (known.waiting.size() > 1) return;
   // The keys that there are go on to count while the provider is away.
-  auto take = [this, &known](const api::json::value& set) {
-    if (api::array_at(set, {"keys"})) known.keys = net::certificates::published_keys(set);
+  auto take = [this, &known, &of](const api::json::value& set) {
+    if (api::array_at(set, {"keys"}))
+      known.keys = net::certificates::published_keys(set);
+    else
+      with_.problems.record(
+          {"OIDCKeysUnavailable", std::string(of.url()), "cannot read the issuer's signing keys",
+           "Check that this node can reach the issuer, and that it serves a valid discovery document and key set."});
     known.asked = with_.now();
     for (auto& each : std::exchange(known.waiting, {}))
       each();
@@ -117,6 +122,10 @@ void provider_client::review(const authentication::review_webhook& webhook, std:
     const auto said = document_in(got);
     const bool consent = api::bool_at(said, {"status", "allowed"}) || api::bool_at(said, {"status", "authenticated"});
     if (auto ok = got.success(); !ok) spdlog::warn("apiserver: review_failed error=\"{}\"", ok.error());
+    if (said.is_null())
+      with_.problems.record({"AuthWebhookFailed", webhook.to.text(),
+                             "a request was denied because the webhook sent no valid response",
+                             "Check that the webhook runs and that this node can reach it."});
     entry.answer = got;
     entry.until = with_.now() + (said.is_null() ? api::duration()
                                  : consent      ? webhook.keep_consent

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/outbound/messages.hpp"
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/certificates/published_keys.hpp"
 #include "policies/apiserver/authentication/providers.hpp"
 #include "policies/apiserver/authorization/attributes.hpp"
@@ -16,6 +17,7 @@ public:
   struct means {
     std::function<void(outbound::call, on_answer)> send;
     std::function<api::time_point()> now;
+    health::reporter problems;
   };
   provider_client() = default;
   /// `whom` may be null.

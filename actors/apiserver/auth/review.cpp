@@ -106,6 +106,9 @@ void review_handler::review(const operation_ptr& op) {
                                        "the request"));
     api::set_at(body, {"metadata", "namespace"}, api::json::value(op->what->ns));
   }
+  // Clients cache a denial.
+  if (!authorizer_.has_rules())
+    return op->fail(api::service_unavailable("RBAC rules are not loaded yet; retry in a moment"));
   if (kind != "SelfSubjectRulesReview") return review_access(op, body);
   auto status = review_rules(sender, body, authorizer_.rules());
   status ? conclude_review(op, std::move(body), std::move(*status)) : op->fail(status.error());

@@ -1,5 +1,7 @@
 #include "actors/apiserver/auth/token_validator.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/api/legacy_token.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/base64.hpp"
@@ -33,11 +35,20 @@ void token_validator::record_use(const api::object& secret) {
       {"metadata", {{"labels", {{policies::controllers::last_used_label, today}}}, {"uid", secret.uid()}}}};
   auto who = component("system:apiserver");
   who.groups.emplace_back("system:masters");
+  const auto report = [this, subject = "secrets/" + secret.key().text()](std::string_view error) {
+    health::reporter(*env_.self())
+        .record({"TokenUseNotRecorded", subject, "cannot label the token as used: " + std::string(error),
+                 "Allow updates of this Secret. A token that appears unused is eventually invalidated."});
+  };
   auto self = caf::actor_cast<apiserver_actor>(env_.self());
   env_.self()
       ->request(self, env_.config().store_timeout, call_atom::value,
                 merge_patch(who, {"", "v1", "secrets"}, secret.key(), patch))
-      .then([](const shared<reply>&) {}, [](caf::error&) {});
+      .then(
+          [report](const shared<reply>& response) {
+            if (!response->ok() && response->code != 404) report(response->message());
+          },
+          [report](caf::error& error) { report(text_of(error)); });
 }
 
 void token_validator::validate_bound_object(const token_identity& token, const on_state& then) {

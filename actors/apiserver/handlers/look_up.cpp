@@ -38,7 +38,9 @@ void write_pipeline::follow_references(const std::shared_ptr<search>& s) {
 void write_pipeline::on_reference_read(const std::shared_ptr<search>& s) {
   if (--s->open > 0) return;
   if (s->unreadable) return s->x->op->fail(s->unreadable);
-  std::erase_if(s->left, [&](auto& one) { return !one.required || s->x->found.find(one.type, one.key); });
+  // An optional reference counts as absent only if its cache has responded.
+  std::erase_if(s->left,
+                [&](auto& one) { return (!one.required && !s->unsure) || s->x->found.find(one.type, one.key); });
   if (s->left.empty()) return follow_references(s);
   if (!s->again) {
     s->again = true;

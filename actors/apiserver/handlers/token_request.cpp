@@ -106,6 +106,7 @@ task<> resource_registry::sign_token(operation_ptr op, object_handle account, ob
   const auto seconds = spec.expiration_seconds().value_or(3600);
   const auto now = env_.now();
   const auto grant = tokens.issue(*account, audiences, seconds, reference ? &claimed : nullptr, node, now);
+  if (grant.token.empty()) co_return op->fail(api::internal_error("the token could not be signed"));
   body["apiVersion"] = "authentication.k8s.io/v1";
   body["kind"] = "TokenRequest";
   api::set_at(body, {"metadata", "name"}, api::json::value(account->name()));

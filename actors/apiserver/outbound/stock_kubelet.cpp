@@ -56,13 +56,16 @@ caf::behavior stock_kubelet(stock_kubelet_state::self_pointer self, const kubele
         });
       },
       [=](stats_atom) -> caf::result<std::string> {
-        return self->state.get(to, "/stats/summary?only_cpu_and_memory=true",
-                               [to](const untyped_promise& promise, const net::http::client_response& page) {
-                                 if (page.status != 200) return promise.deliver(to.failure(page));
-                                 boost::system::error_code invalid;
-                                 promise.deliver(api::json::serialize(policies::metrics::usage_in_summary(
-                                     to.endpoint.node, api::json::parse(page.body, invalid))));
-                               });
+        return self->state.get(
+            to, "/stats/summary?only_cpu_and_memory=true",
+            [to](const untyped_promise& promise, const net::http::client_response& page) {
+              if (page.status != 200) return promise.deliver(to.failure(page));
+              boost::system::error_code invalid;
+              const auto summary = api::json::parse(page.body, invalid);
+              if (invalid)
+                return promise.deliver(make_error(errc::runtime_failed, "the kubelet's summary is not valid JSON"));
+              promise.deliver(api::json::serialize(policies::metrics::usage_in_summary(to.endpoint.node, summary)));
+            });
       },
       [=](make_atom, const std::string&, std::int64_t) -> caf::result<void> {
         return make_error(errc::invalid_argument,

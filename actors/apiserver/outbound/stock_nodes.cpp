@@ -2,13 +2,13 @@
 #include "actors/apiserver/outbound/stock_kubelet.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/loop.hpp"
 #include "policies/framework/stock_node.hpp"
 #include <caf/send.hpp>
 #include <set>
-#include <spdlog/spdlog.h>
 
 namespace troupe::actors::outbound {
 
@@ -50,7 +50,9 @@ const stock_nodes_state::tls_contexts* stock_nodes_state::credentials() {
   if (tls) return &*tls;
   auto issued = issue_kubelet_client(config);
   if (!issued) {
-    spdlog::error("stock_nodes: no_client_certificate error=\"{}\"", issued.error());
+    health::reporter(*self).record({"KubeletClientCertificateFailed", "stock kubelets",
+                                    "cannot issue the certificate for logs, exec and metrics: " + issued.error(),
+                                    "Check this node's certificates with 'troupe doctor'."});
     return nullptr;
   }
   self->delayed_send(self, kubelet_client_renewal, tick_atom::value);

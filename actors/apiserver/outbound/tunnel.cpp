@@ -4,6 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "net/http/h1_encode.hpp"
+#include "policies/text/encoding.hpp"
 
 namespace troupe::actors::outbound {
 
@@ -12,6 +13,7 @@ namespace h1 = net::http::h1;
 
 /// More bytes than these waiting for an upgraded client hold the server back.
 constexpr std::size_t client_backlog_max = 256 << 10;
+constexpr std::size_t tunnel_error_max = 4096;
 } // namespace
 
 void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
@@ -129,7 +131,7 @@ caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory
   return {
       [=](data_atom, streams::channel from, const std::string& bytes) {
         if (from == streams::channel::status)
-          self->state.complaint += bytes;
+          self->state.complaint += troupe::text::first_bytes(bytes, tunnel_error_max - self->state.complaint.size());
         else if (self->state.tls)
           self->state.received(bytes);
       },

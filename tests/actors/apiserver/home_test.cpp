@@ -50,6 +50,22 @@ TEST_F(home_test, nothing_is_created_in_a_namespace_that_is_being_deleted) {
   expect_nothing_is_created_after_the_mark();
 }
 
+TEST_F(home_test, a_webhook_selects_by_the_labels_of_a_namespace_that_the_informer_lacks) {
+  start_api();
+  const resource_path hooks{"admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"};
+  const auto hook = object(R"({"metadata":{"name":"h"},"webhooks":[{"name":"h.example.com","sideEffects":"None",
+    "admissionReviewVersions":["v1"],"clientConfig":{"service":{"namespace":"a","name":"absent"}},
+    "namespaceSelector":{"matchLabels":{"guarded":"yes"}},
+    "rules":[{"apiGroups":[""],"apiVersions":["v1"],"operations":["DELETE"],"resources":["configmaps"]}]}]})");
+  ASSERT_EQ(call(create(admin(), hooks, hook)).code, 201);
+  const auto source = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("informer/namespaces"));
+  caf::anon_send_exit(caf::actor_cast<caf::actor>(source.value_or(nullptr)), caf::exit_reason::kill);
+  put({"", "namespaces"}, "", "new", R"({"metadata":{"name":"new","labels":{"guarded":"yes"}}})");
+  put({"", "configmaps"}, "new", "c");
+  const auto response = call(remove(admin(), config_maps, {"new", "c"}));
+  EXPECT_NE(response.message().find("failed calling webhook"), std::string::npos) << response.message();
+}
+
 TEST_F(home_test, nor_is_anything_in_another_shard_than_the_namespace) {
   start_shards();
   cache_defaults.sharded = true;

@@ -5,18 +5,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_F(scheduler_test, nothing_is_placed_before_pods_nodes_and_budgets_are_known) {
+TEST_F(scheduler_test, nothing_is_placed_before_pods_nodes_budgets_and_namespaces_are_known) {
   start();
   tell("pods", {{{}, pod("web")}}, true);
   EXPECT_EQ(log.calls.size(), 0u);
   tell("nodes", {{{}, node("n1")}}, true);
   EXPECT_EQ(log.calls.size(), 0u);
   tell("poddisruptionbudgets", {}, true);
+  EXPECT_EQ(log.calls.size(), 0u);
+  tell("namespaces", {}, true);
   EXPECT_EQ(bindings(), (strings{"web->n1"}));
 }
 
 TEST_F(scheduler_test, nothing_is_placed_before_the_end_of_a_long_list) {
   start();
+  tell("namespaces", {}, true);
   tell("poddisruptionbudgets", {}, true);
   tell("nodes", {{{}, node("n1", "1")}}, true);
   informer::update list{{"", "pods"}, true, 1, {{{}, pod("new", wants("1"))}}, api::object_table()};

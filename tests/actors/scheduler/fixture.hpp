@@ -51,6 +51,7 @@ public:
   void start_empty(scheduler_config config = {}) {
     start(std::move(config));
     tell("poddisruptionbudgets", {}, true);
+    tell("namespaces", {}, true);
     tell("nodes", {}, true);
     tell("pods", {}, true);
   }

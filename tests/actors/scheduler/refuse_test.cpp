@@ -55,6 +55,16 @@ TEST_F(scheduler_test, a_pod_of_higher_priority_evicts_and_takes_the_room) {
   EXPECT_EQ(bindings(), (strings{"high->n1"}));
 }
 
+TEST_F(scheduler_test, a_failed_preemption_is_reported_and_repeated) {
+  start_empty();
+  tell("nodes", {{{}, node("n1")}});
+  log.codes = {200, 500};
+  tell("pods", {{{}, pod("low", wants("4", 1, "n1"), "low-uid")}, {{}, pod("high", wants("4", 9), "high-uid")}});
+  EXPECT_EQ(messages("FailedScheduling").at(1), "cannot delete pods default/low: refused");
+  pass(1s);
+  EXPECT_EQ(std::ranges::count(log.calls, apiserver::verb::remove, &apiserver::call::what), 2);
+}
+
 TEST_F(scheduler_test, a_disruption_budget_turns_the_eviction_to_others) {
   start_empty();
   tell("nodes", {{{}, node("n1")}, {{}, node("n2")}});

@@ -1,3 +1,4 @@
+#include "actors/framework/health/reporter.hpp"
 #include "tests/actors/apiserver/audit/lines.hpp"
 
 namespace troupe::actors::audit {
@@ -22,9 +23,15 @@ TEST_F(writer_test, a_full_disk_loses_events_and_no_more) {
   log->add(event("/lost"));
   run();
   EXPECT_EQ(log->lost(), 1U);
+  const auto ongoing = [this] {
+    return std::ranges::count(health::problems_of(sys), true, &health::listed_problem::ongoing);
+  };
+  EXPECT_EQ(ongoing(), 1);
   out->failure.clear();
   log->add(event("/written"));
   run();
+  EXPECT_EQ(ongoing(), 0);
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "AuditEventsLost");
   EXPECT_EQ(out->events().size(), 1U);
 }
 
