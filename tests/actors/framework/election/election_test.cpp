@@ -276,7 +276,8 @@ TEST_F(election_test, a_holder_that_has_not_noticed_its_successor_cannot_write) 
   EXPECT_EQ(write(), 201);
   caf::anon_send_exit(caf::actor_cast<caf::actor>(informer), caf::exit_reason::kill);
   const auto takeover = object(R"({"spec":{"holderIdentity":"n2"}})");
-  ASSERT_TRUE(call(apiserver::merge_patch(apiserver::admin(), leases, {"kube-system", "kube-scheduler"}, takeover)).ok());
+  ASSERT_TRUE(
+      call(apiserver::merge_patch(apiserver::admin(), leases, {"kube-system", "kube-scheduler"}, takeover)).ok());
   ASSERT_EQ(a.running, 1);
   EXPECT_EQ(write(), 503);
 }
