@@ -32,8 +32,10 @@ void move_stores(const std::filesystem::path& from, const std::filesystem::path&
 
 std::string set_stores_aside(const std::filesystem::path& data_dir, std::int64_t now_seconds) {
   if (stores_in(data_dir).empty()) return {};
-  const auto aside =
-      data_dir / fmt::format("replaced-{:%Y%m%dT%H%M%SZ}", fmt::gmtime(static_cast<std::time_t>(now_seconds)));
+  const auto name = fmt::format("replaced-{:%Y%m%dT%H%M%SZ}", fmt::gmtime(static_cast<std::time_t>(now_seconds)));
+  auto aside = data_dir / name;
+  for (int attempt = 2; !stores_in(aside).empty(); ++attempt)
+    aside = data_dir / fmt::format("{}-{}", name, attempt);
   move_stores(data_dir, aside);
   return aside.string();
 }

@@ -59,7 +59,8 @@ caf::behavior expiry_monitor(stateful<expiry_monitor_state>* self, const environ
               {"CertificateExpiring",
                {},
                problem.message,
-               "For the CA, run 'troupe rotate ca'. For other certificates, check why their renewal fails."});
+               "For the CA, run 'troupe rotate ca'. For other certificates, check why their renewal fails.",
+               /*warning=*/true});
         self->delayed_send(self, expiry_check_interval, tick_atom::value);
       },
   };

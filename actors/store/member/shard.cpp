@@ -49,7 +49,7 @@ shard_actor::behavior_type shard::start() {
 
 void shard::tick() {
   if (member_.stopped() || timer_.drop_duplicate()) return;
-  member_.fsm().tick();
+  member_.tick();
   report_quorum();
   maintain();
   member_.wake();

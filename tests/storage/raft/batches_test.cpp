@@ -78,9 +78,11 @@ TEST(raft_batches, a_log_that_can_not_be_read_is_tried_again_after_a_tick) {
   m.raft->persisted(b.number); // but the disk has nothing
   EXPECT_TRUE(m.raft->take().committed.empty());
   EXPECT_FALSE(m.raft->has_batch());
+  EXPECT_EQ(m.raft->take_unreadable(), log_index{1});
   m.disk.write(b);
   m.raft->tick();
   EXPECT_EQ(m.raft->take().committed.size(), 1);
+  EXPECT_FALSE(m.raft->take_unreadable());
 }
 
 TEST(raft_batches, tell_a_change_of_role_once) {

@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/membership.hpp"
 #include "actors/framework/election/election.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::cluster {
@@ -135,6 +136,23 @@ TEST_F(membership_test, changes_are_told_to_all_subscribers) {
   EXPECT_EQ(all->size(), 2u);
   pass(1min);
   EXPECT_FALSE(told()) << "nothing has changed";
+}
+
+TEST_F(membership_test, a_node_whose_record_becomes_unreadable_stays_a_member) {
+  start_store();
+  write(node(2));
+  start(node(2), false);
+  pass(50ms);
+  store::mvcc::txn_request damage;
+  damage.success.emplace_back(
+      store::mvcc::put_request{.key = policies::cluster::node_record_key(2), .value = store::mvcc::make_bytes("{")});
+  commit(std::move(damage));
+  pass(50ms);
+  EXPECT_EQ(told(), records{node(2)});
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "NodeRecordUnreadable");
+  write(node(2));
+  pass(50ms);
+  EXPECT_TRUE(health::problems_of(sys).empty());
 }
 
 TEST_F(membership_test, damaged_records_are_passed_over) {

@@ -1,5 +1,6 @@
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "tests/actors/cluster/backup/memory_archive.hpp"
 #include "tests/actors/cluster/backup/scene.hpp"
@@ -69,8 +70,10 @@ TEST_F(backup_rounds_test, a_failed_backup_deletes_nothing) {
   skip(180min);
   EXPECT_EQ(local->files, before);
   EXPECT_THAT(state(), HasSubstr("the disk is full"));
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "BackupDegraded");
   local->status = {};
   skip(6min);
+  EXPECT_TRUE(health::problems_of(sys).empty());
   EXPECT_NE(local->files, before);
   EXPECT_THAT(state(), HasSubstr(R"("error":"")"));
 }

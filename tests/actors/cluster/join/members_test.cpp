@@ -128,6 +128,16 @@ TEST_F(members_test, a_member_renews_its_certificate_and_tells_where_it_is) {
       joining::decode_renew_reply(as_node(node, "POST", "renew", joining::encode(r)).body)->certificate.empty());
 }
 
+TEST_F(members_test, a_node_with_an_unreadable_record_is_not_told_that_it_was_removed) {
+  start();
+  const auto node = joined(request(token(), "host2", key)).node;
+  store::mvcc::txn_request damage;
+  damage.success.emplace_back(store::mvcc::put_request{.key = policies::cluster::node_record_key(node.id),
+                                                       .value = store::mvcc::make_bytes("{")});
+  commit(std::move(damage));
+  EXPECT_EQ(as_node(node, "POST", "renew", joining::encode(joining::renew_request{.program = "0.1.0"})).code, 500);
+}
+
 TEST_F(members_test, only_members_renew) {
   start();
   auto node = joined(request(token(), "host2", key)).node;

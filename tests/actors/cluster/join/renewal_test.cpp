@@ -1,4 +1,5 @@
 #include "actors/cluster/join/renewal.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "tests/support/actor_fixture.hpp"
 
@@ -71,8 +72,10 @@ TEST_F(renewal_test, what_fails_is_tried_again) {
   EXPECT_EQ(asked, 1);
   skip(2min);
   EXPECT_GE(asked, 2);
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "CertificateNotRenewed");
   refuse = false;
   skip(2min);
+  EXPECT_TRUE(health::problems_of(sys).empty());
   EXPECT_EQ(used.size(), 1U);
 }
 

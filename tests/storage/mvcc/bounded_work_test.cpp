@@ -1,0 +1,125 @@
+#include "storage/mvcc/families.hpp"
+#include "tests/storage/engine/scratch.hpp"
+#include "tests/storage/mvcc/fixture.hpp"
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
+
+// These tests use RocksDB's own counters, because skipping deleted versions is work that a cursor's user cannot see.
+namespace troupe::storage::mvcc {
+namespace {
+
+struct bounded_work_test : test::state_test {
+  static constexpr std::size_t versions = 300, value_bytes = 4096;
+
+  struct work {
+    std::uint64_t bytes = 0, skipped = 0;
+  };
+
+  bounded_work_test() {
+    engine_ = engine::open_rocksdb({.path = directory.file("state"), .families = state::families(), .forgetful = true})
+                  .value();
+    reopen();
+  }
+  ~bounded_work_test() override {
+    kv.reset();
+    engine_.reset();
+  }
+
+  static work work_of(const std::function<void()>& step) {
+    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+    auto& counters = *rocksdb::get_perf_context();
+    counters.Reset();
+    step();
+    return {counters.iter_read_bytes, counters.internal_delete_skipped_count};
+  }
+
+  void update_loop() {
+    for (std::size_t i = 0; i < versions; ++i)
+      put("hot", value);
+  }
+
+  work compact_all() {
+    constexpr std::size_t step_bytes = 10 * value_bytes;
+    EXPECT_TRUE(apply(compact_request{kv->current()}).answer);
+    work total;
+    for (bool more = true; more;) {
+      const auto step = work_of([&] { more = kv->scrub(64, step_bytes).value(); });
+      EXPECT_LT(step.bytes, step_bytes + 3 * value_bytes);
+      total = {total.bytes + step.bytes, total.skipped + step.skipped};
+    }
+    return total;
+  }
+
+  [[nodiscard]] int stored_versions() const {
+    int count = 0;
+    const auto cursor = engine_->scan(kv_family, {});
+    for (cursor->seek({}); cursor->valid(); cursor->next())
+      ++count;
+    return count;
+  }
+
+  engine::test::scratch directory;
+  std::string value = std::string(value_bytes, 'v');
+};
+
+TEST_F(bounded_work_test, compaction_reads_each_version_twice) {
+  update_loop();
+  const auto done = compact_all();
+  EXPECT_GT(done.bytes, versions * value_bytes);
+  EXPECT_LT(done.bytes, 3 * versions * value_bytes);
+  EXPECT_EQ(done.skipped, 0U);
+  EXPECT_EQ(stored_versions(), 1);
+  put("other", "");
+  EXPECT_EQ(compact_all().skipped, 0U);
+}
+
+TEST_F(bounded_work_test, compaction_is_linear_for_a_key_that_is_deleted_and_recreated) {
+  for (std::size_t i = 0; i < versions; ++i) {
+    put("hot", value);
+    remove("hot");
+  }
+  put("other", "");
+  EXPECT_EQ(compact_all().skipped, 0U);
+  EXPECT_EQ(stored_versions(), 1);
+}
+
+TEST_F(bounded_work_test, compaction_finishes_a_revision_that_needs_several_steps) {
+  for (int i = 0; i < 50; ++i)
+    put("k" + std::to_string(i), value);
+  remove("k", "l");
+  compact_all();
+  EXPECT_EQ(stored_versions(), 50) << "a watch may still start at the removals";
+  put("other", "");
+  compact_all();
+  EXPECT_EQ(stored_versions(), 1);
+}
+
+TEST_F(bounded_work_test, a_list_reads_only_the_newest_of_many_versions) {
+  update_loop();
+  EXPECT_LT(work_of([&] { all(); }).bytes, 2 * value_bytes);
+  compact_all();
+  EXPECT_EQ(work_of([&] { all(); }).skipped, 0U);
+}
+
+TEST_F(bounded_work_test, a_page_ends_at_its_size_limit) {
+  for (int i = 0; i < 50; ++i)
+    put("k" + std::to_string(i), value);
+  const range_request request{
+      .keys = key_range::prefix("k"), .limit = 40, .skip_count = true, .bytes_max = 3 * value_bytes};
+  range_response page;
+  EXPECT_LT(work_of([&] { page = kv->range(request).value(); }).bytes, 5 * value_bytes);
+  EXPECT_EQ(page.kvs.size(), 3U);
+  EXPECT_TRUE(page.more);
+}
+
+TEST_F(bounded_work_test, deleting_a_moved_type_resumes_where_it_stopped) {
+  for (int i = 0; i < 50; ++i)
+    put("k" + std::to_string(i), "");
+  ASSERT_TRUE(apply(placement_request(fence_request{"k"})).answer);
+  for (int step = 0; step < 5; ++step)
+    EXPECT_EQ(work_of([&] { apply(placement_request(forget_request{"k", 10})); }).skipped, 0U);
+  EXPECT_EQ(stored_versions(), 0);
+}
+
+} // namespace
+} // namespace troupe::storage::mvcc

@@ -1,0 +1,120 @@
+#include "tests/tools/troupe/server.hpp"
+#include "tools/troupe/instance.hpp"
+#include "tools/troupe/node_placement.hpp"
+#include "tools/troupe/saved_state.hpp"
+#include <gmock/gmock.h>
+
+namespace troupe::tools {
+namespace {
+
+namespace fs = std::filesystem;
+using testing::HasSubstr;
+
+struct saved_state_test : testing::Test {
+  saved_state_test() {
+    config.runtime = actors::cluster::runtime_kind::hollow;
+    config.cluster_id = "c";
+  }
+
+  [[nodiscard]] std::string error(bool joins_without_store = false) const {
+    const auto intact = check_saved_state(config.data_dir, joins_without_store);
+    return intact ? "" : intact.error();
+  }
+
+  /// A start can be interrupted after any of these steps.
+  void first_start() {
+    EXPECT_EQ(error(), "");
+    ASSERT_TRUE(begin_initialization(config.data_dir));
+    EXPECT_EQ(error(), "");
+    ASSERT_TRUE(save_instance(config));
+    EXPECT_EQ(error(), "");
+    ASSERT_TRUE(open_pki(config));
+    EXPECT_EQ(error(), "");
+    ASSERT_TRUE(open_saved_store(config, store_settings_of(config)));
+    EXPECT_EQ(error(), "");
+    end_initialization(config.data_dir);
+    EXPECT_EQ(error(), "");
+  }
+
+  void expect_required(const std::string& name) const {
+    const auto path = config.data_dir + "/" + name, aside = config.data_dir + "/aside";
+    fs::rename(path, aside);
+    EXPECT_THAT(error(), HasSubstr(path + " is missing"));
+    EXPECT_THAT(error(), HasSubstr("'troupe node reset --data-dir"));
+    EXPECT_FALSE(fs::exists(path));
+    if (fs::is_directory(aside)) {
+      fs::create_directory(path);
+      EXPECT_THAT(error(), HasSubstr(path + " is empty"));
+    } else {
+      for (const auto* content : {"", "damaged", "{}"}) {
+        ASSERT_TRUE(certificates::save_private(path, content));
+        EXPECT_THAT(error(), HasSubstr(path)) << content;
+      }
+    }
+    fs::rename(aside, path);
+    EXPECT_EQ(error(), "");
+  }
+
+  machine host;
+  actors::cluster::cluster_config config = host.config;
+  certificates::credential ca = make_ca();
+};
+
+TEST_F(saved_state_test, the_first_node_needs_every_part_after_its_first_start) {
+  first_start();
+  for (const auto* name : {"store", "store/journal", "store/state", "cluster.json", "roster.json", "pki/ca.crt",
+                           "pki/ca.key", "pki/sa.key"})
+    expect_required(name);
+}
+
+TEST_F(saved_state_test, an_api_server_host_reissues_its_own_certificates) {
+  first_start();
+  for (const auto* name : {"node.crt", "admin.key", "apiserver.crt"}) {
+    fs::remove(config.data_dir + "/pki/" + name);
+    EXPECT_EQ(error(), "");
+    EXPECT_TRUE(open_pki(config));
+    EXPECT_NE(host.file(std::string("pki/") + name), "");
+  }
+}
+
+TEST_F(saved_state_test, a_member_that_has_only_its_keys_cannot_join_under_its_old_id) {
+  first_start();
+  for (const auto* name : {"store", "cluster.json", "roster.json"})
+    fs::remove_all(config.data_dir + "/" + name);
+  EXPECT_THAT(error(), HasSubstr("'troupe node remove host7'"));
+}
+
+TEST_F(saved_state_test, a_worker_needs_its_files_but_can_join_again) {
+  fake_control_plane cluster{ca, ca};
+  config = host.join(cluster.string_for(ca)).value();
+  end_initialization(config.data_dir);
+  for (const auto* name : {"cluster.json", "roster.json", "pki/ca.crt", "pki/node.crt", "pki/node.key"})
+    expect_required(name);
+  fs::remove(config.data_dir + "/cluster.json");
+  EXPECT_EQ(error(/*joins_without_store=*/true), "");
+}
+
+TEST_F(saved_state_test, an_interrupted_join_can_be_repeated_but_a_later_one_creates_no_store) {
+  fake_control_plane cluster{ca, ca};
+  ASSERT_TRUE(host.join(cluster.string_for(ca), "store"));
+  EXPECT_EQ(error(), "");
+  fs::remove(config.data_dir + "/cluster.json");
+  EXPECT_EQ(error(), "");
+  ASSERT_TRUE(host.join(cluster.string_for(ca), "store"));
+  end_initialization(config.data_dir);
+  ASSERT_TRUE(host.join(cluster.string_for(ca), "store"));
+  EXPECT_THAT(error(), HasSubstr("/store is missing"));
+}
+
+TEST_F(saved_state_test, a_node_that_is_given_the_store_may_create_it) {
+  fake_control_plane cluster{ca, ca};
+  config = host.join(cluster.string_for(ca)).value();
+  end_initialization(config.data_dir);
+  cluster.assign("worker,store");
+  ASSERT_TRUE(check_in(config));
+  EXPECT_TRUE(adopt_placement(config).value().components().has(policies::cluster::component::store));
+  EXPECT_EQ(error(), "");
+}
+
+} // namespace
+} // namespace troupe::tools
