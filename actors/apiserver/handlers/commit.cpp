@@ -327,6 +327,8 @@ void committer::attempt(const commitment_ptr& c) {
   // The shard map says which types are encrypted.
   if (!to || (env_.config().cipher && !stores_.map()))
     return on_error(c, make_error(errc::unavailable, policies::cluster::shard_problem(shard, "is not available")));
+  const auto encryptable = shards::check_encryption_key(env_.config().cipher, stores_.map(), op->type->storage.text());
+  if (intent.body && !encryptable) return op->fail(api::internal_error(encryptable.error()));
   if (!obtain_term_condition(c, shard)) return;
   const bool housed = intent.namespace_revision > 0, together = housed && stores_.shard_of(namespaces_type) == shard;
   auto home = together ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();

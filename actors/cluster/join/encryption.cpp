@@ -94,6 +94,10 @@ void registrar_state::change_encryption(const job_ptr& j,
     if (last_step && last_step->key == policies::joining::key_kind::encryption && !rollout.pending.empty())
       return same->done(refusal(api::bad_request(
           "not all API servers have the newest encryption secret; finish with 'troupe rotate encryption-key'")));
+    if (next.encrypted)
+      for (const auto& type : next.encrypted->types)
+        if (const auto usable = shards::check_encryption_key(config.cipher, &next, type); !usable)
+          return same->done(refusal(api::internal_error(usable.error())));
     commit(same, shards::map_update(next, stored.revision), finish);
   });
 }

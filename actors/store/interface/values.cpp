@@ -17,6 +17,14 @@ tl::expected<api::object_ptr, std::string> object_of(const cipher_ptr& with, con
   return with->open(from.key, *from.value).and_then(parse);
 }
 
+tl::expected<void, std::string> check_encryption_key(const cipher_ptr& with, const policies::cluster::shard_map* map,
+                                                     std::string_view type) {
+  if (!with || !map || !map->encrypted || !map->encrypted->needs_keyring) return {};
+  if (with->is_independent(map->encrypted->key) || policies::cluster::key_for(*map, type).empty()) return {};
+  return tl::make_unexpected("this API server lacks the current encryption secret; copy pki/ca.key from another API "
+                             "server host and restart it, or restore a backup");
+}
+
 mvcc::bytes value_of(const cipher_ptr& with, const policies::cluster::shard_map* map, std::string_view type,
                      std::string_view key, std::string text) {
   auto id = with && map ? policies::cluster::key_for(*map, type) : std::string_view();
@@ -27,6 +35,7 @@ tl::expected<mvcc::bytes, std::string> renewed(const cipher_ptr& with, const pol
                                                std::string_view type, const mvcc::key_value& from) {
   auto now = encryption::key_of(*from.value);
   if (now == policies::cluster::key_for(map, type)) return nullptr;
+  if (auto usable = check_encryption_key(with, &map, type); !usable) return tl::make_unexpected(usable.error());
   if (now.empty()) return value_of(with, &map, type, from.key, *from.value);
   auto plain = with->open(from.key, *from.value);
   if (!plain) return tl::make_unexpected(plain.error());

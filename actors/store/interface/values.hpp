@@ -17,6 +17,10 @@ using storage::encryption::cipher_ptr;
 [[nodiscard]] tl::expected<api::object_ptr, std::string>
 object_of(const cipher_ptr& with, const store::mvcc::key_value& from, api::object_pool* pool = nullptr);
 
+/// Fails if this host lacks the secret of the key that encrypts the type. No other host could read what it writes.
+[[nodiscard]] tl::expected<void, std::string>
+check_encryption_key(const cipher_ptr& with, const policies::cluster::shard_map* map, std::string_view type);
+
 /// What is stored under `key` for an object of that type; `map` may be null where there is no cipher.
 [[nodiscard]] store::mvcc::bytes value_of(const cipher_ptr& with, const policies::cluster::shard_map* map,
                                           std::string_view type, std::string_view key, std::string text);

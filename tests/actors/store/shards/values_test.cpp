@@ -27,6 +27,17 @@ TEST(values, what_cannot_be_decrypted_is_an_error) {
   EXPECT_FALSE(object_of(cipher, stored(value_of(other, &map, "secrets", key, text))));
 }
 
+TEST(values, a_host_without_the_current_secret_does_not_encrypt) {
+  const cipher_ptr current =
+      std::make_shared<const storage::encryption::cipher>("root", std::vector<std::string>{"new"});
+  const auto rotated = policies::cluster::with_encryption(map, current->new_key_id(1), {"secrets"}, true);
+  EXPECT_TRUE(check_encryption_key(cipher, &map, "secrets"));
+  EXPECT_TRUE(check_encryption_key(current, &rotated, "secrets"));
+  EXPECT_TRUE(check_encryption_key(cipher, &rotated, "configmaps"));
+  EXPECT_FALSE(check_encryption_key(cipher, &rotated, "secrets"));
+  EXPECT_FALSE(renewed(cipher, rotated, "secrets", stored(store::mvcc::make_bytes(text))));
+}
+
 TEST(values, are_renewed_when_their_key_is_not_that_of_today) {
   auto plain = stored(store::mvcc::make_bytes(text));
   auto first = renewed(cipher, map, "secrets", plain);
