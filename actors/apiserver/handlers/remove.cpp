@@ -3,6 +3,7 @@
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/strategy/deletion.hpp"
 #include "policies/apiserver/validation/options.hpp"
+#include "policies/framework/tunable.hpp"
 #include <charconv>
 #include <deque>
 #include <utility>
@@ -132,7 +133,7 @@ void resource_registry::remove_collection(const operation_ptr& op) {
   *step = [=, this, weak = std::weak_ptr(step)] {
     if (std::exchange(p->stepping, true)) return;
     auto again = weak.lock();
-    while (!p->left.empty() && p->open < collection_window) {
+    while (!p->left.empty() && p->open < tunable("apiserver.collection_window", collection_window)) {
       auto one = std::make_shared<call>(*op->what);
       one->what = verb::remove;
       one->ns = p->left.front().ns;

@@ -121,6 +121,8 @@ void watch_cache_state::begin_watch() {
   watch.id = ++store_watch;
   watch.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   watch.from = data.revision() + 1;
+  watch.credit = tunable("watch_cache.credit", watch.credit, 2);
+  taken = credit_portions(watch.credit / 2);
   auto asked = ++feed;
   self->request(store, config.store_timeout, watch_atom::value, share(std::move(watch)),
                 caf::actor_cast<store::subscriber_actor>(self))

@@ -111,7 +111,7 @@ void controller_state::pump() {
   if (pumping || !synced() || !api) return;
   pumping = true;
   std::size_t begun = 0;
-  while (jobs.size() < tunable("controller.workers", what.in_work_max) && begun < plans_in_turn) {
+  while (jobs.size() < what.in_work_max && begun < plans_in_turn) {
     auto key = queue.take(self->clock().now());
     if (!key) break;
     if (auto since = added.extract(*key)) {

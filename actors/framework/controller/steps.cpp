@@ -6,7 +6,6 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/schema/registry.hpp"
-#include "policies/framework/tunable.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -181,7 +180,7 @@ void controller_state::run_batch(const api::object_key& key, controllers::batch 
 
 void controller_state::send_steps(const api::object_key& key) {
   auto& j = jobs.at(key);
-  const auto calls_of_key = std::max<std::size_t>(1, tunable("controller.requests", config.calls_max) / jobs.size());
+  const auto calls_of_key = std::max<std::size_t>(1, config.calls_max / jobs.size());
   // A step can fail at once and end the job, so the steps leave the job before the first one runs.
   controllers::batch now;
   for (; !j.unsent.empty() && j.open < calls_of_key; j.unsent.pop_back(), ++j.open)

@@ -7,6 +7,7 @@
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/watch/checksum.hpp"
 #include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -170,6 +171,8 @@ void informer_state::follow() {
   watch_cache::watch_query query;
   query.id = watch;
   query.after = revision;
+  query.credit = tunable("informer.credit", query.credit, 2);
+  taken = credit_portions(std::max(query.credit / 4, 1U));
   auto asked = watch;
   self->request(cache, config.timeout, watch_atom::value, share(std::move(query)), caf::actor_cast<caf::actor>(self))
       .then(

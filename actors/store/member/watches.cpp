@@ -1,6 +1,7 @@
 #include "actors/store/member/watches.hpp"
 #include "actors/store/interface/error.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 
@@ -238,7 +239,7 @@ void watch_table::end_stalled(const storage::mvcc::state& kv) {
 
 storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv) {
   end_stalled(kv);
-  for (auto left = std::min(limits_.pages_max, due_.size()); left > 0; --left) {
+  for (auto left = std::min(tunable("store.pages_per_turn", limits_.pages_max), due_.size()); left > 0; --left) {
     auto it = due_.lower_bound(turn_);
     if (it == due_.end()) it = due_.begin();
     auto at = *it;
