@@ -1,6 +1,7 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/node_logs.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
@@ -16,6 +17,8 @@ namespace troupe::actors::kubelet {
 namespace fs = std::filesystem;
 
 namespace {
+
+constexpr health::problem_kind log_not_removed{"LogNotRemoved", "Check the node's disk, and remove the path."};
 
 caf::result<void> make_all(const pod_order& order) {
   for (auto& v : order.volumes) {
@@ -84,43 +87,51 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
   // It keeps nothing, but who is told so knows that no file holds it up.
   tell_state(self, [] { return api::json::object{}; });
   return {
-    [](write_atom, const shared<pod_order>& order) { return make_all(*order); },
-    [](start_atom, const shared<container_order>& order) {
-      return respond_with([&] { return make_container(*order); });
-    },
-    [=](remove_atom, const std::string& directory, const std::string& logs) {
-      return respond_with([&] {
-        if (!directory.empty()) remove_pod_directory(net::owned::directory(pods_dir), path_below(pods_dir, directory));
-        if (!logs.empty()) (void)runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs));
-      });
-    },
-    [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },
-    [](read_atom, const shared<disk_limits>& all) {
-      std::vector<std::int64_t> out;
-      for (auto& place : *all) out.push_back(use_of(place));
-      return out;
-    },
-    [](read_atom, const shared<env_file_places>& places) {
-      return respond_with([&] { return share(read_env_files(*places)); });
-    },
-    [](stats_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
-    [](stats_atom, const std::vector<std::string>& paths) {
-      file_systems out;
-      for (auto& path : paths)
-        out.push_back(file_system_of(path));
-      return out;
-    },
-    [](logs_atom, const std::string& root,
-       const std::string& path) -> caf::result<std::uint32_t, std::string, std::string> {
-      auto page = read_node_log(root, path);
-      return {page.code, std::move(page.content_type), std::move(page.body)};
-    },
-    [](list_atom, const std::string& directory) {
-      std::vector<std::string> out;
-      std::error_code ignored;
-      for (auto& entry : fs::directory_iterator(directory, ignored)) out.push_back(entry.path().filename().string());
-      return out;
-    },
+      [](write_atom, const shared<pod_order>& order) { return make_all(*order); },
+      [](start_atom, const shared<container_order>& order) {
+        return respond_with([&] { return make_container(*order); });
+      },
+      [=](remove_atom, const std::string& directory, const std::string& logs) {
+        return respond_with([&] {
+          if (!directory.empty())
+            remove_pod_directory(net::owned::directory(pods_dir), path_below(pods_dir, directory));
+          if (logs.empty()) return;
+          // Leftover logs must not keep the pod from being deleted.
+          if (const auto done = runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs)); !done)
+            log_not_removed.record(*self, logs, done.error());
+        });
+      },
+      [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },
+      [](read_atom, const shared<disk_limits>& all) {
+        std::vector<std::int64_t> out;
+        for (auto& place : *all)
+          out.push_back(use_of(place));
+        return out;
+      },
+      [](read_atom, const shared<env_file_places>& places) {
+        return respond_with([&] { return share(read_env_files(*places)); });
+      },
+      [](stats_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
+      [](stats_atom, const std::vector<std::string>& paths) {
+        file_systems out;
+        for (auto& path : paths)
+          out.push_back(file_system_of(path));
+        return out;
+      },
+      [](logs_atom, const std::string& root,
+         const std::string& path) -> caf::result<std::uint32_t, std::string, std::string> {
+        auto page = read_node_log(root, path);
+        return {page.code, std::move(page.content_type), std::move(page.body)};
+      },
+      [](list_atom, const std::string& directory) {
+        return respond_with([&] {
+          std::vector<std::string> out;
+          if (fs::exists(directory))
+            for (auto& entry : fs::directory_iterator(directory))
+              out.push_back(entry.path().filename().string());
+          return out;
+        });
+      },
   };
 }
 

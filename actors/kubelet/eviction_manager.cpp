@@ -1,6 +1,7 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -11,12 +12,17 @@ namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
 
+namespace {
+constexpr health::problem_kind pressure_not_relieved{
+    "PressureNotRelieved", "Check the container runtime, and free memory or disk space on the node."};
+} // namespace
+
 task<> eviction_manager_state::relieve(task<> steps) {
   busy = true;
   try {
     co_await steps;
   } catch (const request_error& error) {
-    spdlog::warn("kubelet: pressure_not_relieved why=\"{}\"", error.what());
+    pressure_not_relieved.record(*self, "", error.what());
   }
   busy = false;
 }
@@ -53,10 +59,15 @@ task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
   for (const auto& i : *all)
     present.push_back({i.id, i.size_bytes});
   images.see(present, used, env->now());
-  for (const auto& i : images.choose(bytes, env->now())) {
-    spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
-    ++images_removed;
-    actors::notify(config.runtime.images, remove_atom::value, i.id);
+  const auto unused = images.choose(bytes, env->now());
+  for (const auto& i : unused) {
+    try {
+      co_await self->request(config.runtime.images, config.timeout, remove_atom::value, i.id);
+      spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
+      ++images_removed;
+    } catch (const request_error& error) {
+      pressure_not_relieved.record(*self, i.id, error.what());
+    }
   }
 }
 

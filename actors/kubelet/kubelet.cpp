@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/kubelet/pod/pod.hpp"
 #include "policies/api/pod.hpp"
@@ -18,6 +19,8 @@ namespace troupe::actors::kubelet {
 namespace node_rules = policies::node;
 
 namespace {
+constexpr health::problem_kind containers_not_listed{
+    "ContainersNotListed", "Check the container runtime and the log of the node.", std::chrono::seconds(30)};
 constexpr auto revive_pause = std::chrono::seconds(1);
 }
 
@@ -61,11 +64,12 @@ void kubelet_state::take_inventory() {
     .then(
       [this](const shared<runtime::inventory>& all) {
         inventory = all;
+        containers_not_listed.set(problems, node_subject(), "");
         settle();
       },
       [this](caf::error& e) {
         counting = false;
-        spdlog::warn("kubelet: inventory_failed node={} why=\"{}\"", ctx->config.facts.name, text_of(e));
+        containers_not_listed.set(problems, node_subject(), text_of(e));
         retry_later();
       });
 }
@@ -183,37 +187,6 @@ void kubelet_state::start_pod_actor(entry& target, const std::optional<node_rule
   subscribe_to_trust_bundles(target);
 }
 
-void kubelet_state::remove_orphans() {
-  std::set<std::string> known;
-  for (auto& [uid, e] : pods) known.insert(uid);
-  for (auto& s : inventory->sandboxes) {
-    if (known.contains(s.config.uid) || is_own(s.config.uid)) continue;
-    spdlog::info("kubelet: orphan_removed node={} pod={}/{} uid={}", ctx->config.facts.name, s.config.ns, s.config.name,
-                 s.config.uid);
-    actors::notify(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
-  }
-  if (!ctx->config.disk) return;
-  remove_orphan_logs();
-  self->request(ctx->config.disk, ctx->config.runtime_timeout, list_atom::value, ctx->config.pods_dir)
-    .then(
-      [this, known](const std::vector<std::string>& uids) {
-        for (auto& uid : uids)
-          if (!known.contains(uid) && !pods.contains(uid) && !is_own(uid))
-            remove_files(ctx->config.pods_dir + "/" + uid);
-      },
-      [](caf::error&) {}); // Left-over files are looked for again at the next start.
-}
-
-/// Of a pod that is gone. A driver that is not there yet keeps them until the next start.
-void kubelet_state::remove_files(const std::string& directory) {
-  auto remove = [this, directory] {
-    actors::notify(ctx->config.disk, remove_atom::value, directory, std::string());
-  };
-  if (!ctx->config.drivers) return remove();
-  self->request(ctx->config.drivers, ctx->config.runtime_timeout, unpublish_atom::value, directory)
-      .then(remove, [](caf::error&) {});
-}
-
 void kubelet_state::happened(const shared<runtime::container_event>& event) {
   using kind = runtime::container_event::kind;
   if (event->what == kind::started) logs.emplace(event->status.id, event->status.config.log_path), arm_rotation();
@@ -246,17 +219,21 @@ void kubelet_state::pod_down(const caf::down_msg& down) {
 
 void kubelet_state::revive(const std::string& uid) {
   self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, list_atom::value)
-    .then(
-      [this, uid](const shared<runtime::inventory>& all) {
-        auto found = pods.find(uid);
-        if (found == pods.end()) return;
-        const bool was_gone = std::exchange(found->second.gone, false);
-        spawn_pod(found->second.pod, all);
-        if (was_gone && !found->second.actor) start_pod_actor(found->second, {}); // It removes the pod's files.
-        if (was_gone) found->second.mark_gone();
-        admit_pods();
-      },
-      [this, uid](caf::error&) { self->delayed_send(self, revive_pause, restart_atom::value, uid); });
+      .then(
+          [this, uid](const shared<runtime::inventory>& all) {
+            containers_not_listed.set(problems, node_subject(), "");
+            auto found = pods.find(uid);
+            if (found == pods.end()) return;
+            const bool was_gone = std::exchange(found->second.gone, false);
+            spawn_pod(found->second.pod, all);
+            if (was_gone && !found->second.actor) start_pod_actor(found->second, {}); // It removes the pod's files.
+            if (was_gone) found->second.mark_gone();
+            admit_pods();
+          },
+          [this, uid](caf::error& e) {
+            containers_not_listed.set(problems, node_subject(), text_of(e));
+            self->delayed_send(self, revive_pause, restart_atom::value, uid);
+          });
 }
 
 namespace {
@@ -332,6 +309,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         self->delayed_send(self, self->state.ctx->config.status_interval, status_atom::value);
         self->state.look_at_node();
         self->state.settle_statics();
+        if (self->state.has_orphan_files) start_task(self->state.remove_orphan_files());
       },
       [self](status_atom, const std::string& reason, const std::string& message) {
         self->state.network_reason = reason;

@@ -80,10 +80,12 @@ struct kubelet_state {
   void happened(const shared<runtime::container_event>& event);
   void pod_down(const caf::down_msg& down);
   void revive(const std::string& uid);
-  void remove_orphans();
-  void remove_orphan_logs();
-  void remove_files(const std::string& directory);
   caf::result<caf::actor> open(const shared<streams::request>& request, const caf::actor& client);
+
+  // kubelet_orphans.cpp
+  void remove_orphans();
+  /// The status timer repeats this while `has_orphan_files` is set.
+  task<> remove_orphan_files();
 
   // kubelet_static.cpp: pods from files
   void manifests_changed(const pod_list& all);
@@ -109,6 +111,7 @@ struct kubelet_state {
 
   // kubelet_node.cpp: the node
   [[nodiscard]] apiserver::user node_user() const { return apiserver::node(ctx->config.facts.name); }
+  [[nodiscard]] std::string node_subject() const { return "nodes/" + ctx->config.facts.name; }
   /// Returns null if the API server does not respond. A lasting failure raises the health problem `reason`.
   task<shared<apiserver::reply>> try_call(apiserver::call_ptr call, const char* reason);
   task<> register_node();
@@ -159,7 +162,7 @@ struct kubelet_state {
   api::object_table desired;              ///< the API's pods of this node until `adopted`
   caf::actor offline_state;               ///< Null on a host that saves no state
   api::object_table checkpoints;          ///< By pod UID
-  bool awaits_checkpoints = false;
+  bool awaits_checkpoints = false, has_orphan_files = false;
   bool registering = false, retrying = false, reading_node = false, labels_written = false;
   api::duration retry_pause{};            ///< before the last retry; grows until the node is registered
   object_handle node;                     ///< as the API has it; null until registered

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
@@ -27,10 +28,9 @@ rules::node_health runtime_down(const caf::error& e) { return {.problem = "conta
 
 /// An empty `cause` reports success.
 void report_node_call(const kubelet_state& k, const char* reason, const std::string& cause) {
-  const auto subject = "nodes/" + k.ctx->config.facts.name;
-  if (cause.empty()) return k.problems.clear(reason, subject);
-  k.problems.raise({reason, subject, cause, "Check the connection to the control plane, and its admission webhooks."},
-                   std::chrono::minutes(1));
+  const health::problem_kind kind{reason, "Check the connection to the control plane, and its admission webhooks.",
+                                  std::chrono::minutes(1)};
+  kind.set(k.problems, k.node_subject(), cause);
 }
 
 /// Finds out whether the host has everything that the runtime needs to start containers.

@@ -1,9 +1,9 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
 #include <algorithm>
-#include <spdlog/spdlog.h>
 
 /// Static pods, with or without an API server.
 namespace troupe::actors::kubelet {
@@ -11,6 +11,9 @@ namespace troupe::actors::kubelet {
 namespace static_pods = policies::static_pods;
 
 namespace {
+constexpr health::problem_kind static_pod_duplicated{"StaticPodDuplicated", "Remove or rename the other manifests."};
+constexpr health::problem_kind mirror_pod_not_written{
+    "MirrorPodNotWritten", "Check that the pod's namespace exists and admits the pod.", std::chrono::seconds(30), true};
 const apiserver::resource_path pods_path{"", "v1", "pods"};
 /// `kubectl delete` waits for ever if another pod has the name before it looks.
 constexpr std::chrono::seconds mirror_rest{1};
@@ -18,12 +21,14 @@ constexpr std::chrono::seconds mirror_rest{1};
 
 void kubelet_state::manifests_changed(const pod_list& all) {
   manifests_read = true;
+  problems.clear_all(static_pod_duplicated.reason);
   for (auto& [key, s] : statics)
     s.wanted = {};
   for (auto& pod : all) {
     auto& s = statics[pod->key()];
     if (s.wanted)
-      spdlog::warn("kubelet: static_pod_twice node={} pod={}", ctx->config.facts.name, pod->key().text());
+      static_pod_duplicated.set(problems, "pods/" + pod->key().text(),
+                                "several manifests define this pod; only the first is used");
     else
       s.wanted = pod;
   }
@@ -145,6 +150,7 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
   if (found == statics.end() || !manifests_read) return;
   auto& s = found->second;
   if (!s.wanted && !s.running && !s.mirror && !s.starting && !s.telling) {
+    mirror_pod_not_written.set(problems, "pods/" + key.text(), "");
     statics.erase(found);
     return;
   }
@@ -164,7 +170,7 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
     call = apiserver::create(who, pods_path, static_pods::mirror_of(*pod, *node));
   } else {
     auto changes = static_pods::status_changes(*s.mirror, *pod);
-    if (changes.empty()) return;
+    if (changes.empty()) return mirror_pod_not_written.set(problems, "pods/" + key.text(), "");
     call = apiserver::merge_patch(who, pods_path, key,
                                   {{"metadata", {{"uid", s.mirror->uid()}}}, {"status", std::move(changes)}}, "status");
   }
@@ -173,6 +179,7 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
       .then(
           [this, key, removes](const shared<apiserver::reply>& reply) {
             auto& told = statics[key];
+            mirror_pod_not_written.set(problems, "pods/" + key.text(), reply->ok() ? "" : reply->message());
             if (removes && reply->ok()) {
               told.mirror = {};
               return self->delayed_send(self, mirror_rest, tick_atom::value, key.ns, key.name);
@@ -182,9 +189,7 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
               told.mirror = {};
             else if (reply->ok())
               told.mirror = reply->object;
-            if (reply->ok()) return tell_mirror(key);
-            spdlog::warn("kubelet: mirror_pod_failed node={} pod={} why=\"{}\"", ctx->config.facts.name, key.text(),
-                         reply->message());
+            if (reply->ok()) tell_mirror(key);
           },
           [this, key](caf::error&) { statics[key].telling = false; });
 }

@@ -1,12 +1,12 @@
 #include "actors/kubelet/manifests.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
 #include <filesystem>
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 namespace troupe::actors::kubelet {
@@ -15,12 +15,21 @@ namespace fs = std::filesystem;
 
 namespace {
 
+constexpr health::problem_kind static_pods_unreadable{
+    "StaticPodsUnreadable", "Make the path readable. Until then, changes to static pods are ignored.",
+    std::chrono::seconds(2)};
+constexpr health::problem_kind static_pod_invalid{"StaticPodInvalid", "Correct or remove the file.",
+                                                  std::chrono::seconds(2)};
+
 /// The files there, each with what changes when it does. Names that begin with a dot are those of editors.
+/// Throws if a file may exist but cannot be examined.
 std::map<std::string, std::string> files_at(const std::string& path) {
   std::map<std::string, std::string> out;
   auto add = [&](const fs::path& file) {
     struct stat s{};
-    if (::stat(file.c_str(), &s) != 0 || !S_ISREG(s.st_mode)) return;
+    if (::stat(file.c_str(), &s) != 0 && errno != ENOENT && errno != ENOTDIR)
+      throw std::system_error(errno, std::generic_category(), file.string());
+    if (!S_ISREG(s.st_mode)) return;
     out[file.string()] = fmt::format("{}.{}.{}.{}", s.st_ino, s.st_size, s.st_mtim.tv_sec, s.st_mtim.tv_nsec);
   };
   std::error_code ignored;
@@ -28,7 +37,7 @@ std::map<std::string, std::string> files_at(const std::string& path) {
     add(path);
     return out;
   }
-  for (auto& entry : fs::directory_iterator(path, ignored))
+  for (auto& entry : fs::directory_iterator(path))
     if (!entry.path().filename().string().starts_with('.')) add(entry.path());
   return out;
 }
@@ -52,19 +61,27 @@ api::json::object describe_manifests(const manifests_state& s) {
 } // namespace
 
 bool manifests_state::look() {
-  auto there = files_at(config.path);
-  bool changed = std::erase_if(files, [&](auto& each) { return !there.contains(each.first); }) != 0;
+  std::map<std::string, std::string> there;
+  try {
+    there = files_at(config.path);
+  } catch (const std::system_error& error) {
+    static_pods_unreadable.set(*self, config.path, error.what());
+    return false; // The pods keep running.
+  }
+  static_pods_unreadable.set(*self, config.path, "");
+  const auto is_removed = [&](const auto& each) { return !there.contains(each.first); };
+  for (const auto& each : files)
+    if (is_removed(each)) static_pod_invalid.set(*self, each.first, "");
+  bool changed = std::erase_if(files, is_removed) != 0;
   for (auto& [file, identity] : there) {
     auto& known = files[file];
     if (known.identity == identity) continue;
-    known.identity = identity;
     auto pod = read_manifest(file, config.node);
-    if (pod) {
-      changed = changed || !known.pod || !policies::static_pods::same(*known.pod, **pod);
-      known.pod = std::move(*pod);
-    } else { // It may be half written: what it said before goes on.
-      spdlog::warn("manifests: not_a_pod node={} why=\"{}\"", config.node, pod.error());
-    }
+    static_pod_invalid.set(*self, file, pod ? "" : pod.error());
+    if (!pod) continue; // The file may be half written, so its previous pod stays.
+    known.identity = identity;
+    changed = changed || !known.pod || !policies::static_pods::same(*known.pod, **pod);
+    known.pod = std::move(*pod);
   }
   return changed;
 }

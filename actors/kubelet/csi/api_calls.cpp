@@ -1,3 +1,4 @@
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/csi/drivers.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include <fmt/format.h>
@@ -5,6 +6,9 @@
 namespace troupe::actors::csi {
 
 namespace {
+
+constexpr health::problem_kind csi_sync_failed{"CSISyncFailed", "Check the API server and its admission webhooks.",
+                                               std::chrono::seconds(60)};
 
 task<> run_steps(task<> steps, drivers_state::failure on_error) {
   try {
@@ -18,6 +22,15 @@ task<> run_steps(task<> steps, drivers_state::failure on_error) {
 
 void start_steps(task<> steps, drivers_state::failure on_error) {
   start_task(run_steps(std::move(steps), std::move(on_error)));
+}
+
+task<> drivers_state::run_periodic(task<> steps, std::string subject) {
+  try {
+    co_await steps;
+    csi_sync_failed.set(*self, subject, "");
+  } catch (const step_error& error) {
+    csi_sync_failed.set(*self, subject, error.what());
+  }
 }
 
 task<shared<apiserver::reply>> drivers_state::call_api(apiserver::call_ptr call) {

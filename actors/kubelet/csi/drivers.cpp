@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/storage_v1.hpp"
@@ -16,6 +17,9 @@ namespace troupe::actors::csi {
 namespace volumes = policies::volumes;
 
 namespace {
+
+constexpr health::problem_kind volume_record_unreadable{
+    "VolumeRecordUnreadable", "Check whether the volume is still staged or attached on the node."};
 
 /// So many volumes are worked on at a time.
 constexpr std::uint32_t workers = 4;
@@ -221,6 +225,12 @@ caf::result<void> drivers_state::release_volumes(const std::string& pod_director
     return true;
   });
   auto held = held_by(pod_directory); // A pod has few.
+  std::erase_if(held, [this](const held_volume& volume) {
+    if (volume.driver.empty())
+      volume_record_unreadable.record(
+          *self, volume.directory, "vol_data.json cannot be read, so the driver is not asked to unpublish the volume");
+    return volume.driver.empty();
+  });
   drop_wishes(pod_directory);
   auto answer = self->make_promise<void>();
   release_next(std::move(held), answer);
@@ -290,7 +300,8 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
       [self](tick_atom) {
         self->delayed_send(self, self->state.config.look_interval, tick_atom::value);
         self->state.look();
-        if (self->state.api) start_steps(self->state.report_use());
+        if (self->state.api)
+          start_task(self->state.run_periodic(self->state.report_use(), "nodes/" + self->state.config.node));
       },
       [self](renew_atom) {
         self->delayed_send(self, self->state.config.renew_interval, renew_atom::value);

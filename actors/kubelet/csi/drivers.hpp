@@ -77,6 +77,8 @@ struct drivers_state {
   void release_next(std::vector<held_volume> left, response_promise<void> answer);
   /// Tells the API which volumes the node may have mounted.
   task<> report_use();
+  /// Runs steps that a timer repeats. If they keep failing, `subject` gets a health problem.
+  task<> run_periodic(task<> steps, std::string subject);
 
   // publish.cpp: what pods see of them
   using path_function = std::function<void(const outcome<std::string>&)>;

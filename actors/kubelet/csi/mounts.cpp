@@ -227,7 +227,8 @@ std::vector<held_volume> held_by(const std::string& pod_directory) {
                   std::string(api::string_at(record, {"volumeHandle"})), entry.path().string(),
                   fs::path(pod_directory).filename().string()};
     v.persistent = api::string_at(record, {"volumeLifecycleMode"}) != "Ephemeral";
-    if (!v.driver.empty()) out.push_back(std::move(v));
+    // Without a record and a mount point, the node stopped before it called the driver.
+    if (!v.driver.empty() || fs::exists(target_of(v.directory), ignored)) out.push_back(std::move(v));
   }
   return out;
 }
@@ -242,9 +243,8 @@ outcome<bool> release(const std::string& home, const held_volume& volume, const 
     auto place = place_of(home, volume.driver, volume.handle);
     bool last = false;
     if (volume.persistent) {
-      std::error_code ignored;
-      fs::remove(fmt::format("{}/{}", holders_of(place), volume.pod), ignored);
-      last = !fs::exists(holders_of(place), ignored) || fs::is_empty(holders_of(place), ignored);
+      remove_empty(fmt::format("{}/{}", holders_of(place), volume.pod));
+      last = !fs::exists(holders_of(place)) || fs::is_empty(holders_of(place));
     }
     if (last && by.stages) {
       v1::NodeUnstageVolumeRequest u;

@@ -1,3 +1,4 @@
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/csi/drivers.hpp"
 #include "policies/kubelet/volumes/node_drivers.hpp"
 #include <algorithm>
@@ -14,6 +15,12 @@ namespace fs = std::filesystem;
 namespace volumes = policies::volumes;
 
 namespace {
+
+constexpr health::problem_kind csi_node_outdated{
+    "CSINodeOutdated", "Remove the driver from the node's CSINode, or start the driver again."};
+constexpr health::problem_kind plugin_registration_failed{
+    "PluginRegistrationFailed", "Check the plugin's pod. If the plugin was uninstalled, remove the socket.",
+    std::chrono::seconds(120), true};
 
 constexpr std::chrono::milliseconds first_pause{500};
 constexpr std::chrono::minutes longest_pause{2};
@@ -41,6 +48,7 @@ void drivers_state::look() {
   std::vector<std::string> left;
   for (auto& [socket, each] : doors) {
     auto found = there.find(socket);
+    if (!each.busy && found == there.end()) plugin_registration_failed.set(*self, socket, "");
     if (!each.busy && (found == there.end() || found->second != each.identity)) left.push_back(socket);
   }
   for (auto& socket : left)
@@ -49,11 +57,11 @@ void drivers_state::look() {
   // Whoever deletes a node takes its CSINode away with it, and the kubelet makes the node anew.
   if (++looks % looks_between_entries == 0)
     for (auto& [driver_name, d] : known)
-      start_steps(enter(d, [](const std::string&) {}));
+      start_task(run_periodic(enter(d, [](const std::string&) {}), driver_name));
   for (auto& [driver_name, d] : known)
     if (auto& next = limits[driver_name].next_check; next <= env->now()) {
       next = env->now() + limit_check_interval;
-      start_steps(check_limit(d));
+      start_task(run_periodic(check_limit(d), "csidrivers/" + driver_name));
     }
   for (auto& [socket, identity] : there) {
     auto& each = doors[socket];
@@ -73,6 +81,7 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
   auto done = [this, socket, identity](const std::string& problem) {
     auto& each = doors[socket];
     each.busy = false;
+    plugin_registration_failed.set(*self, socket, problem);
     if (problem.empty()) {
       each.identity = identity;
       each.pause = {};
@@ -135,8 +144,12 @@ void drivers_state::leave(const std::string& socket) {
   if (found == known.end()) return;
   known.erase(found);
   limits.erase(gone.driver);
+  for (const auto& subject : {gone.driver, "csidrivers/" + gone.driver})
+    health::reporter(*self).clear("CSISyncFailed", subject);
   spdlog::info("drivers: left node={} driver={}", config.node, gone.driver);
-  start_steps(remove_from_csi_node(gone.driver)); // After a failure, the entry is replaced when the driver returns.
+  start_steps(remove_from_csi_node(gone.driver), [this, removed = gone.driver](const std::string& error) {
+    csi_node_outdated.record(*self, removed, error);
+  });
 }
 
 task<> drivers_state::remove_from_csi_node(std::string driver_name) {
@@ -144,7 +157,7 @@ task<> drivers_state::remove_from_csi_node(std::string driver_name) {
   const auto present = co_await call_api_checked(read);
   if (known.contains(driver_name)) co_return;
   const auto write = apiserver::update(who(), csi_nodes_path, volumes::without_driver(*present->object, driver_name));
-  co_await call_api(write);
+  co_await call_api_checked(write);
 }
 
 task<> drivers_state::check_limit(driver_ptr d) {

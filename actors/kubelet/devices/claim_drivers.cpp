@@ -1,3 +1,4 @@
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/csi/client.hpp"
@@ -11,6 +12,11 @@
 namespace troupe::actors::devices {
 
 namespace {
+
+constexpr health::problem_kind claim_cleanup_failed{"ClaimCleanupFailed", "Check that the DRA driver runs on the node.",
+                                                    std::chrono::seconds(300)};
+constexpr health::problem_kind resource_slices_not_removed{"ResourceSlicesNotRemoved",
+                                                           "Check the API server and its admission webhooks."};
 
 /// It becomes the name of a file and part of a field selector.
 bool is_driver_name(std::string_view name) {
@@ -97,6 +103,7 @@ void claims_state::look() {
     greet(socket);
   for (auto& pod : std::exchange(orphans, {}))
     release(pod, [this, pod](const std::string& why) {
+      claim_cleanup_failed.set(*self, pod, why);
       if (!why.empty()) orphans.insert(pod);
       arm();
     });
@@ -117,8 +124,8 @@ void claims_state::wipe(const std::string& driver_name) {
   auto call = *apiserver::list(apiserver::node(config.node), {"resource.k8s.io", "v1", "resourceslices"});
   call.what = apiserver::verb::remove_collection;
   call.query["fieldSelector"] = fmt::format("spec.nodeName={},spec.driver={}", config.node, driver_name);
-  done_function failed = [driver_name](const std::string& why) {
-    spdlog::warn("resource_claims: slices_stay driver={} why=\"{}\"", driver_name, why);
+  done_function failed = [this, driver_name](const std::string& why) {
+    resource_slices_not_removed.record(*self, driver_name, why);
   };
   ask(
       share(std::move(call)),

@@ -2,9 +2,11 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/devices/dra_client.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -14,6 +16,9 @@
 namespace troupe::actors::devices {
 
 namespace {
+
+constexpr health::problem_kind claim_record_unreadable{
+    "ClaimRecordUnreadable", "Release the devices with their DRA driver, and remove the file."};
 
 using policies::dra::held_claim;
 
@@ -92,10 +97,11 @@ api::json::object describe_claims(const claims_state& s) {
 
 void claims_state::load() {
   for (auto& file : runtime::files::names(config.home + "/claims")) {
-    boost::system::error_code ignored;
     auto text = runtime::files::read(config.home + "/claims/" + file).value_or("");
-    auto claim = held_claim::read(api::json::parse(text, ignored));
+    auto claim = held_claim::read(api::parse_stored(text));
     if (file == claim.uid + ".json") held[claim.uid] = claim;
+    else if (file.ends_with(".json"))
+      claim_record_unreadable.record(*self, file, "its devices will not be unprepared");
   }
   for (auto& driver_name : runtime::files::names(config.home + "/drivers"))
     drivers[driver_name].away_since = env->now();

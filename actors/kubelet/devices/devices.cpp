@@ -2,9 +2,11 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/asio/guard.hpp"
 #include "policies/api/json.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <fmt/format.h>
@@ -20,6 +22,13 @@ namespace node = policies::node;
 namespace rules = policies::devices;
 
 namespace {
+
+constexpr health::problem_kind device_allocations_lost{"DeviceAllocationsLost",
+                                                       "Recreate the node's pods that use devices."};
+constexpr health::problem_kind device_plugins_unavailable{"DevicePluginsUnavailable",
+                                                          "Correct the cause and restart the node."};
+constexpr health::problem_kind device_allocations_not_saved{"DeviceAllocationsNotSaved",
+                                                            "Check the node's disk for errors and free space."};
 
 constexpr std::string_view version = "v1beta1", healthy = "Healthy";
 constexpr unsigned directory_mode = 0750;
@@ -131,9 +140,11 @@ void manager_state::end(plugin& p) {
 void manager_state::prepare() {
   if (auto made = files::make_directories(config.home, directory_mode); !made)
     spdlog::warn("devices: no_directory why=\"{}\"", made.error());
-  boost::system::error_code ec;
-  auto kept = api::json::parse(files::read(config.home + "/allocations.json").value_or("{}"), ec);
-  if (!ec && kept.is_object()) ledger.restore(kept.get_object());
+  const auto file = config.home + "/allocations.json";
+  if (const auto kept = api::parse_stored(files::read(file).value_or("")); kept.is_object())
+    ledger.restore(kept.get_object());
+  else if (files::exists(file))
+    device_allocations_lost.record(*self, file, "the file cannot be read, so a device may be given to a second pod");
   remove_sockets(config.home);
   auto me = caf::actor_cast<caf::actor_addr>(self);
   auto opened = net::devices::door::open(config.home + "/kubelet.sock", [me, home = config.home](const auto& r) {
@@ -146,7 +157,7 @@ void manager_state::prepare() {
   if (opened)
     door = std::move(*opened);
   else
-    spdlog::warn("devices: no_registration why=\"{}\"", opened.error());
+    device_plugins_unavailable.record(*self, config.home, opened.error());
 }
 
 void manager_state::open(const arrival& a) {
@@ -195,7 +206,7 @@ void manager_state::tell() {
 
 void manager_state::save() const {
   auto done = files::write(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
-  if (!done) spdlog::warn("devices: not_saved why=\"{}\"", done.error());
+  if (!done) device_allocations_not_saved.record(*self, config.home, done.error());
 }
 
 tl::expected<void, std::string> manager_state::allocate_one(const rules::asker& who, const std::string& resource,

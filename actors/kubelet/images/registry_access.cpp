@@ -1,25 +1,36 @@
 #include "actors/kubelet/images/registry_access.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/image_reference.hpp"
-#include <spdlog/spdlog.h>
+#include "policies/api/stored_json.hpp"
+#include <fmt/format.h>
 #include <unistd.h>
 
 namespace troupe::actors::kubelet {
 
 namespace {
 
+constexpr health::problem_kind credential_providers_invalid{"CredentialProvidersInvalid",
+                                                            "Correct the file and restart the node."};
+constexpr health::problem_kind credential_provider_failed{"CredentialProviderFailed",
+                                                          "Check the provider's binary and configuration."};
+constexpr health::problem_kind image_access_lost{"ImageAccessLost",
+                                                 "Remove the private images, so that pods pull them again."};
+constexpr health::problem_kind image_access_not_saved{
+    "ImageAccessNotSaved", "Check the node's disk for errors and free space. The next pull writes the file again."};
+
 namespace oci = policies::oci;
 namespace files = runtime::files;
 using policies::node::credential_provider;
 
-std::vector<credential_provider> providers_of(const std::string& file) {
+std::vector<credential_provider> providers_of(const health::reporter& problems, const std::string& file) {
   if (file.empty()) return {};
   auto complain = [&](const std::string& why) {
-    spdlog::error("kubelet: no_credential_providers file={} why=\"{}\"", file, why);
+    credential_providers_invalid.set(problems, file, why);
     return std::vector<credential_provider>{};
   };
   auto text = files::read(file);
@@ -57,7 +68,7 @@ void registry_access_state::ask(const credential_provider& p, const std::string&
                     ? policies::node::parse_provider_answer(p, image, done.out)
                     : tl::unexpected(done.timed_out ? std::string("the credential provider timed out") : done.err);
   if (!answer) {
-    spdlog::warn("kubelet: credential_provider_failed name={} image={} why=\"{}\"", p.name, image, answer.error());
+    problems.record(credential_provider_failed.about(p.name, fmt::format("image {}: {}", image, answer.error())));
     return;
   }
   into.insert(into.end(), answer->logins.begin(), answer->logins.end());
@@ -88,7 +99,8 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
-  s.providers = providers_of(s.config.providers_file);
+  s.problems = health::reporter(*self);
+  s.providers = providers_of(s.problems, s.config.providers_file);
   auto record = s.config.data_dir + "/image-access.json";
   tell_state(self, [self] {
     auto& now = self->state;
@@ -96,9 +108,17 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   });
   return {
       [self](read_atom, const std::string& image) { return share(self->state.logins(image)); },
-      [record](load_atom) { return files::read(record).value_or(""); },
-      [record](write_atom, const std::string& text) -> caf::result<void> {
-        if (auto done = files::write(record, text); !done) return make_error(errc::runtime_failed, done.error());
+      [self, record](load_atom) {
+        auto text = files::read(record).value_or("");
+        if (files::exists(record) && !api::parse_stored(text).is_object())
+          image_access_lost.record(*self, record,
+                                   "the file cannot be read, so any pod can use the private images on this node");
+        return text;
+      },
+      [self, record](write_atom, const std::string& text) -> caf::result<void> {
+        const auto done = files::write(record, text);
+        image_access_not_saved.set(*self, record, done ? "" : done.error());
+        if (!done) return make_error(errc::runtime_failed, done.error());
         return caf::unit;
       },
   };

@@ -2,6 +2,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/messages.hpp"
 #include "policies/kubelet/images/credential_provider.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -34,6 +35,7 @@ struct registry_access_state {
 
   environment_ptr env;
   registry_access_config config;
+  health::reporter problems;
   std::vector<policies::node::credential_provider> providers;
   struct remembered {
     policies::node::provider_answer answer;

@@ -1,4 +1,5 @@
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
@@ -17,6 +18,9 @@ namespace fs = std::filesystem;
 namespace volumes = policies::volumes;
 
 namespace {
+
+constexpr health::problem_kind iscsi_logout_failed{"ISCSILogoutFailed",
+                                                   "Log out of the target with iscsiadm if no pod uses it."};
 
 constexpr std::chrono::seconds login_limit{30}, disk_limit{10};
 
@@ -138,11 +142,20 @@ void mounter_state::give_back_disks(const std::string& pod_directory, const step
       };
       std::error_code problem;
       fs::remove(mine, problem);
+      if (problem) { // Another pass would find the same file.
+        iscsi_logout_failed.record(*self, mine.string(), problem.message());
+        over();
+        return done();
+      }
+      if (disk.target.empty()) iscsi_logout_failed.record(*self, place.string(), "disk.json cannot be read");
       if (!fs::is_empty(place / "pods", problem)) return next();
       (void)net::owned::directory(disks_below(config.home)).remove(place.filename().string());
       if (has_others(config.home, disk.target)) return next();
       // A target that does not answer keeps nobody: its session ends with the host.
-      run_all("", volumes::logout_commands(disk), next, [next](const std::string&) { next(); });
+      run_all("", volumes::logout_commands(disk), next, [=, this](const std::string& error) {
+        iscsi_logout_failed.record(*self, disk.target, error);
+        next();
+      });
     });
   }
   done();

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/kubelet/offline/state_log.hpp"
 #include "policies/api/pod.hpp"
@@ -17,6 +18,9 @@ namespace troupe::actors::kubelet {
 namespace offline = policies::offline;
 
 namespace {
+
+constexpr health::problem_kind offline_state_not_saved{"OfflineStateNotSaved",
+                                                       "Check the node's disk for errors and free space."};
 
 /// Collects the checkpoints of pods that start together.
 constexpr caf::timespan republish_delay = std::chrono::milliseconds(50);
@@ -70,7 +74,7 @@ void offline_state_state::start(const directory::directory_actor& directory) {
   auto saved_types = config.types;
   saved_types.push_back(offline::checkpoints_type);
   log = state_log(config.parts.disk, config.owner);
-  known = log.load(saved_types);
+  known = log.load(saved_types, health::reporter(*self));
   known.try_emplace(offline::checkpoints_type);
   if (known.size() > 1) self->delayed_send(self, config.restore_delay, load_atom::value);
   schedule_erase();
@@ -147,8 +151,8 @@ void offline_state_state::write() {
   auto state = offline::objects_to_save(known);
   known[offline::checkpoints_type] = state[offline::checkpoints_type];
   const auto done = log.save(std::move(state));
-  if (!done && done.error() != write_error) spdlog::warn("offline: state_not_saved reason=\"{}\"", done.error());
   write_error = done ? std::string() : done.error();
+  offline_state_not_saved.set(*self, offline_state_file, write_error);
   done ? schedule_erase() : schedule_write();
 }
 

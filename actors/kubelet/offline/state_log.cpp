@@ -12,12 +12,13 @@ namespace {
 constexpr std::size_t rewrite_min_bytes = std::size_t{256} << 10;
 } // namespace
 
-state_log::tables state_log::load(const std::vector<api::group_resource>& types) {
+state_log::tables state_log::load(const std::vector<api::group_resource>& types, const health::reporter& problems) {
   const auto bytes = disk_->read();
   if (bytes && bytes->empty()) return {};
   auto file = bytes.and_then([&](const std::string& content) { return offline::decode_file(owner_, content); });
   if (!file) {
-    spdlog::warn("offline: state_ignored file={} reason=\"{}\"", offline_state_file, file.error());
+    problems.record({"OfflineStateIgnored", std::string(offline_state_file), file.error(),
+                     "Connect the node to the control plane. It then replaces the file."});
     return {};
   }
   if (file->torn) spdlog::warn("offline: incomplete_write_skipped file={}", offline_state_file);

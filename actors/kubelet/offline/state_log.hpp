@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "policies/kubelet/offline/state_file.hpp"
 
@@ -13,8 +14,8 @@ public:
   state_log() = default;
   state_log(std::shared_ptr<state_disk> disk, std::string owner) : disk_(std::move(disk)), owner_(std::move(owner)) {}
 
-  /// Returns the saved objects of `types`. A file that cannot be used is logged, and the next write replaces it.
-  [[nodiscard]] tables load(const std::vector<api::group_resource>& types);
+  /// Returns the saved objects of `types`. A file that cannot be used is reported, and the next write replaces it.
+  [[nodiscard]] tables load(const std::vector<api::group_resource>& types, const health::reporter& problems);
   /// After a failure, removes the file if it is outdated, because it could start pods that were deleted.
   [[nodiscard]] state_disk::outcome save(tables state);
   /// Makes the next `save` rewrite the file.

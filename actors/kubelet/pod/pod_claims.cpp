@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
@@ -16,6 +17,9 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
+constexpr health::problem_kind volume_not_adopted{
+    "VolumeNotAdopted", "Check the volume's driver or server. The pod's containers cannot restart.",
+    std::chrono::seconds(120), true};
 constexpr std::chrono::seconds plugin_backoff{10};
 /// The volumes of pods that have just stopped may still be detaching, which makes room on the node.
 constexpr std::chrono::minutes attach_limit_grace{2};
@@ -93,6 +97,8 @@ void pod_claims::reject_at_attach_limit(std::string_view error) const {
 }
 
 void pod_claims::adopt(const shared<found_objects>& found) {
+  if (all_published() && next_adoption_ != api::time_point{})
+    volume_not_adopted.set(*context_.self, context_.subject(), "");
   if (all_published() || next_adoption_ > context_.steady_now()) return;
   next_adoption_ = context_.steady_now() + plugin_backoff;
   start_task(run_adoption(found));
@@ -101,7 +107,9 @@ void pod_claims::adopt(const shared<found_objects>& found) {
 task<> pod_claims::run_adoption(shared<found_objects> found) {
   try {
     co_await publish(found, true);
-  } catch (const volume_error&) {
+    volume_not_adopted.set(*context_.self, context_.subject(), "");
+  } catch (const volume_error& error) {
+    volume_not_adopted.set(*context_.self, context_.subject(), error.what());
     next_adoption_ = context_.steady_now() + plugin_backoff;
     context_.set_timer(plugin_backoff, retry_atom::value);
   }

@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/pod_containers.hpp"
+#include "actors/framework/base/error.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
 #include <utility>
@@ -129,8 +130,10 @@ void pod_containers::refresh(const std::string& container, const runtime::contai
             if (status->state == runtime::container_state::exited) on_exited(container, run_of(*status));
             context_.sync();
           },
-          [this, container, id, was_running](caf::error&) {
+          [this, container, id, was_running](caf::error& error) {
             if (was_running && !is_running(container, id)) return;
+            // The container may still run. The pod's next actor adopts it from the runtime's list.
+            if (code_of(error) != errc::not_found) return context_.self->quit(error);
             auto& state = context_.record_of(container);
             state.busy = state.holds_next = false;
             if (!is_running(container, id)) return context_.sync();
@@ -195,7 +198,8 @@ void pod_containers::kill_container(const std::string& container, const runtime:
           [this, container, id] {
             if (is_running(container, id)) refresh(container, id);
           },
-          [this, container](caf::error&) {
+          [this, container](caf::error& error) {
+            context_.event(true, "FailedKillPod", "error killing pod: " + user_text(error), container);
             stopping_.erase(container);
             context_.wake_in(kill_backoff);
           });

@@ -26,6 +26,8 @@ public:
   [[nodiscard]] bool any_container_busy() const;
   [[nodiscard]] policies::node::pod_facts facts() const { return {record.ips, record.host_ips, ctx->allocatable}; }
   [[nodiscard]] std::string directory() const;
+  /// Names the pod in a health problem.
+  [[nodiscard]] std::string subject() const { return "pods/" + pod->key().text(); }
 
   template <class Handle, class... Ts> auto request(const Handle& to, caf::timespan timeout, Ts&&... fields) const {
     return self->request(to, timeout, std::forward<Ts>(fields)...);

@@ -34,7 +34,10 @@ void pod_eviction::measure_disk_usage() {
             schedule(
                 std::max(context_.config().usage_interval, caf::timespan(context_.now() - started) * idle_per_busy));
           },
-          [this](caf::error&) { watch_disk_usage(); });
+          [this](caf::error& error) {
+            context_.event(true, "DiskUsageUnknown", "Storage limits are not enforced: " + user_text(error));
+            watch_disk_usage();
+          });
 }
 
 void pod_eviction::evict(std::string_view reason, std::string message) {

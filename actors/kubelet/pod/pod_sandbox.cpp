@@ -93,7 +93,8 @@ void pod_sandbox::stop() {
             context_.record.sandbox_busy = context_.record.sandbox_ready = false;
             context_.sync();
           },
-          [this](caf::error&) {
+          [this](caf::error& error) {
+            context_.event(true, "FailedKillPod", "error killing pod: " + user_text(error));
             context_.record.sandbox_busy = false;
             context_.wake_in(sandbox_backoff);
           });

@@ -1,12 +1,14 @@
 #include "actors/kubelet/pod/pod_status_manager.hpp"
 #include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <utility>
 
 namespace troupe::actors::kubelet {
@@ -14,6 +16,9 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
+
+constexpr health::problem_kind pod_status_rejected{
+    "PodStatusRejected", "Check the API server and its admission webhooks.", std::chrono::seconds(30)};
 
 constexpr api::duration first_backoff = std::chrono::milliseconds(500), backoff_max = std::chrono::seconds(10);
 
@@ -55,7 +60,7 @@ void pod_status_manager::report() {
   if (settling_) return;
   const auto document = node::pod_status(*context_.pod, context_.record, context_.now());
   auto patch = difference(context_.pod->status(), document);
-  if (patch.empty()) return;
+  if (patch.empty()) return report_rejection("");
   const corev1::pod_status before = context_.view().status(), after(document);
   if (ended && !resource_claims_.ensure_released()) return;
   if (is_ready(after) && !is_ready(before))
@@ -104,7 +109,11 @@ void pod_status_manager::write(api::json::object patch) {
             // The informer will report that the Pod was deleted, or that another one has its name.
             const bool missing =
                 reply->code == 404 || (reply->code == 409 && context_.view().status().conditions().empty());
-            if (!missing && !reply->ok()) return back_off();
+            if (!missing && !reply->ok()) {
+              back_off();
+              return report_rejection(fmt::format("status {}: {}", reply->code, reply->message()));
+            }
+            report_rejection("");
             writing_ = false;
             if (missing) return on_written_(false);
             backoff_ = {};
@@ -116,6 +125,11 @@ void pod_status_manager::write(api::json::object patch) {
             timer.finish(0);
             back_off();
           });
+}
+
+/// An empty `cause` clears the problem. The kubelet reports an unreachable API server once for all pods.
+void pod_status_manager::report_rejection(std::string_view cause) const {
+  if (backoff_ != api::duration{}) pod_status_rejected.set(*context_.self, context_.subject(), cause);
 }
 
 void pod_status_manager::back_off() {

@@ -24,6 +24,7 @@ private:
   [[nodiscard]] bool wait_to_settle(std::string_view phase);
   void write(api::json::object patch);
   void back_off();
+  void report_rejection(std::string_view cause) const;
   void checkpoint_status();
 
   pod_context& context_;

@@ -1,14 +1,19 @@
 #include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
+#include <fmt/format.h>
 
 namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
 
 namespace {
+constexpr health::problem_kind pod_cleanup_failed{
+    "PodCleanupFailed", "Check the pod's Events, its volume drivers and the admission webhooks.",
+    std::chrono::seconds(60)};
 /// The containers of a force-deleted pod get this many seconds.
 constexpr std::int64_t force_delete_grace = 2;
 constexpr api::duration delete_backoff = std::chrono::seconds(2);
@@ -62,7 +67,7 @@ task<> pod_termination::clean_up() {
       context_.event(true, "FailedUnmount", user_text(error.cause()));
     else
       context_.event(true, "FailedKillPod", "error killing pod: " + user_text(error.cause()));
-    retry();
+    retry(error.what());
     co_return;
   }
   cleaned_up_ = true;
@@ -86,13 +91,14 @@ void pod_termination::delete_object() {
           [this](const shared<apiserver::reply>& reply) {
             // After a conflict, another pod has the name, so this one is gone.
             if (reply->ok() || reply->code == 404 || reply->code == 409) return context_.self->quit();
-            retry();
+            retry(fmt::format("cannot delete the Pod: {}", reply->message()));
           },
-          [this](caf::error&) { retry(); });
+          [this](caf::error& error) { retry("cannot delete the Pod: " + user_text(error)); });
 }
 
 /// The next sync repeats the cleanup.
-void pod_termination::retry() {
+void pod_termination::retry(std::string_view cause) {
+  pod_cleanup_failed.set(*context_.self, context_.subject(), cause);
   finishing_ = false;
   context_.wake_in(delete_backoff);
 }

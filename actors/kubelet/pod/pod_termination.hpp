@@ -32,7 +32,7 @@ public:
 
 private:
   task<> clean_up();
-  void retry();
+  void retry(std::string_view cause);
 
   pod_context& context_;
   pod_containers& containers_;
