@@ -65,6 +65,17 @@ void operation_meter::record(std::chrono::steady_clock::time_point started, bool
   if (!success) errors_->fetch_add(1, std::memory_order_relaxed);
 }
 
+void backend::report(const outcome& done, std::string_view step, const std::string& id) const {
+  if (done) return;
+  problems.record({"RuntimeOperationFailed", id, fmt::format("cannot {}: {}", step, done.error()),
+                   "Check the container runtime, the network plugins and the node's disk."});
+}
+
+health::problem unreadable_state(std::string subject, std::string cause) {
+  return {"RuntimeStateUnreadable", std::move(subject), std::move(cause),
+          "Check the node's disk, and that its pods are running."};
+}
+
 bool read_state(const std::string& directory, sandbox_record& record) {
   return from_json(files::read(directory + "/state.json").value_or(""), record);
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/exceptions.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/runtime/interface/messages.hpp"
 #include <chrono>
@@ -59,6 +60,7 @@ public:
   struct recovered {
     std::vector<sandbox_record> sandboxes;
     std::vector<container_record> containers;
+    std::vector<health::problem> incidents{}; ///< Recovery runs before the actor that reports these.
   };
   /// Everything that an earlier process left. Containers that ended meanwhile are still `running` here: `collect` them.
   virtual recovered recover() = 0;
@@ -96,6 +98,10 @@ public:
   /// perhaps twice, perhaps too early.
   virtual void watch(std::function<void(std::string)> ended) = 0;
 
+  /// Reports the failure of a step whose error no caller receives.
+  void report(const outcome& done, std::string_view step, const std::string& id) const;
+
+  health::reporter problems; ///< The actor sets this before its workers start.
   /// Callers wrap the operations above in these.
   struct {
     operation_meter run_sandbox{"run_podsandbox"}, stop_sandbox{"stop_podsandbox"}, remove_sandbox{"remove_podsandbox"},
@@ -103,6 +109,9 @@ public:
         remove{"remove_container"};
   } meters;
 };
+
+/// Describes state that recovery cannot read, and the consequence.
+[[nodiscard]] health::problem unreadable_state(std::string subject, std::string cause);
 
 /// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is not JSON.
 bool read_state(const std::string& directory, sandbox_record& record);

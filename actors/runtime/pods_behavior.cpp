@@ -109,6 +109,9 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
                                std::uint32_t workers, backend::recovered found) {
   auto& s = self->state;
   s.machine = std::move(machine);
+  s.machine->problems = health::reporter(*self);
+  for (const auto& each : found.incidents)
+    s.machine->problems.record(each);
   s.env = env;
   s.random = env->random();
   s.pool.emplace(self, *env, workers);

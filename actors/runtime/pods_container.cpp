@@ -4,7 +4,6 @@
 #include "actors/runtime/pods.hpp"
 #include <csignal>
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <utility>
 
 namespace troupe::actors::runtime {
@@ -81,8 +80,7 @@ void pods_state::signal(const std::string& id, int number) {
     auto record = running(id)->record;
     auto sent = number == 0 ? record.stop_signal : number;
     return [=]() -> then {
-      if (auto done = m->meters.stop([&] { return m->signal(record, sent); }); !done)
-        spdlog::warn("runtime: signal_failed container={} signal={} why=\"{}\"", id, sent, done.error());
+      m->report(m->meters.stop([&] { return m->signal(record, sent); }), "signal the container", id);
       return {};
     };
   });
@@ -175,7 +173,7 @@ void pods_state::remove_now(const std::string& id) {
           notify(container_event::kind::removed, at->second.record.status);
           containers.erase(at);
         } else {
-          spdlog::warn("runtime: remove_container_failed id={} why=\"{}\"", id, done.error());
+          m->report(done, "remove the container", id);
         }
         for (auto& p : waiting) fulfil(p, done);
       };

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <csignal>
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <utility>
 
 namespace troupe::actors::runtime {
@@ -52,8 +51,7 @@ void pods_state::look_at_ports() {
       if (at == sandboxes.end() || !has_ports(at->second.record)) return {};
       auto record = at->second.record;
       return [=]() -> then {
-        if (auto done = m->keep_ports(record); !done)
-          spdlog::warn("runtime: host_ports_unsure sandbox={} why=\"{}\"", id, done.error());
+        m->report(m->keep_ports(record), "restore the host ports", id);
         return {};
       };
     });
@@ -120,7 +118,7 @@ void pods_state::advance_stop(const std::string& id) {
         if (entry == sandboxes.end()) return;
         entry->second.stopped = done.has_value();
         for (auto& p : std::exchange(entry->second.stopping, {})) fulfil(p, done);
-        if (!done) spdlog::warn("runtime: stop_sandbox_failed id={} why=\"{}\"", id, done.error());
+        m->report(done, "stop the sandbox", id);
         if (entry->second.removing) finish_remove(id);
       };
     };
@@ -168,7 +166,7 @@ void pods_state::finish_remove(const std::string& id) {
           sandboxes.erase(entry);
         } else {
           entry->second.removing = false;
-          spdlog::warn("runtime: remove_sandbox_failed id={} why=\"{}\"", id, done.error());
+          m->report(done, "remove the sandbox", id);
         }
         for (auto& p : waiting) fulfil(p, done);
       };

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "policies/api/status.hpp"
+#include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -29,7 +30,7 @@ std::string exit_status(const std::vector<std::string>& command, int code) {
     {"reason", "NonZeroExitCode"},
     {"details", api::json::object{{"causes", api::json::array{api::json::object{{"reason", "ExitCode"},
                                                                                {"message", fmt::to_string(code)}}}}}}};
-  return api::json::serialize(doc);
+  return text::valid_utf8(api::json::serialize(doc));
 }
 
 std::string failure_status(std::string_view why) { return api::json::serialize(api::internal_error(why).document()); }

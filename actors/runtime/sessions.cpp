@@ -81,6 +81,10 @@ std::shared_ptr<pump> open_forward(const session_context& c, const session_reque
   if (!r.sandbox.empty() && files::exists(pinned)) {
     if (auto entered = net::netlink::in_network(pinned, connect); !entered) return failure(entered.error());
   } else {
+    // A missing namespace must not lead the client to the host's ports.
+    sandbox_record pod;
+    if (!r.sandbox.empty() && !(read_state(c.where.sandbox(r.sandbox), pod) && pod.status.config.host_network))
+      return failure("the pod's network namespace was not found");
     connect(); // Host network.
   }
   if (!socket) return failure(error == ECONNREFUSED ? "connection refused" : std::strerror(error));

@@ -36,6 +36,24 @@ v1::PodSandboxStatusRequest sandbox_status_request(const std::string& id, bool v
   return out;
 }
 
+/// Repeats a call while `retries` accepts its error. Without a response, recovery would start every pod a second time.
+template <class Request>
+auto call_with_retries(net::cri::client& client, const Request& request, bool (*retries)(const net::cri::failure&)) {
+  auto response = client.call(request);
+  for (auto since = std::chrono::steady_clock::now(); !response && retries(response.error());
+       response = client.call(request)) {
+    if (std::chrono::steady_clock::now() - since > 1min) {
+      spdlog::error("cri: no_runtime why=\"{}\"", response.error().message);
+      since = std::chrono::steady_clock::now();
+    }
+    std::this_thread::sleep_for(200ms);
+  }
+  return response;
+}
+
+bool any_failure(const net::cri::failure&) { return true; }
+bool is_unreachable(const net::cri::failure& error) { return error.is(net::cri::code::unavailable); }
+
 template <class Filter> void select(const std::string& instance, Filter& filter) {
   (*filter.mutable_label_selector())[instance_label] = instance;
 }
@@ -72,18 +90,21 @@ runtime::backend::recovered cri_backend::recover() {
   recovered out;
   v1::ListPodSandboxRequest sandboxes;
   select(config_.node.instance, *sandboxes.mutable_filter());
-  auto found = client_.call(sandboxes);
-  // Without an answer nobody knows what runs: guessing would make every pod twice.
-  for (auto since = std::chrono::steady_clock::now(); !found; found = client_.call(sandboxes)) {
-    if (std::chrono::steady_clock::now() - since > 1min) {
-      spdlog::error("cri: no_runtime endpoint={} why=\"{}\"", config_.endpoint, found.error().message);
-      since = std::chrono::steady_clock::now();
-    }
-    std::this_thread::sleep_for(200ms);
-  }
+  // An item whose status the runtime cannot tell may still run, so its saved record is adopted.
+  const auto adopt_saved = [&](const net::cri::failure& error, const std::string& id, const std::string& directory,
+                               auto& records) {
+    if (error.is(net::cri::code::not_found)) return;
+    out.incidents.push_back(runtime::unreadable_state(id, text_of(error)));
+    if (!runtime::read_state(directory, records.emplace_back())) return records.pop_back();
+    look_after(id, {});
+  };
+  const auto found = call_with_retries(client_, sandboxes, any_failure);
   for (auto& item : found->items()) {
-    auto status = client_.call(sandbox_status_request(item.id()));
-    if (!status) continue; // Gone meanwhile.
+    auto status = call_with_retries(client_, sandbox_status_request(item.id()), is_unreachable);
+    if (!status) {
+      adopt_saved(status.error(), item.id(), where_.sandbox(item.id()), out.sandboxes);
+      continue;
+    }
     sandbox_record s;
     if (!runtime::read_state(where_.sandbox(item.id()), s)) s.status = sandbox_of(status->status());
     s.status.ready = status->status().state() == v1::SANDBOX_READY;
@@ -95,11 +116,13 @@ runtime::backend::recovered cri_backend::recover() {
   }
   v1::ListContainersRequest containers;
   select(config_.node.instance, *containers.mutable_filter());
-  auto inside = client_.call(containers);
-  if (!inside) return out;
+  auto inside = call_with_retries(client_, containers, any_failure);
   for (auto& item : inside->containers()) {
-    auto status = client_.call(status_request(item.id()));
-    if (!status) continue;
+    auto status = call_with_retries(client_, status_request(item.id()), is_unreachable);
+    if (!status) {
+      adopt_saved(status.error(), item.id(), where_.container(item.id()), out.containers);
+      continue;
+    }
     container_record c;
     bool known = runtime::read_state(where_.container(item.id()), c);
     // An end that nobody has heard of is for `collect` to tell.
@@ -188,7 +211,7 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
   s.status.id = made->pod_sandbox_id();
   auto status = client_.call(sandbox_status_request(s.status.id));
   if (!status) {
-    (void)remove_sandbox(s);
+    report(remove_sandbox(s), "remove the sandbox", s.status.id);
     return tl::unexpected(text_of(status.error()));
   }
   s.status.created_us = status->status().created_at() / 1000;
@@ -199,7 +222,7 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
   s.pause_pid = process_of(status->info());
   s.pause_ticks = runtime::start_ticks(s.pause_pid);
   if (auto done = save(s); !done) {
-    (void)remove_sandbox(s);
+    report(remove_sandbox(s), "remove the sandbox", s.status.id);
     return tl::unexpected(done.error());
   }
   look_after(s.status.id, {s.pause_pid, s.pause_ticks});
@@ -225,7 +248,7 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
 void cri_backend::release_cgroup(const sandbox_record& s) {
   if (!runtime::is_last_in_cgroup(where_.sandboxes(), s)) return;
   for (const auto& left : remove_pod_cgroup(cgroups_, {config_.node.instance, s.cgroup}))
-    spdlog::warn("runtime: cgroup_not_removed why=\"{}\"", left);
+    report(tl::unexpected(left), "remove the cgroup", s.status.id);
 }
 
 bool cri_backend::sandbox_lives(const sandbox_record& s) {

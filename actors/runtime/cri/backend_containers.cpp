@@ -55,7 +55,7 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
   c.cgroup = s.cgroup + "/" + c.status.id;
   c.stop_signal = config.stop_signal.empty() ? 0 : oci::signal_number(config.stop_signal);
   if (auto done = save(c); !done) {
-    (void)remove_container(c);
+    report(remove_container(c), "remove the container", c.status.id);
     return tl::unexpected(done.error());
   }
   return c;
@@ -66,7 +66,11 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
   if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
   auto started = c;
   auto status = client_.call(status_request(c.status.id));
-  if (!status) return tl::unexpected(text_of(status.error()));
+  if (!status) { // The container runs, so the start must not fail. Without a PID, its status is polled.
+    report(tl::unexpected(text_of(status.error())), "read the status of the started container", c.status.id);
+    status = v1::ContainerStatusResponse();
+    status->mutable_status()->set_started_at(env_->now().time_since_epoch().count() * 1000);
+  }
   // One that has ended already counts as running until it is collected.
   started.status.state = runtime::container_state::running;
   started.status.started_us = status->status().started_at() / 1000;
@@ -79,7 +83,7 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
     started.status.groups.assign(user.supplemental_groups().begin(), user.supplemental_groups().end());
   }
   started.start_ticks = runtime::start_ticks(started.status.pid);
-  if (auto done = save(started); !done) return tl::unexpected(done.error());
+  report(save(started), "save the state of the container", c.status.id);
   look_after(c.status.id, {started.status.pid, started.start_ticks});
   return started;
 }
@@ -126,7 +130,7 @@ container_record cri_backend::collect(const container_record& c) {
   if (auto message = runtime::termination_message(out.status.config, out.status.exit_code); !message.empty())
     out.status.message = message;
   out.status.pid = 0;
-  (void)save(out);
+  report(save(out), "save the exit of the container", c.status.id);
   // Who follows the log looks there.
   (void)files::write(where_.exit_file(c.status.id), fmt::to_string(out.status.exit_code));
   return out;

@@ -105,7 +105,8 @@ void remote_session::open_streams() {
 void remote_session::received(spdy::stream_id from, std::string_view bytes) {
   if (over_) return;
   if (from == error_) {
-    status_ += bytes;
+    constexpr std::size_t status_bytes_max = std::size_t{1} << 20;
+    status_ += bytes.substr(0, status_bytes_max - status_.size());
     return;
   }
   credit_ -= static_cast<std::int64_t>(bytes.size());

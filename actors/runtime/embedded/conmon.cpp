@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/layout.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/runtime/pull_error.hpp"
 #include <algorithm>
 #include <charconv>
@@ -54,9 +55,8 @@ tl::expected<std::uint32_t, std::string> read_answer(int n) {
     if (got <= 0) break;
     text.append(buffer, static_cast<std::size_t>(got));
   }
-  boost::system::error_code ec;
-  auto doc = api::json::parse(text.substr(0, text.find('\n')), ec);
-  if (ec) return tl::unexpected(std::string("conmon exited without a response"));
+  const auto doc = api::parse_stored(text.substr(0, text.find('\n'))); // The message can quote any bytes.
+  if (!doc.is_object()) return tl::unexpected(std::string("conmon exited without a response"));
   auto pid = api::int_at(doc, {"data"}, api::int_at(doc, {"pid"}, -1));
   if (pid > 0) return static_cast<std::uint32_t>(pid);
   return tl::unexpected("OCI runtime create failed: " +

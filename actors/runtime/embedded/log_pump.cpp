@@ -89,13 +89,15 @@ void log_pump::watch() {
   auto directory = request_.files.empty() ? std::string() : request_.files.back();
   directory.erase(std::min(directory.size(), directory.rfind('/')));
   for (auto& path : {directory, request_.exits})
-    if (!path.empty()) tickets_.push_back(notifier_->subscribe(path, again));
+    if (!path.empty() && tickets_.emplace_back(notifier_->subscribe(path, again)) == 0 && errno != ENOENT)
+      return end(std::string("failed to watch the log: ") + std::strerror(errno));
 }
 
 bool log_pump::read_chunk() {
   auto before = rest_.size();
   rest_.resize(before + chunk);
   auto got = ::read(file_.number(), rest_.data() + before, chunk);
+  if (got < 0) end("failed to read log file " + path_ + ": " + std::strerror(errno));
   rest_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   std::size_t at = 0;
   while (true) {

@@ -279,7 +279,7 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
     return save(c);
   };
   if (auto done = make(); !done) {
-    (void)remove_container(c);
+    report(remove_container(c), "remove the container", c.status.id);
     return tl::unexpected(done.error());
   }
   return c;

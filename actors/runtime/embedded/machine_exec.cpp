@@ -1,13 +1,15 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/runtime/pull_error.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <charconv>
 #include <csignal>
@@ -144,13 +146,12 @@ backend::result<std::string> machine::process_file(const std::string& container,
                                                    const std::vector<std::string>& command, bool tty) {
   static std::atomic<unsigned> counter{0};
   auto directory = where_.container(container);
-  auto text = files::read(directory + "/config.json");
-  boost::system::error_code ec;
-  auto spec = api::json::parse(text.value_or(""), ec);
-  if (!text || ec || !spec.is_object()) return tl::unexpected("container not found (" + container + ")");
+  const auto spec = api::parse_stored(files::read(directory + "/config.json").value_or(""));
+  if (!spec.is_object()) return tl::unexpected("container not found (" + container + ")");
   auto path = fmt::format("{}/exec-{}-{}", directory, ::getpid(), ++counter);
   auto process = policies::oci::exec_process(spec.as_object(), command, tty);
-  if (auto done = files::write(path, api::json::serialize(process)); !done) return tl::unexpected(done.error());
+  if (auto done = files::write(path, text::valid_utf8(api::json::serialize(process))); !done)
+    return tl::unexpected(done.error());
   return path;
 }
 

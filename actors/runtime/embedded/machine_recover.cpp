@@ -2,9 +2,11 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -19,9 +21,20 @@ namespace owned = net::owned;
 
 namespace {
 
-bool is_json_file(const std::string& path) {
-  boost::system::error_code error;
-  return api::json::parse(files::read(path).value_or(""), error).is_object();
+bool is_json_file(const std::string& path) { return api::parse_stored(files::read(path).value_or("")).is_object(); }
+
+/// Lists the records in a directory, and reports those whose state is damaged. Throws if the directory cannot be read,
+/// because recovery would kill all containers as strays.
+std::vector<std::string> record_ids(const std::string& directory, std::vector<health::problem>& incidents) {
+  std::vector<std::string> ids;
+  if (!files::exists(directory)) return ids;
+  for (const auto& entry : std::filesystem::directory_iterator(directory)) {
+    ids.push_back(entry.path().filename());
+    if (const std::string file = entry.path() / "state.json"; files::exists(file) && !is_json_file(file))
+      incidents.push_back(unreadable_state(file, "the file cannot be read, so its containers were stopped"));
+  }
+  std::ranges::sort(ids);
+  return ids;
 }
 
 template <class Record> bool has_record(const std::vector<Record>& all, std::string_view id) {
@@ -216,8 +229,8 @@ void machine::remove_stray_files(const recovered& found) {
 backend::recovered machine::recover() {
   const auto boot = files::read("/proc/sys/kernel/random/boot_id", 64).value_or("");
   const auto before = files::read(where_.run + "/boot_id", 64).value_or("");
-  // A truncated file is no evidence of a reboot.
-  const bool rebooted = !boot.starts_with(before);
+  // A truncated or unreadable file is no evidence of a reboot.
+  const bool rebooted = !boot.empty() && !boot.starts_with(before);
   if (rebooted) {
     const owned::directory run(where_.run);
     for (auto program : oci::runtime_programs)
@@ -228,13 +241,13 @@ backend::recovered machine::recover() {
   wait_for_plugins(where_);
   recovered out;
   std::vector<std::string> incomplete_sandboxes, incomplete_containers;
-  for (auto& id : files::names(where_.sandboxes())) {
+  for (auto& id : record_ids(where_.sandboxes(), out.incidents)) {
     if (auto s = recover_sandbox(id, rebooted))
       out.sandboxes.push_back(std::move(*s));
     else
       incomplete_sandboxes.push_back(id);
   }
-  for (auto& id : files::names(where_.containers())) {
+  for (auto& id : record_ids(where_.containers(), out.incidents)) {
     if (auto c = recover_container(id, out, rebooted))
       out.containers.push_back(std::move(*c));
     else

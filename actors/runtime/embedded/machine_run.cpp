@@ -80,7 +80,7 @@ backend::result<container_record> machine::start_container(const container_recor
     started.status.reason = "StartError";
     started.status.message = why;
     started.status.finished_us = now_us();
-    (void)save(started);
+    report(save(started), "save the exit of the container", status.id);
     return tl::unexpected(std::move(why));
   };
   if (!files::exists(bundle + "/config.json")) return tl::unexpected("container " + status.id + " is not prepared");
@@ -129,7 +129,7 @@ container_record machine::collect(const container_record& c) {
   if (status.exit_code == 128 + SIGKILL && cgroups_.oom_kills(out.cgroup) > 0) status.reason = "OOMKilled";
   status.message = termination_message(status.config, status.exit_code);
   status.pid = 0;
-  (void)save(out);
+  report(save(out), "save the exit of the container", status.id);
   release(out);
   return out;
 }

@@ -222,8 +222,8 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
     return {};
   };
   if (auto done = make(); !done) {
-    (void)stop_sandbox(s);
-    (void)remove_sandbox(s);
+    report(stop_sandbox(s), "stop the sandbox", s.status.id);
+    report(remove_sandbox(s), "remove the sandbox", s.status.id);
     return tl::unexpected(done.error());
   }
   return s;
@@ -270,7 +270,9 @@ backend::outcome machine::remove_sandbox(const sandbox_record& s) {
   const net::owned::directory sandboxes(where_.sandboxes());
   if (auto done = sandboxes.unmount(s.status.id); !done) return done;
   if (s.status.config.share_processes) (void)cgroups_.remove(own(oci::pause_group(s.cgroup, s.status.id)));
-  if (is_last_in_cgroup(where_.sandboxes(), s)) (void)cgroups_.remove(own(s.cgroup));
+  if (is_last_in_cgroup(where_.sandboxes(), s))
+    for (const auto& left : cgroups_.remove(own(s.cgroup)))
+      report(tl::unexpected(left), "remove the cgroup", s.status.id);
   return sandboxes.remove(s.status.id);
 }
 

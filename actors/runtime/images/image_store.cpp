@@ -89,6 +89,14 @@ std::vector<stored_image> image_store::list() const {
   return out;
 }
 
+bool image_store::has_lost_index() const {
+  const auto exists = [&](auto* name) { return files::exists(directory_ + name); };
+  const auto readable = [&](auto* name) {
+    return api::parse_stored(files::read(directory_ + name).value_or("")).is_array();
+  };
+  return std::ranges::any_of(index_files, exists) && std::ranges::none_of(index_files, readable);
+}
+
 outcome image_store::write_index(const std::vector<stored_image>& all) {
   // The names of new layers must be durable before an index refers to them.
   if (auto done = sync_path(layer_root()); !done) return done;

@@ -68,6 +68,8 @@ public:
   [[nodiscard]] disk_usage usage() const;
   /// Removes what processes that are gone left unfinished.
   void clean();
+  /// Whether an index exists, and neither of its copies can be read.
+  [[nodiscard]] bool has_lost_index() const;
 
   [[nodiscard]] const layer_store& layers() const noexcept { return layers_; }
   /// Directory that the layers' short names are relative to, and the short name of a layer.

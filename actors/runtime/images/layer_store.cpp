@@ -92,6 +92,7 @@ layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_i
 void layer_store::sweep(const std::set<std::string>& names) {
   // A layer that is mounted stays until the next time: the kernel shows it in the mount's options.
   auto mounts = files::read("/proc/self/mountinfo").value_or("");
+  if (mounts.empty()) return; // Any layer may be in use.
   for (auto& name : files::names(root())) {
     if (names.count(name) != 0 || mounts.find(name) != std::string::npos) continue;
     auto mine = lock_file();

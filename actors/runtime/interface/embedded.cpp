@@ -42,6 +42,9 @@ handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_
       [m](const session_request& r, caf::actor_addr session) { return m->open_command(r, std::move(session)); }, io,
       std::make_shared<change_notifier>(io->context()), env});
   auto store = std::make_shared<image_store>(m->where().images());
+  if (store->has_lost_index())
+    found.incidents.push_back({"ImageIndexLost", m->where().images(), "neither copy of the image index can be read",
+                               "Load the images that came from archives again. Pods pull the others."});
   store->clean();
   return {.pods = system.spawn(pods, std::shared_ptr<backend>(m), env, workers, std::move(found)),
           .images = system.spawn(images, store, env, pulls),
