@@ -121,7 +121,7 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   if (operations_.in_progress() >= in_progress_max(c.who, env_.config().waiting_max))
     return op->done(failed(api::too_many_requests("too many requests, please try again later")));
   op->dry_run = query(c, "dryRun") == "All";
-  op->manager = query(c, "fieldManager");
+  op->manager = policies::managed_fields::stored_manager(query(c, "fieldManager"));
   if (op->manager.empty()) op->manager = policies::managed_fields::manager_of_component(c.who.name);
   op->order_key = order_key(*op);
   operations_.track(*op);
