@@ -1,6 +1,7 @@
 #include "actors/dns/dns.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/address.hpp"
@@ -12,6 +13,9 @@
 namespace troupe::actors::dns {
 
 namespace {
+
+constexpr health::problem_kind dns_not_listening{
+    "DNSNotListening", "Check that the node may add the address and listen on it.", std::chrono::seconds(30)};
 
 constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
 
@@ -90,6 +94,7 @@ void dns_state::close() {
   server = {};
   if (config.release_address) config.release_address(0);
   unavailable.clear();
+  dns_not_listening.set(*self, config.address, "");
   announce();
 }
 
@@ -113,6 +118,7 @@ void dns_state::open() {
     admit_clients();
     announce();
   }
+  dns_not_listening.set(*self, config.address, result ? "" : result.error());
   if (result) {
     unavailable.clear();
   } else {

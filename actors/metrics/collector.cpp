@@ -1,20 +1,25 @@
 #include "actors/metrics/collector.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/node/kubelet.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/api/view.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::metrics {
 
 namespace {
 
+constexpr health::problem_kind node_metrics_missing{"NodeMetricsMissing", "Check the node's kubelet."};
+
 namespace json = api::json;
 
 std::shared_ptr<const node_figures> parse(const std::string& text) {
-  boost::system::error_code error;
-  auto value = json::parse(text, error);
-  auto* all = error ? nullptr : value.if_object();
+  const auto value = api::parse_stored(text);
+  auto* all = value.if_object();
   if (!all) return nullptr;
   auto out = std::make_shared<node_figures>();
   if (auto* node = api::object_at(*all, {"node"})) out->node = *node;
@@ -88,8 +93,17 @@ void collector_state::ask(const std::string& node, std::function<void(const node
   const auto reader = caf::actor(self->spawn(usage_reader, directory, node, config));
   // The handler keeps the reader alive.
   self->request(reader, 2 * (config.find_timeout + config.node_timeout), run_atom::value)
-      .then([this, node, reader](const std::string& text) { arrived(node, parse(text)); },
-            [this, node](caf::error&) { arrived(node, nullptr); });
+      .then(
+          [this, node, reader](const std::string& text) {
+            auto usage = parse(text);
+            if (!usage) node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object");
+            arrived(node, std::move(usage));
+          },
+          [this, node](caf::error& error) {
+            // An unreachable node is reported as NotReady, but a failing runtime may affect only the metrics.
+            if (nodes[node].known) spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, text_of(error));
+            arrived(node, nullptr);
+          });
 }
 
 void collector_state::arrived(const std::string& node, node_ptr answer) {

@@ -7,6 +7,7 @@
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/view.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
@@ -22,6 +23,9 @@
 namespace troupe::actors::ingress {
 
 namespace {
+
+constexpr health::problem_kind ingress_proxy_failed{
+    "IngressProxyFailed", "Check that HAProxy is installed, and that its ports are free.", std::chrono::seconds(30)};
 
 namespace model = policies::ingress;
 
@@ -133,6 +137,7 @@ void router_state::written(net::haproxy::outcome result) {
   asking = false;
   known = result.reason.empty();
   unavailable.set(result.reason, result.error);
+  ingress_proxy_failed.set(*self, config.node_name, known ? "" : result.error);
   if (!known && (!outcome || outcome->error != result.error))
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);

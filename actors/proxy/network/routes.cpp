@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
@@ -15,6 +16,9 @@ namespace troupe::actors::network {
 namespace policy = policies::network;
 
 namespace {
+
+constexpr health::problem_kind routes_not_written{
+    "RoutesNotWritten", "Check the node's interfaces, routes and firewall.", std::chrono::seconds(30)};
 
 /// What of the configuration the plans need; an error names what is wrong.
 tl::expected<policy::cluster_view, std::string> view_of(const routes_config& c) {
@@ -99,6 +103,7 @@ void routes_state::done(const kernel_report& r) {
   auto all = node_problems;
   all.insert(all.end(), r.problems.begin(), r.problems.end());
   tell(std::move(all));
+  routes_not_written.set(*self, config.node_name, r.errors.empty() ? "" : r.errors.front());
   auto host = r.host;
   // A single failed step is usually a race with another program, and the retry repairs it.
   if (!r.errors.empty() && retry_after != caf::timespan{0}) host.push_back({"RoutesNotWritten", r.errors.front()});
@@ -111,6 +116,7 @@ void routes_state::done(const kernel_report& r) {
 }
 
 void routes_state::failed(const caf::error& e) {
+  routes_not_written.set(*self, config.node_name, text_of(e));
   writing = false;
   known = false;
   if (retry_after != caf::timespan{0}) set_host_problems({{"RoutesNotWritten", text_of(e)}});

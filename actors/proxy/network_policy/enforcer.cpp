@@ -7,6 +7,7 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/events/reminder.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/network_policy/planner.hpp"
@@ -19,6 +20,9 @@
 namespace troupe::actors::network_policy {
 
 namespace {
+
+constexpr health::problem_kind network_policies_not_enforced{
+    "NetworkPoliciesNotEnforced", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
 
 namespace model = policies::network_policy;
 
@@ -150,6 +154,7 @@ void enforcer_state::answered(bool was_write, bool there) {
   retry_after = caf::timespan{0};
   if (!known) spdlog::warn("network_policy: table_lost");
   if (was_write) unavailable.clear();
+  if (was_write) network_policies_not_enforced.set(*self, config.node_name, "");
   if (was_write && !there) {
     self->unlink_from(kernel);
     caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
@@ -171,6 +176,7 @@ void enforcer_state::failed(const caf::error& e) {
   }
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
   spdlog::error("network_policy: table_failed error=\"{}\"", text_of(e));
+  network_policies_not_enforced.set(*self, config.node_name, text_of(e));
   asking = known = false;
   settle();
 }

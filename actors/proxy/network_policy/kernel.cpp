@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/policy_table/commands.hpp"
@@ -10,6 +11,9 @@
 namespace troupe::actors::network_policy {
 
 namespace {
+
+constexpr health::problem_kind network_policies_not_checked{
+    "NetworkPoliciesNotChecked", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
 
 struct kernel_state {
   static inline const char* name = "network_policy_kernel";
@@ -27,11 +31,12 @@ struct kernel_state {
     return !written->idle();
   }
 
-  bool check() {
+  bool check(caf::local_actor& self) {
     auto now = net::nftables::generation();
     if (!written || (now != 0 && now == generation)) return true;
     auto listing = client->list_rules();
-    if (!listing) return true; // Writing says what is wrong.
+    network_policies_not_checked.set(self, config.instance, listing ? "" : listing.error());
+    if (!listing) return true;
     bool complete = net::policy_table::is_complete(config, *written, *listing);
     generation = complete ? now : 0;
     return complete;
@@ -50,7 +55,7 @@ kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* s
     return api::json::object{{"table", net::policy_table::table_name(self->state.config.instance)}};
   });
   return {[self](write_atom, const kernel_job& job) { return self->state.write(*job.what); },
-          [self](status_atom) { return self->state.check(); }};
+          [self](status_atom) { return self->state.check(*self); }};
 }
 
 } // namespace

@@ -44,9 +44,16 @@ void health_ports::set(const api::object_key& service, std::optional<health_chec
     spdlog::warn("proxy: health_port_closed service={} error=\"{}\"", service.text(), opened.error());
 }
 
-void health_ports::open_missing() {
-  for (auto& [service, port] : ports_)
-    if (!port->server && port->open(address_)) spdlog::info("proxy: health_port_opened service={}", service.text());
+std::string health_ports::open_missing() {
+  std::string error;
+  for (auto& [service, port] : ports_) {
+    if (port->server) continue;
+    if (const auto opened = port->open(address_))
+      spdlog::info("proxy: health_port_opened service={}", service.text());
+    else if (error.empty())
+      error = fmt::format("Service {}: {}", service.text(), opened.error());
+  }
+  return error;
 }
 
 } // namespace troupe::actors::proxy

@@ -1,6 +1,7 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/proxy/services/masquerade.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/forwarding.hpp"
@@ -19,6 +20,11 @@
 namespace troupe::actors::proxy {
 
 namespace {
+
+constexpr health::problem_kind service_rules_not_checked{
+    "ServiceRulesNotChecked", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
+constexpr health::problem_kind stale_connections{"StaleConnections",
+                                                 "Restart the clients that still send to a removed endpoint."};
 
 constexpr std::string_view route_localnet = "ipv4/conf/all/route_localnet";
 
@@ -57,7 +63,7 @@ void kernel_state::forget_clients(const net::nftables::change& c) {
       const auto commands = commands_for(listing);
       return commands.empty() ? tl::expected<std::string, std::string>() : client->run(commands);
     });
-    if (!done) spdlog::warn("proxy: clients_not_forgotten error=\"{}\"", done.error());
+    if (!done) stale_connections.record(*self, "session affinity", done.error());
   };
   const auto lost = net::nftables::lost_endpoints(c);
   for (const bool udp : {false, true})
@@ -88,7 +94,7 @@ void kernel_state::fade() {
     (seconds_left-- > 0 ? young : old).insert(flow);
   std::erase_if(fading, [](const auto& each) { return each.second < 0; });
   for (const auto& done : {net::nftables::expire(young, std::chrono::seconds(1)), net::nftables::forget(old)})
-    if (!done) spdlog::warn("proxy: udp_flows_stay error=\"{}\"", done.error());
+    if (!done) stale_connections.record(*self, "DNS", done.error());
   if (!fading.empty()) self->delayed_send(self, std::chrono::seconds(1), tick_atom::value);
 }
 
@@ -110,7 +116,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
                                    net::nftables::first_targets(*job.what));
   if (!cut) {
     // Rules are in place; such flows end by themselves when their clients fall silent.
-    spdlog::warn("proxy: udp_flows_stay error=\"{}\"", cut.error());
+    stale_connections.record(*self, "UDP", cut.error());
     return std::uint64_t{0};
   }
   return static_cast<std::uint64_t>(*cut);
@@ -121,8 +127,9 @@ bool kernel_state::check() {
   auto now = nft::generation();
   if (!client || (now != 0 && now == generation)) return true;
   auto listing = client->list_rules();
-  if (!listing) return true; // Writing says what is wrong.
-  const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*client, *listing, config);
+  service_rules_not_checked.set(*self, table, listing ? "" : listing.error());
+  if (!listing) return true;
+  const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, *client, *listing, config);
   const bool there = std::ranges::all_of(
       writers, [&](auto& each) { return nft::has_rule(*listing, table, "jump services", each.first); });
   generation = masquerades && there ? now : 0;

@@ -2,6 +2,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/nftables/masquerade.hpp"
 #include "net/nftables/ruleset.hpp"
@@ -12,6 +13,9 @@
 namespace troupe::actors::proxy {
 
 namespace {
+
+constexpr health::problem_kind masquerading_failed{
+    "MasqueradingFailed", "Check that nft is installed and works on the node.", std::chrono::seconds(10)};
 
 namespace nft = net::nftables;
 
@@ -31,23 +35,27 @@ caf::behavior masquerade(stateful<masquerade_state>* self, const proxy_config& c
     if (now != 0 && now == self->state.generation) return;
     nft::client client;
     const auto listing = client.list_rules();
-    self->state.generation = listing && keep_masquerade(client, *listing, config) ? now : 0;
+    if (!listing) masquerading_failed.set(*self, config.pod_cidr, listing.error());
+    self->state.generation = listing && keep_masquerade(*self, client, *listing, config) ? now : 0;
   }};
 }
 
 } // namespace
 
-bool keep_masquerade(nft::client& client, std::string_view listing, const proxy_config& config) {
+bool keep_masquerade(caf::local_actor& self, nft::client& client, std::string_view listing,
+                     const proxy_config& config) {
   const auto has_table = [&](text::ip_family family) {
     return nft::has_rule(listing, nft::masquerade_table(config.instance), "masquerade", family);
   };
-  if (std::ranges::all_of(policies::services::families_in(config.pod_cidr), has_table)) return true;
+  if (std::ranges::all_of(policies::services::families_in(config.pod_cidr), has_table)) {
+    masquerading_failed.set(self, config.pod_cidr, "");
+    return true;
+  }
   const auto done =
       client.run(nft::masquerade(config.instance, config.pod_cidr, {config.cluster_cidr, config.service_cidr}));
   if (done)
     spdlog::info("proxy: masquerading_written pods={}", config.pod_cidr);
-  else
-    spdlog::error("proxy: masquerading_failed error=\"{}\"", done.error());
+  masquerading_failed.set(self, config.pod_cidr, done ? "" : done.error());
   return false;
 }
 

@@ -1,6 +1,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/services/proxy.hpp"
 #include "policies/api/services/serving_hosts.hpp"
@@ -12,6 +13,11 @@
 namespace troupe::actors::proxy {
 
 namespace {
+
+constexpr health::problem_kind health_check_port_closed{
+    "HealthCheckPortClosed", "Stop the process that uses the healthCheckNodePort.", std::chrono::seconds(30)};
+constexpr health::problem_kind service_rules_not_written{
+    "ServiceRulesNotWritten", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
 
 namespace services_policy = policies::services;
 namespace nft = net::nftables;
@@ -234,6 +240,7 @@ void proxy_state::write(bool replace) {
             known = true;
             retry_after = caf::timespan{0};
             unavailable.clear();
+            if (replace) service_rules_not_written.set(*self, config.node_name, "");
             status->sync_finished();
             if (!dirty.empty() || reserved_stale || routes.changed()) settle();
           },
@@ -242,7 +249,7 @@ void proxy_state::write(bool replace) {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void proxy_state::check() {
-  health.open_missing();
+  health_check_port_closed.set(*self, config.node_name, health.open_missing());
   status->open_ports();
   if (reminder.is_due_after(config.check))
     for (const auto& entry : problems)
@@ -256,13 +263,16 @@ void proxy_state::check() {
             known = false;
             settle();
           },
-          [](caf::error&) {}); // The next look tells more.
+          [this](caf::error& e) {
+            if (!writing) failed(e);
+          });
 }
 
 void proxy_state::failed(const caf::error& e) {
   retry_after = std::clamp(retry_after * 2, config.retry_min, config.retry_max);
   spdlog::error("proxy: table_failed error=\"{}\" retry_ms={}", text_of(e),
                 std::chrono::duration_cast<std::chrono::milliseconds>(retry_after).count());
+  service_rules_not_written.set(*self, config.node_name, text_of(e));
   // An incremental change also fails when the table was just flushed, and the next write repairs that.
   if (!known) unavailable.set("RulesNotWritten", "Services and the cluster DNS may be unreachable: " + text_of(e));
   writing = false;
