@@ -181,9 +181,9 @@ void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime:
 void kubelet_state::start_pod_actor(entry& target, const std::optional<node_rules::refusal>& rejection,
                                     runtime::inventory existing) {
   target.stage = rejection ? admission_stage::rejected : admission_stage::admitted;
-  target.actor =
-      self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), target.pod,
-                                  std::move(existing.sandboxes), std::move(existing.containers), rejection, checkpoints);
+  target.actor = self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), target.pod,
+                                             std::move(existing.sandboxes), std::move(existing.containers), rejection,
+                                             checkpoints);
   subscribe_to_trust_bundles(target);
 }
 

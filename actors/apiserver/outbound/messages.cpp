@@ -20,7 +20,7 @@ tl::expected<std::string, std::string> answer::success() const {
   if (status == 0) return tl::unexpected(body);
   if (status / 100 == 2) return body;
   return tl::unexpected(
-      fmt::format("the server responded with status {}: {}", status, text::first_bytes(std::string_view(body), shown_max)));
+      fmt::format("the server responded with status {}: {}", status, text::first_bytes(body, shown_max)));
 }
 
 } // namespace troupe::actors::outbound

@@ -384,5 +384,47 @@ TEST_F(pod_life, an_api_server_that_is_away_delays_the_status_and_nothing_else) 
   EXPECT_EQ(phase(), "Pending");
 }
 
+TEST_F(pod_life, a_message_with_invalid_utf8_is_reported) {
+  start();
+  create_pod(R"({"restartPolicy":"Never"})");
+  rt.find("app")->message = "Ger\xe4t";
+  rt.end(*rt.find("app"), 1);
+  run();
+  EXPECT_EQ(phase(), "Failed");
+  EXPECT_EQ(api::string_at(status_of(), {"state", "terminated", "message"}), "Ger\ufffdt");
+}
+
+TEST_F(pod_life, lasting_api_failures_are_health_problems_until_they_end) {
+  start();
+  create_pod();
+  cluster.fail_next = 10'000;
+  rt.end(*rt.find("app"), 1);
+  advance(20s);
+  EXPECT_TRUE(problem_reasons().empty());
+  advance(60s);
+  EXPECT_TRUE(problem_reasons().contains("PodStatusRejected"));
+  EXPECT_TRUE(problem_reasons().contains("NodeLeaseNotRenewed"));
+  cluster.fail_next = 0;
+  advance(20s);
+  EXPECT_FALSE(problem_reasons().contains("PodStatusRejected"));
+  EXPECT_FALSE(problem_reasons().contains("NodeLeaseNotRenewed"));
+}
+
+TEST_F(pod_life, failed_cleanups_are_reported_and_retried) {
+  pod_directories = {"u-orphan", "u-kept"};
+  removal_fails = true;
+  create_pod("{}", "kept");
+  start();
+  create_pod();
+  delete_pod("web");
+  advance(320s);
+  EXPECT_EQ(problem_reasons(), (std::set<std::string>{"OrphanCleanupFailed", "PodCleanupFailed"}));
+  removal_fails = false;
+  advance(30s);
+  EXPECT_TRUE(problem_reasons().empty());
+  EXPECT_EQ(rt.count("remove-files /pods/u-orphan"), 1);
+  EXPECT_EQ(rt.count("remove-files /pods/u-kept"), 0);
+}
+
 } // namespace
 } // namespace troupe::actors::kubelet::testing

@@ -57,10 +57,12 @@ TEST_F(static_pods, a_file_is_a_pod_that_the_api_shows) {
   std::ofstream(home / "web.yaml") << "apiVersion: v1\nkind: Po";
   advance(60s);
   EXPECT_EQ(phase("web-n1"), "Running") << "half a file ends nothing";
+  EXPECT_TRUE(problem_reasons().contains("StaticPodInvalid"));
   std::filesystem::remove(home / "web.yaml");
   advance(60s);
   EXPECT_EQ(phase("web-n1"), "gone");
   EXPECT_TRUE(rt.sandboxes.empty());
+  EXPECT_TRUE(problem_reasons().empty());
 }
 
 TEST_F(static_pods, a_mirror_stays_while_the_next_process_looks_for_its_pod) {
@@ -103,6 +105,17 @@ TEST_F(static_pods, mirrors_of_pods_that_no_file_describes_go) {
   follow();
   EXPECT_EQ(phase("old-n1"), "gone");
   EXPECT_EQ(phase(), "Running");
+}
+
+TEST_F(static_pods, an_unreadable_directory_stops_no_pod) {
+  write();
+  follow();
+  std::filesystem::remove_all(home);
+  std::filesystem::create_symlink(home, home);
+  advance(60s);
+  EXPECT_EQ(phase("web-n1"), "Running");
+  EXPECT_TRUE(problem_reasons().contains("StaticPodsUnreadable"));
+  std::filesystem::remove(home);
 }
 
 } // namespace

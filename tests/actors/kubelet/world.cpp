@@ -49,8 +49,10 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
           out.push_back(m.mount);
         return share(std::move(out));
       },
-      [w](remove_atom, const std::string& directory, const std::string&) {
+      [w](remove_atom, const std::string& directory, const std::string&) -> caf::result<void> {
+        if (w->removal_fails) return make_error(errc::runtime_failed, "device is busy");
         w->rt.log.push_back("remove-files " + directory);
+        return caf::unit;
       },
       [w](logs_atom, const shared<log_order>& o) {
         ++w->looks;
@@ -72,7 +74,9 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
       [](logs_atom, const std::string&, const std::string&) -> caf::result<std::uint32_t, std::string, std::string> {
         return {std::uint32_t{404}, std::string(), std::string()};
       },
-      [](list_atom, const std::string&) { return std::vector<std::string>{}; },
+      [w](list_atom, const std::string& path) {
+        return path == "/pods" ? w->pod_directories : std::vector<std::string>();
+      },
   };
 }
 
@@ -214,6 +218,13 @@ std::vector<std::string> world::events() const {
 bool world::saw_event(const std::string& text) const {
   auto all = events();
   return std::find(all.begin(), all.end(), text) != all.end();
+}
+
+std::set<std::string> world::problem_reasons() {
+  std::set<std::string> out;
+  for (const auto& each : health::problems_of(sys))
+    out.insert(each.reason);
+  return out;
 }
 
 } // namespace troupe::actors::kubelet::testing

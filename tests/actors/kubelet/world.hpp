@@ -31,6 +31,8 @@ struct world : ::testing::Test {
   std::vector<network_check> checks;  ///< asked so far
   std::map<std::string, std::uint64_t> log_sizes; ///< by container id
   std::set<std::string> full;         ///< volumes that take more than their limits
+  std::vector<std::string> pod_directories; ///< What the disk lists below /pods.
+  bool removal_fails = false;
   int looks = 0;                      ///< requests for sizes of logs or volumes
   directory::directory_actor dir;
   std::vector<caf::actor> actors;
@@ -55,6 +57,8 @@ struct world : ::testing::Test {
   /// "reason: message" of all events about the pods so far, in order of their first report.
   [[nodiscard]] std::vector<std::string> events() const;
   [[nodiscard]] bool saw_event(const std::string& text) const;
+  /// The reasons of all health problems.
+  [[nodiscard]] std::set<std::string> problem_reasons();
 };
 
 } // namespace troupe::actors::kubelet::testing

@@ -25,4 +25,12 @@ TEST(text_encoding, uses_short_escapes_only_for_named_characters) {
   EXPECT_EQ(backslash_escape("'\"\n\t\x7f\xe9", "\"\n"), "'\\\"\\n\\x09\\x7f\xe9");
 }
 
+TEST(encoding, text_is_cut_between_characters) {
+  EXPECT_EQ(first_bytes("a\U0001f600b", 4), "a");
+  EXPECT_EQ(first_bytes("a\U0001f600b", 5), "a\U0001f600");
+  EXPECT_EQ(last_bytes("a\U0001f600b", 4), "b");
+  EXPECT_EQ(last_bytes("a\U0001f600b", 5), "\U0001f600b");
+  EXPECT_EQ(last_bytes(std::string(20, '\x80'), 10).size(), 7U) << "binary data is not dropped";
+}
+
 } // namespace troupe::text

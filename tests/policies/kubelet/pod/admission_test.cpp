@@ -69,5 +69,15 @@ TEST(admission, host_ports_cannot_take_the_ports_of_the_node) {
             "the pod has 1001 host ports, and the limit is 1000; use hostNetwork instead");
 }
 
+TEST(admission, the_os_label_and_the_groups_policy_must_suit_the_node) {
+  EXPECT_EQ(refuse(*make_pod("{}", R"({"labels":{"kubernetes.io/os":"windows"}})"), {}).value_or(refusal{}).reason,
+            "PodOSSelectorNodeLabelDoesNotMatch");
+  const auto strict = make_pod(R"({"securityContext":{"supplementalGroupsPolicy":"Strict"}})");
+  node_abilities abilities;
+  EXPECT_FALSE(refuse(*strict, abilities));
+  abilities.groups_policy = false;
+  EXPECT_EQ(refuse(*strict, abilities).value_or(refusal{}).reason, "SupplementalGroupsPolicyNotSupported");
+}
+
 } // namespace
 } // namespace troupe::policies::node
