@@ -12,9 +12,7 @@ std::string error_of(const outcome& result) {
   const auto both = result.out + result.err;
   const auto output = text::trim(both);
   const auto status = result.timed_out ? "timed out" : fmt::format("exit status {}", result.code);
-  return output.empty()
-             ? status
-             : fmt::format("{}: {}", status, text::last_bytes(output, shown_max));
+  return output.empty() ? status : fmt::format("{}: {}", status, text::last_bytes(output, shown_max));
 }
 
 } // namespace troupe::net::process

@@ -2,6 +2,7 @@
 #include "actors/diagnostics/inspector/asked.hpp"
 #include "actors/framework/base/error.hpp"
 #include "policies/apiserver/interface/query.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -68,7 +69,7 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
 void respond(const apiserver::http_exchange& x, int code, const json::object& body) {
   auto fields = apiserver::answer_headers("application/json");
   fields.set("Cache-Control", "no-store");
-  x.responder.respond(code, std::move(fields), json::serialize(body));
+  x.responder.respond(code, std::move(fields), text::valid_utf8(json::serialize(body)));
 }
 
 void refuse(const apiserver::http_exchange& x, const api::status& s) { respond(x, s.code, s.document()); }
@@ -99,7 +100,7 @@ void inspector_state::gather(const json::object& question, std::string_view node
     if (node.empty() || node == its_name) asked.emplace_back(id, its_name);
   g->missing = asked.size();
   if (asked.empty()) return g->then({});
-  auto text = json::serialize(question);
+  auto text = text::valid_utf8(json::serialize(question));
   for (auto& [node_id, node_name] : asked) {
     auto id = node_id;
     auto failed = [id, called = node_name](const std::string& why) {

@@ -2,6 +2,7 @@
 #include "actors/diagnostics/chaos/interface.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "policies/text/encoding.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
@@ -86,8 +87,9 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
         boost::system::error_code error;
         auto asked = api::json::parse(question, error);
         auto* o = error ? nullptr : asked.if_object();
-        self->state.answer(o ? *o : api::json::object(),
-                           [=](const api::json::object& a) mutable { promise.deliver(api::json::serialize(a)); });
+        self->state.answer(o ? *o : api::json::object(), [=](const api::json::object& a) mutable {
+          promise.deliver(text::valid_utf8(api::json::serialize(a)));
+        });
         return promise;
       },
       [=](nodes_atom, const shared<node_list>& all) { self->state.nodes_changed(*all); },

@@ -99,7 +99,8 @@ void claims_state::load() {
   for (auto& file : runtime::files::names(config.home + "/claims")) {
     auto text = runtime::files::read(config.home + "/claims/" + file).value_or("");
     auto claim = held_claim::read(api::parse_stored(text));
-    if (file == claim.uid + ".json") held[claim.uid] = claim;
+    if (file == claim.uid + ".json")
+      held[claim.uid] = claim;
     else if (file.ends_with(".json"))
       claim_record_unreadable.record(*self, file, "its devices will not be unprepared");
   }

@@ -81,9 +81,8 @@ public:
 private:
   void add(field_error_type type, std::string value, const std::string& detail) {
     constexpr std::size_t text_bytes_max = 16 << 10; // A long key or a long enum is repeated in every error.
-    out_.push_back(
-        {type, std::string(text::first_bytes(shown_path(at_), text_bytes_max)), std::move(value),
-         std::string(text::first_bytes(detail, text_bytes_max))});
+    out_.push_back({type, std::string(text::first_bytes(shown_path(at_), text_bytes_max)), std::move(value),
+                    std::string(text::first_bytes(detail, text_bytes_max))});
   }
   void should(std::string value, std::string_view what) {
     add(field_error_type::invalid, std::move(value), fmt::format("{} in body should {}", at_.text(), what));

@@ -36,8 +36,7 @@ json::value sorted(const json::value& value) {
 conflicts without_last_applied(const conflicts& found, const versioned& live, const shape& type) {
   auto text = api::string_at(live.body, {"metadata", "annotations", annotation});
   auto last = text.empty() ? json::value() : api::parse_stored(text);
-  if (api::string_at(last, {"apiVersion"}) != live.version || !complaints_about(last, type).empty())
-    return found;
+  if (api::string_at(last, {"apiVersion"}) != live.version || !complaints_about(last, type).empty()) return found;
   auto since = compare(last, live.body, type);
   auto still = without(without(fields_of(last, type), since.changed), since.removed);
   conflicts out;

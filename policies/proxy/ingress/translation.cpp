@@ -180,10 +180,9 @@ void translator::add_rules(networkingv1::ingress ingress) {
       if (what.path.size() <= http_routes::path_bytes_max)
         add_route(ingress, what, path.backend());
       else
-        complain(
-            ingress, "PathTooLong",
-            fmt::format("the path {}… has more than {} bytes", text::first_bytes(what.path, 40),
-                        http_routes::path_bytes_max));
+        complain(ingress, "PathTooLong",
+                 fmt::format("the path {}… has more than {} bytes", text::first_bytes(what.path, 40),
+                             http_routes::path_bytes_max));
     }
     if (fallback && !host.empty()) add_route(ingress, {std::string(host), {}, path_match::text}, fallback);
   }
