@@ -1,6 +1,5 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/stored_json.hpp"
-#include "policies/framework/mutations.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
@@ -41,7 +40,7 @@ void append_string(std::string& out, std::string_view text) {
     done = i + 1;
   }
   out.append(text.substr(done)).push_back('"');
-  if (ascii || text::is_utf8(text) || active(policies::mutations::bug::unreadable_write)) return;
+  if (ascii || text::is_utf8(text)) return;
   out.replace(start, out.npos, text::valid_utf8(std::string_view(out).substr(start)));
 }
 

@@ -1,6 +1,5 @@
 #include "policies/api/stored_json.hpp"
 #include "policies/api/resource.hpp"
-#include "policies/framework/mutations.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
@@ -130,7 +129,7 @@ void replace_in_value(json::value& value) {
 
 json::value parse_stored(std::string_view text, const json::storage_ptr& memory) {
   auto parsed = parse_exactly(text, memory);
-  if (!parsed.is_null() || active(policies::mutations::bug::unreadable_write)) return parsed;
+  if (!parsed.is_null()) return parsed;
   auto repaired = parse_exactly(with_finite_numbers(text), {}, true);
   if (object_at(repaired, {"metadata"}) != nullptr) repair_metadata(ensure_object(repaired.get_object(), {"metadata"}));
   replace_in_value(repaired);
@@ -151,7 +150,6 @@ std::string storage_error(const json::object& document, const json::object* befo
 }
 
 void replace_invalid_utf8(json::object& document) {
-  if (active(policies::mutations::bug::unreadable_write)) return;
   for (auto& member : document)
     replace_in_value(member.value());
   if (std::ranges::all_of(document, [](const auto& member) { return text::is_utf8(member.key()); })) return;

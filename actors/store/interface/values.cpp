@@ -1,4 +1,6 @@
 #include "actors/store/interface/values.hpp"
+#include "policies/framework/mutations.hpp"
+#include "policies/text/encoding.hpp"
 
 namespace troupe::actors::shards {
 
@@ -9,6 +11,9 @@ tl::expected<api::object_ptr, std::string> object_of(const cipher_ptr& with, con
                                                      api::object_pool* pool) {
   const auto parse = [&](std::string_view text) -> tl::expected<api::object_ptr, std::string> {
     auto object = pool ? pool->parse(text, from.mod_revision) : api::object::parse(text, from.mod_revision);
+    // The injected bug treats each replacement character as the invalid byte that it stands for.
+    if (active(policies::mutations::bug::unreadable_write) && text.find(text::replacement_character) != text.npos)
+      object = nullptr;
     if (!object) return tl::make_unexpected(from.key + " can't be decoded as a JSON object");
     return object;
   };
