@@ -8,7 +8,8 @@ import re
 import tarfile
 import types
 
-from harness import Kubectl, expect, expect_equal, wait_for
+from harness import Kubectl, expect, expect_equal, expect_in, wait_for
+from lost_state_test import failed_start
 from members_test import Nodes
 
 RUNS = "clusters"
@@ -37,11 +38,25 @@ def at_its_port(joined, folder):
     return f"{head}.{base64.urlsafe_b64encode(json.dumps(said).encode()).decode().rstrip('=')}"
 
 
+def starts_offline(nodes):
+    nodes.there.add("worker")
+    done = nodes.call("node", "--detach", "--runtime", "hollow", "--link-port", "0", "--data-dir", nodes.dir("worker"))
+    expect_in("is running from its saved state", done.stdout + done.stderr)
+    nodes.purge("worker")
+
+
 def goes_on(k, archive):
     with k.folder() as folder, Nodes(k.cluster.troupe, folder) as nodes:
         with tarfile.open(archive) as kept:
             kept.extractall(folder)
         os.rename(nodes.dir("data"), nodes.dir("kept"))
+        for lost in "store", "store-1":
+            path = pathlib.Path(nodes.dir("kept"), lost)
+            aside = path.rename(nodes.dir("aside"))
+            failed_start(nodes, "kept", "up", lost)
+            aside.rename(path)
+        if os.path.exists(nodes.dir("worker")):
+            starts_offline(nodes)
         nodes.start("kept", "up")
         client = look(k, nodes.dir("kept"))
         joined = at_its_port(pathlib.Path(folder, "join").read_text(), nodes.dir("kept"))
@@ -53,6 +68,6 @@ def goes_on(k, archive):
 
 
 def test_what_an_earlier_release_wrote_is_taken_over(k):
-    expect(len(ARCHIVES) >= 5, "no data of earlier releases")
+    expect(len(ARCHIVES) >= 6, "no data of earlier releases")
     for archive in ARCHIVES:
         goes_on(k, archive)

@@ -6,6 +6,7 @@ With --volatile there is a volatile shard, which the map of shards tells in a fo
 With --encrypted, ConfigMaps are encrypted like Secrets and the key is rotated once (shard map format 3).
 With --hosts, shard 1 is placed on a chosen host (shard map format 4).
 With --keyring, the keyring gets a second secret, which then encrypts the Secrets (shard map format 5).
+With --worker, the archive also has the data directory of a stopped worker, with its offline state.
 """
 
 import argparse
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import time
 
 OBJECTS = """
 apiVersion: v1
@@ -38,6 +40,20 @@ spec:
 """
 
 
+def keep_worker(troupe: str, directory: pathlib.Path, token: str) -> None:
+    """Runs a worker until it has saved its offline state."""
+    flags = ["--runtime", "hollow", "--node-name", "worker", "--node-ip", "127.0.0.1", "--link-port", "0"]
+    subprocess.run([troupe, "node", "--detach", "--join", token, "--data-dir", str(directory), *flags], check=True)
+    try:
+        state, deadline = directory / "offline-state", time.monotonic() + 60
+        while not state.exists() or '"name":"worker"' not in state.read_text():
+            if time.monotonic() > deadline:
+                raise TimeoutError("the worker did not save its offline state")
+            time.sleep(0.2)
+    finally:
+        subprocess.run([troupe, "down", "--data-dir", str(directory)], check=True)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--troupe", required=True)
@@ -46,6 +62,7 @@ def main() -> int:
     parser.add_argument("--encrypted", action="store_true")
     parser.add_argument("--hosts", action="store_true")
     parser.add_argument("--keyring", action="store_true")
+    parser.add_argument("--worker", action="store_true")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as home:
         data = pathlib.Path(home, "data")
@@ -74,15 +91,20 @@ def main() -> int:
                 troupe("rotate", "encryption-key", "--yes")
             kubectl("rollout", "status", "deployment/kept", "--timeout=60s")
             pathlib.Path(home, "join").write_text(troupe("token", "create", "--ttl", "0"))
+            if options.worker:
+                keep_worker(options.troupe, pathlib.Path(home, "worker"), troupe("token", "create").strip())
+                troupe("node", "remove", "worker")
             troupe("store", "snapshot", "save", "cluster.backup")
         finally:
             troupe("down")
-        for log in data.rglob("*.log"):
+        for log in pathlib.Path(home).rglob("*.log"):
             log.write_text("")
+        for identity in pathlib.Path(home).rglob("cluster.json"):
+            identity.write_text(identity.read_text().replace(str(identity.parent), "/var/lib/troupe"))
         (data / "store/reserve").unlink(missing_ok=True)
         options.into.parent.mkdir(parents=True, exist_ok=True)
         with tarfile.open(options.into, "w:xz") as archive:
-            for name in "data", "join", "cluster.backup":
+            for name in "data", "join", "cluster.backup", *(["worker"] if options.worker else []):
                 archive.add(pathlib.Path(home, name), name)
     print(f"{options.into}: {options.into.stat().st_size} bytes")
     return 0
