@@ -193,6 +193,8 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
   s.meter.emplace(s.what.name);
   s.env = std::move(env);
   s.config = config;
+  s.config.calls_max = tunable("controller.calls", config.calls_max);
+  s.what.in_work_max = tunable("controller.keys_in_work", s.what.in_work_max);
   if (s.what.creates_pods_once) s.unconfirmed = std::make_unique<controllers::unconfirmed_pods>(s.env->random()());
   s.queue = policies::queueing::retry_queue<api::object_key>(config.retry);
   const dependencies needs(self, directory);
