@@ -27,14 +27,13 @@ task<> resource_registry::remove_unreadable(operation_ptr op) {
 
   api::json::object body;
   api::ensure_object(body, {"metadata"})["name"] = key.name;
-  const object_handle placeholder = api::object::make(std::move(body));
+  const object_handle placeholder = api::object::make(std::move(body), found->kvs.front()->mod_revision);
   if (op->dry_run) co_return op->finish(removed(*op->type, *placeholder));
-  commits_.commit(op, {key, found->kvs.front()->mod_revision, nullptr, placeholder},
-                  [op, key, placeholder](std::int64_t) {
-                    spdlog::warn("apiserver: unreadable_object_deleted type={} object={} user={}",
-                                 op->type->storage.text(), key.text(), op->what->who.name);
-                    op->finish(removed(*op->type, *placeholder));
-                  });
+  commits_.commit(op, {key, placeholder->revision(), nullptr, placeholder}, [op, key, placeholder](std::int64_t) {
+    spdlog::warn("apiserver: unreadable_object_deleted type={} object={} user={}", op->type->storage.text(), key.text(),
+                 op->what->who.name);
+    op->finish(removed(*op->type, *placeholder));
+  });
 }
 
 } // namespace troupe::actors::apiserver

@@ -24,7 +24,7 @@ task<> watch_cache_state::check_consistency() {
     constexpr std::chrono::minutes grace{20};
     health.raise({check_failing, config.type.text(),
                   "the watch cache cannot be compared with the store: " + text_of(error.cause()),
-                  "Check the store with `troupe store members`."},
+                  "Check the store with 'troupe store members'."},
                  grace);
   }
   schedule_check();

@@ -87,7 +87,7 @@ void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) 
 void watch_cache_state::report_store_error(const caf::error& e) const {
   constexpr std::chrono::seconds grace{60};
   health.raise({store_unreachable, config.type.text(), "the watch cache cannot follow the store: " + text_of(e),
-                "Check the store with `troupe store members`."},
+                "Check the store with 'troupe store members'."},
                grace);
 }
 

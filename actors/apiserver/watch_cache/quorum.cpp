@@ -24,7 +24,7 @@ void watch_cache_state::probe_quorum() {
   if (!quorum.lost()) return;
   health.raise({reason, config.type.text(),
                 "this host ends and rejects watches because it cannot reach a quorum of the store",
-                "Run `troupe store members`, and start or reconnect the members that are down."});
+                "Run 'troupe store members', and start or reconnect the members that are down."});
   for (auto& each : subscriptions)
     if (each.for_client) end_watch(each, event_batch::end::closed);
   remove_ended();

@@ -75,7 +75,7 @@ void informer_state::retry() {
 void informer_state::report_failure(const caf::error& e) {
   constexpr std::chrono::seconds grace{60};
   health.raise({stale_reason, config.type.text(), "this node does not receive changes of the type: " + text_of(e),
-                "Run `troupe doctor` on a control-plane node."},
+                "Run 'troupe doctor' on a control-plane node."},
                grace);
 }
 

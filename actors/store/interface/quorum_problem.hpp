@@ -6,9 +6,9 @@ namespace troupe::actors::store {
 
 /// The problem that a member raises while it has no leader.
 [[nodiscard]] inline health::problem quorum_problem(std::uint32_t shard) {
-  return {"QuorumLost", "shard " + std::to_string(shard),
+  return {"QuorumLost", "store/" + std::to_string(shard),
           "this member of the store has no leader, so it can serve neither writes nor watches",
-          "Run `troupe store members`, and start or reconnect the members that are down."};
+          "Run 'troupe store members', and start or reconnect the members that are down."};
 }
 
 /// Whether this process has a member of shard 0 with that problem. Every consistent read needs that shard.
