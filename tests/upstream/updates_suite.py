@@ -34,7 +34,12 @@ class Target:
     def __init__(self, server: Server) -> None:
         self.server = server
         server.request("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "default"}})
-        server.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", transitions.custom_definition())
+        definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+        names = server.request("POST", definitions, transitions.custom_definition()).body["spec"]["names"]
+        # In Troupe, the controller manager would establish the CRD.
+        conditions = [{"type": name, "status": "True"} for name in ("NamesAccepted", "Established")]
+        patch = {"status": {"acceptedNames": names, "conditions": conditions}}
+        server.request("PATCH", f"{definitions}/samples.example.com/status", patch, CONTENT_TYPES["merge-patch"])
         wait_for("the custom resource", lambda: ("example.com/v1", "Sample") in server.collections(), 60)
         self.collections = server.collections()
 
