@@ -75,18 +75,37 @@ std::string difference_of(std::string_view type, const json::value& before, cons
 }
 
 bool report::was_there(std::string_view text) const {
-  auto collect = [&](auto& self, const json::value& in) -> void {
-    if (auto* own = in.if_string()) old_strings_.emplace(*own);
+  // Only these fields may keep an invalid value. The same text in another field, such as a name, does not excuse one.
+  static const std::unordered_set<std::string_view> ratcheted{"addresses",
+                                                              "cidr",
+                                                              "clusterIP",
+                                                              "clusterIPs",
+                                                              "devicePath",
+                                                              "except",
+                                                              "expression",
+                                                              "externalIPs",
+                                                              "hostIP",
+                                                              "ip",
+                                                              "loadBalancerSourceRanges",
+                                                              "nameservers",
+                                                              "podCIDR",
+                                                              "podCIDRs",
+                                                              "podIP",
+                                                              "values"};
+  auto collect = [&](auto& self, std::string_view field, const json::value& in) -> void {
+    if (in.is_string() && (ratcheted.contains(field) || field.ends_with("/load-balancer-source-ranges")))
+      old_strings_.emplace(in.get_string());
     if (auto* list = in.if_array())
       for (auto& item : *list)
-        self(self, item);
+        self(self, field, item);
     if (auto* object = in.if_object())
       for (auto& member : *object)
-        self(self, member.value());
+        self(self, member.key(), member.value());
   };
-  if (old_ && old_strings_.empty())
+  // No document contains this byte. It marks the set as filled.
+  if (old_ && old_strings_.emplace("\xff").second)
     for (auto& member : *old_)
-      collect(collect, member.value());
+      collect(collect, member.key(), member.value());
   return old_strings_.contains(text);
 }
 

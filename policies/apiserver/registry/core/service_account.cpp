@@ -7,8 +7,10 @@ namespace {
 /// Secrets are referred to by name only.
 void strip_references(json::object& body) {
   if (auto* secrets = array_in(body, "secrets"))
-    for (auto& secret : *secrets)
-      secret = json::object{{"name", api::string_at(secret, {"name"})}};
+    for (auto& secret : *secrets) {
+      const auto name = api::string_at(secret, {"name"});
+      secret = name.empty() ? json::object() : json::object{{"name", name}};
+    }
 }
 
 void create_service_account(json::object& body, const context&) { strip_references(body); }

@@ -43,6 +43,24 @@ void check_outcome(report& out, const json::object& body, const json::object& st
     }
 }
 
+void check_tracked_pods(report& out, const json::object& body, const json::object& old) {
+  const auto& status = object_or_empty(body, {"status"});
+  const auto is_new = [&](std::string_view name) {
+    return !absent(status, name) && !same_at(body, old, {"status", name});
+  };
+  if (is_new("completedIndexes") && api::string_at(body, {"spec", "completionMode"}) != "Indexed")
+    out.invalid(status_at / "completedIndexes", status.if_contains("completedIndexes"),
+                "cannot set non-empty completedIndexes when non-indexed completion mode");
+  if (is_new("failedIndexes") && absent(spec_of(body), "backoffLimitPerIndex"))
+    out.invalid(status_at / "failedIndexes", status.if_contains("failedIndexes"),
+                "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
+  if (!is_new("uncountedTerminatedPods")) return;
+  constexpr field_path uncounted_at("status.uncountedTerminatedPods");
+  for (const auto* list : {"succeeded", "failed"})
+    for (const auto& [at, uid] : strings_in(uncounted_at, object_or_empty(status, {"uncountedTerminatedPods"}), list))
+      if (uid.empty()) out.invalid(at, uid, "must not be empty");
+}
+
 } // namespace
 
 void check_job_status(report& out, const json::object& body, const json::object& old) {
@@ -53,6 +71,7 @@ void check_job_status(report& out, const json::object& body, const json::object&
   if (auto ready = api::int_at(*status, {"ready"}); ready > api::int_at(*status, {"active"}))
     out.invalid(status_at / "ready", ready, "cannot set more ready pods than active");
   check_outcome(out, body, *status);
+  check_tracked_pods(out, body, old);
   for (auto type : {"Failed", "Complete", "FailureTarget"})
     if (is_true(old, type) && !is_true(body, type))
       complain(out, fmt::format("cannot disable the terminal {}=True condition", type));

@@ -136,6 +136,7 @@ void check_job(report& out, const json::object& body) {
 
 void check_job_update(report& out, const json::object& body, const json::object& old) {
   auto &spec = spec_of(body), &before = spec_of(old);
+  if (api::bool_at(before, {"manualSelector"})) check_generated(out, body, spec);
   // The work of an indexed job may be resized, together with its parallelism.
   bool indexed = api::string_at(spec, {"completionMode"}) == "Indexed";
   auto completions = api::int_at(spec, {"completions"}), old_completions = api::int_at(before, {"completions"});

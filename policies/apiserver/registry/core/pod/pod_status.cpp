@@ -65,6 +65,25 @@ void check_addresses(report& out, const json::object& body, std::string_view lis
     out.invalid_shown(at, json::serialize(*addresses), "may specify no more than one IP for each IP family");
 }
 
+void check_condition_types(report& out, const json::object& body, const json::object& old) {
+  const api::list_index stored(api::array_at(old, {"status", "conditions"}), {"type"});
+  for (const auto& [at, condition] : objects_in(status_at, object_or_empty(body, {"status"}), "conditions"))
+    if (const auto type = api::string_at(condition, {"type"}); !stored.find(type))
+      out.invalid(at / "Type", type, is_qualified_name(type));
+}
+
+void check_claim_statuses(report& out, const json::object& body) {
+  const api::list_index declared(api::array_at(body, {"spec", "resourceClaims"}), {"name"});
+  std::unordered_set<std::string_view> seen;
+  for (const auto& [at, entry] : objects_in(status_at, object_or_empty(body, {"status"}), "resourceClaimStatuses")) {
+    const auto name = api::string_at(entry, {"name"}), claim = api::string_at(entry, {"resourceClaimName"});
+    if (!declared.find(name))
+      out.invalid(at / "name", name, "must match the name of an entry in `spec.resourceClaims`");
+    if (!seen.insert(name).second) out.duplicate(at / "name", name);
+    if (!absent(entry, "resourceClaimName")) out.invalid(at / "resourceClaimName", claim, is_dns_subdomain(claim));
+  }
+}
+
 } // namespace
 
 void check_pod_status(report& out, const json::object& body, const json::object& old) {
@@ -88,6 +107,9 @@ void check_pod_status(report& out, const json::object& body, const json::object&
   check_transitions(out, body, old, "containerStatuses", "containers");
   check_transitions(out, body, old, "initContainerStatuses", "initContainers");
   check_transitions(out, body, old, "ephemeralContainerStatuses", {});
+  // Earlier releases stored these without validation, so only new values are checked.
+  check_condition_types(out, body, old);
+  if (!same_at(body, old, {"status", "resourceClaimStatuses"})) check_claim_statuses(out, body);
   check_addresses(out, body, "podIPs");
   check_addresses(out, body, "hostIPs");
 }

@@ -33,18 +33,20 @@ auto device_identity(const json::value& device) {
                     api::string_at(device, {"device"}), api::string_at(device, {"shareID"}));
 }
 
-void update_resource_claim(std::string_view subresource, json::object& body, const json::object&, const context&) {
+void update_resource_claim(std::string_view subresource, json::object& body, const json::object& old, const context&) {
   if (subresource != "status") return;
   auto* status = api::object_at(body, {"status"});
   auto* devices = status ? api::array_at(*status, {"devices"}) : nullptr;
   if (!devices) return;
-  // What a driver said of a device means nothing once the device is given back.
-  std::set<decltype(device_identity({}))> allocated;
+  // Drop the status of devices that this update releases. Validation rejects that of other unallocated devices.
+  std::set<decltype(device_identity({}))> released;
+  for (auto& result : api::list_at(old, {"status", "allocation", "devices", "results"}))
+    released.insert(device_identity(result));
   for (auto& result : api::list_at(*status, {"allocation", "devices", "results"}))
-    allocated.insert(device_identity(result));
+    released.erase(device_identity(result));
   json::array kept;
   for (auto& device : *devices)
-    if (allocated.contains(device_identity(device))) kept.push_back(device);
+    if (!released.contains(device_identity(device))) kept.push_back(device);
   if (kept.size() == devices->size()) return;
   auto& own = body["status"].get_object();
   if (kept.empty())

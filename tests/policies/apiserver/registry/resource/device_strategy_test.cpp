@@ -5,7 +5,8 @@ namespace troupe::policies::strategy {
 TEST(device_strategy, news_of_devices_go_with_the_devices) {
   fixture f;
   const api::group_version_kind claim{"resource.k8s.io", "v1", "ResourceClaim"};
-  auto old = parse(R"({"metadata":{"name":"c"},"spec":{}})");
+  auto old = parse(R"({"metadata":{"name":"c"},"spec":{},"status":{"allocation":{"devices":{"results":[
+    {"driver":"d","pool":"p","device":"x"},{"driver":"d","pool":"p","device":"y"}]}}}})");
   auto body = parse(R"({"metadata":{"name":"c"},"status":{
     "allocation":{"devices":{"results":[{"driver":"d","pool":"p","device":"x"}]}},
     "devices":[{"driver":"d","pool":"p","device":"x"},{"driver":"d","pool":"p","device":"y"}]}})");
@@ -14,6 +15,10 @@ TEST(device_strategy, news_of_devices_go_with_the_devices) {
   body["status"].get_object().erase("allocation");
   prepare_for_update(claim, "status", body, old, f.ctx);
   EXPECT_EQ(at(body, {"status", "devices"}), "-");
+  // A device that was never allocated stays, so that validation reports it.
+  api::set_at(body, {"status", "devices"}, api::json::parse(R"([{"device":"z"}])"));
+  prepare_for_update(claim, "status", body, old, f.ctx);
+  EXPECT_EQ(at(body, {"status", "devices"}), R"([{"device":"z"}])");
 }
 
 TEST(device_strategy, taints_know_when_they_came) {

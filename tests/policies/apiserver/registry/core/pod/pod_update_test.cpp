@@ -54,4 +54,10 @@ TEST(pod_update, tolerations_stay_and_gates_go) {
        {"a narrower selector while gated", {{"spec.nodeSelector", R"({"a":"b"})"}}, {}}});
 }
 
+TEST(pod_update, an_empty_optional_struct_is_a_change) {
+  run_update_rules("v1", "Pod", valid_pod,
+                   {{"an empty map", {{"spec.nodeSelector", "{}"}}, {}},
+                    {"an empty affinity", {{"spec.affinity", "{}"}}, {"spec: Forbidden: pod updates may not..."}}});
+}
+
 } // namespace troupe::policies::validation
