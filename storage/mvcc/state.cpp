@@ -22,6 +22,7 @@ engine::result<void> state::reload() {
   fences_.clear();
   floors_.clear();
   mark_ = {};
+  pruned_ = {};
   forgetting_.clear();
   dirty_ = false;
   recent_ = recent_versions(config_.recent_bytes);

@@ -9,8 +9,8 @@ import tarfile
 import types
 
 from harness import Kubectl, expect, expect_equal, expect_in, wait_for
-from lost_state_test import failed_start
 from members_test import Nodes
+from recovery_test import failed_start
 
 RUNS = "clusters"
 
