@@ -80,7 +80,8 @@ TEST_F(controller_progress_test, the_garbage_collector_notices_an_owner_that_is_
   const auto collector = own(sys.spawn(garbage_collector, env, dir, controller_config{}));
   pass(1s);
   const api::group_resource type{"apps", "replicasets"};
-  const auto owner = api::object::make(object(R"({"metadata":{"name":"r","namespace":"a","uid":"1"}})"));
+  const auto owner = api::object::make(object(R"({"apiVersion":"apps/v1","kind":"ReplicaSet",
+    "metadata":{"name":"r","namespace":"a","uid":"1"}})"));
   notify(collector, changed_atom::value, share(informer::update{type, false, 1, {{{}, owner}}}));
   call(apiserver::create(apiserver::admin(), pods, object(R"({"apiVersion":"v1","kind":"Pod","metadata":{"name":"p",
     "namespace":"a","ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"r","uid":"1"}]},
