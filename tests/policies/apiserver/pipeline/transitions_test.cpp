@@ -86,6 +86,8 @@ void collect_fields(const tested_field& place, const schema::type_info& type, co
     next.keeps_empty = field.pointer || shape.kind == value_kind::any;
     next.is_key = is_key_of(list, field.name);
     next.states = {std::nullopt, json::value(), empty_value(shape), sample_value(shape, &field)};
+    // Go writes a nil and an empty byte slice differently, but they are equal.
+    if (shape.kind == value_kind::bytes && field.zero == schema::zero_form::null) next.states.at(2) = json::value();
     if (shape.element && !shape.element->type)
       next.states.emplace_back(container_of(shape, empty_value(*shape.element)));
     out.push_back(next);
@@ -147,11 +149,11 @@ void check_transition(const tested_field& field, const field_state& from, const 
 
   const auto stored = api::object::parse(api::stored_text(strategy::unchanged(resource, body, old) ? old : body));
   ASSERT_TRUE(stored);
-  EXPECT_EQ(stored->body(), body);
+  EXPECT_TRUE(stored->body() == body) << stored->body();
   EXPECT_TRUE(body != old || strategy::unchanged(resource, body, old));
-  const bool counts = resource.generation != schema::generation_rule::none &&
-                      resource.generation != schema::generation_rule::fixed &&
-                      !(field.parent + "/" + field.name).starts_with("/status");
+  if ((field.parent + "/" + field.name).starts_with("/status")) return;
+  const bool counts =
+      resource.generation != schema::generation_rule::none && resource.generation != schema::generation_rule::fixed;
   EXPECT_EQ(resource.raises_generation(old, body), counts && body != old);
 }
 

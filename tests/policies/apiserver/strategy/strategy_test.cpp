@@ -53,7 +53,7 @@ TEST(strategy, a_generation_counts_changes_of_the_wanted_state) {
   };
   EXPECT_EQ(generation(R"({"metadata":{"name":"d","annotations":{"x":"y"}},"spec":{"a":1}})"), "3");
   EXPECT_EQ(generation(R"({"metadata":{"name":"d","annotations":{"x":"y"},"labels":{"l":"m"}},"spec":{"a":1,
-"empty":{}}})"),
+"strategy":{}}})"),
             "3");
   EXPECT_EQ(generation(R"({"metadata":{"name":"d","annotations":{"x":"y"}},"spec":{"a":2}})"), "4");
   EXPECT_EQ(generation(R"({"metadata":{"name":"d","annotations":{"x":"z"}},"spec":{"a":1}})"), "4");
