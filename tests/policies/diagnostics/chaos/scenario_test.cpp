@@ -67,7 +67,7 @@ TEST(read_scenario, names_what_is_wrong) {
            bad{R"({"name":"n","run":"fast"})", "run is not a duration such as 90s"},
            bad{R"({"name":"n","cluster":{"controlPlane":0}})", "cluster.controlPlane is not a number from 1 to 10000"},
            bad{R"({"name":"n","checks":["luck"]})",
-               "checks has a check that does not exist; valid values: autoscaling, "},
+               "checks has a check that does not exist; valid values: access, "},
            bad{R"({"name":"n","faults":{"random":{"kinds":{"fire":1}}}})",
                "faults.random.kinds.fire is not a known fault; valid values: crash, "},
            bad{R"({"name":"n","faults":{"random":{"shortest":"2s","longest":"1s"}}})",
