@@ -17,7 +17,7 @@ bool is_empty(const engine::engine& e) {
   auto mark = e.find(mvcc::meta_family, mvcc::mark_key);
   auto cursor = e.scan(mvcc::kv_family, {});
   cursor->seek({});
-  return mark && !*mark && !cursor->valid();
+  return mark && !*mark && !cursor->valid() && cursor->status().has_value();
 }
 
 } // namespace

@@ -59,6 +59,12 @@ result<void> write_file(const std::string& dir, const char* name, std::string_vi
   return sync_directory(dir);
 }
 
+result<void> remove_creating_marker(const std::string& path) {
+  const auto marker = path + "/" + creating_name;
+  if (::unlink(marker.c_str()) != 0 && errno != ENOENT) return io_error("delete", marker);
+  return {};
+}
+
 /// Decides whether the path may be used at all, before anything is written there.
 result<void> refuse_foreign(const std::string& path) {
   std::error_code ec;
@@ -91,12 +97,15 @@ result<directory> directory::open(const std::string& path) {
     auto found = read_format(path + "/" + format_name);
     if (!found) return tl::unexpected(found.error());
     self.format_ = *found;
+    // A crash can leave the marker beside FORMAT. If FORMAT were lost later, the marker would get the data deleted.
+    if (auto ok = remove_creating_marker(path); !ok) return tl::unexpected(ok.error());
     return self;
   }
+  if (ec) return failure(error{errc::io, fmt::format("read {}/{}: {}", path, format_name, ec.message())});
   self.fresh_ = true;
   if (fs::exists(path + "/" + creating_name, ec)) {
     for (auto& entry : fs::directory_iterator(path, ec))
-      if (entry.is_directory() && entry.path().filename() != "lost+found") fs::remove_all(entry.path(), ec);
+      if (!ec && entry.is_directory() && entry.path().filename() != "lost+found") fs::remove_all(entry.path(), ec);
   } else if (auto ok = write_file(path, creating_name, magic); !ok) {
     return tl::unexpected(ok.error());
   }
@@ -126,7 +135,7 @@ result<void> directory::complete() {
   if (!fresh_ && format_ == directory_format) return {};
   if (auto ok = sync_directory(path_); !ok) return ok; // What FORMAT vouches for must not come after it.
   if (auto ok = write_file(path_, format_name, format_text()); !ok) return ok;
-  ::unlink((path_ + "/" + creating_name).c_str());
+  if (auto ok = remove_creating_marker(path_); !ok) return ok;
   fresh_ = false;
   format_ = directory_format;
   return {};

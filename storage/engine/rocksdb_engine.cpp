@@ -191,7 +191,8 @@ result<void> check_families(const rocksdb::Options& base, const options& o) {
   if (marker.IsNotFound()) {
     // RocksDB makes a new database beside whatever lies there: without CURRENT there must be no data files either.
     std::vector<std::string> files;
-    base.env->GetChildren(o.path, &files).PermitUncheckedError();
+    if (auto s = base.env->GetChildren(o.path, &files); !s.ok() && !s.IsNotFound() && !s.IsPathNotFound())
+      return from_status(s, o.path);
     for (auto& f : files)
       if (f.ends_with(".sst") || f.ends_with(".log") || f.starts_with("MANIFEST"))
         return failure(error{errc::missing, fmt::format("{}/CURRENT is missing, although {} exists", o.path, f)});

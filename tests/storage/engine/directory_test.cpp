@@ -54,6 +54,24 @@ TEST_F(directory_test, a_crash_while_creating_starts_over) {
   EXPECT_FALSE(std::filesystem::exists(dir.file("log")));
 }
 
+TEST_F(directory_test, an_unreadable_format_file_does_not_start_over) {
+  test::write_file(dir.file("CREATING"), "");
+  std::filesystem::create_directory(dir.file("state"));
+  std::filesystem::create_symlink("FORMAT", dir.file("FORMAT"));
+  EXPECT_EQ(refused(), errc::io);
+  EXPECT_TRUE(std::filesystem::exists(dir.file("state")));
+}
+
+TEST_F(directory_test, a_leftover_marker_does_not_delete_data_when_the_format_file_is_lost) {
+  make();
+  test::write_file(dir.file("CREATING"), "");
+  std::filesystem::create_directory(dir.file("state"));
+  make();
+  std::filesystem::remove(dir.file("FORMAT"));
+  EXPECT_EQ(refused(), errc::foreign);
+  EXPECT_TRUE(std::filesystem::exists(dir.file("state")));
+}
+
 TEST_F(directory_test, other_peoples_files_are_refused_and_left_alone) {
   test::write_file(dir.file("thesis.tex"), "do not delete");
   EXPECT_EQ(refused(), errc::foreign);
