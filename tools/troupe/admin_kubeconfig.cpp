@@ -97,7 +97,8 @@ private:
 
 tl::expected<json::object, std::string> read_kubeconfig_file(const std::string& file) {
   std::error_code error;
-  if (!fs::exists(file, error)) return json::object();
+  if (!fs::exists(file, error) && !error) return json::object();
+  if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", file, error.message()));
   if (!fs::is_regular_file(file, error)) return tl::make_unexpected(file + " is not a regular file");
   const auto bytes = read_bytes(file, 64 << 20);
   if (!bytes) return tl::make_unexpected(bytes.error());

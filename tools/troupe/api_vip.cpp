@@ -5,6 +5,7 @@
 #include "net/netlink/route.hpp"
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/proxy/interface/subnet.hpp"
+#include "tools/troupe/network_listing.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <thread>
@@ -25,7 +26,7 @@ bool announces_vip(const actors::cluster::cluster_config& c) {
 bool is_host_address(const text::ip_address& vip) {
   constexpr int polls_max = 25;
   for (int poll = 0;; ++poll) {
-    const auto assigned = net::netlink::addresses().value_or(std::vector<net::netlink::address>{});
+    const auto assigned = listing_or_warn(net::netlink::addresses());
     const auto found = std::ranges::find(assigned, vip, &net::netlink::address::ip);
     if (found == assigned.end()) return false;
     if (found->permanent || found->bits != vip.bits() || poll == polls_max) return true;
@@ -35,9 +36,9 @@ bool is_host_address(const text::ip_address& vip) {
 
 /// Returns the special role that the address has in the host's networks, or an empty string.
 std::string reserved_role(const text::ip_address& vip) {
-  for (const auto& route : net::netlink::routes().value_or(std::vector<net::netlink::route>{}))
+  for (const auto& route : listing_or_warn(net::netlink::routes()))
     if (route.via == vip) return "is a gateway of this host";
-  for (const auto& own : net::netlink::addresses().value_or(std::vector<net::netlink::address>{})) {
+  for (const auto& own : listing_or_warn(net::netlink::addresses())) {
     if (own.bits > own.ip.bits() - 2) continue;
     const auto cidr = policies::network::subnet_of(own.ip, own.bits);
     if (vip == cidr.base || (!vip.v6 && vip == cidr.last())) return "is a network or broadcast address";

@@ -5,6 +5,7 @@
 #include "net/netlink/socket_address.hpp"
 #include "policies/proxy/interface/overlay.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/troupe/network_listing.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -30,11 +31,11 @@ std::string host_address(text::ip_family family, const std::string& beside) {
   constexpr std::string_view inner[] = {"cni",   "tr-",    "docker", "veth",  "br-",
                                         "virbr", "podman", "lxcbr",  "lxdbr", "flannel"};
   std::set<std::uint32_t> outer;
-  for (const auto& link : netlink::links().value_or(std::vector<netlink::link>{}))
+  for (const auto& link : listing_or_warn(netlink::links()))
     if (link.up && !link.loopback &&
         std::ranges::none_of(inner, [&](auto start) { return link.name.starts_with(start); }))
       outer.insert(link.index);
-  auto all = netlink::addresses().value_or(std::vector<netlink::address>{});
+  auto all = listing_or_warn(netlink::addresses());
   const auto known = std::ranges::find_if(all, [&](const auto& each) { return each.ip.to_string() == beside; });
   const auto preferred = known == all.end() ? 0 : known->index;
   std::erase_if(all, [&](const netlink::address& each) {
@@ -75,18 +76,18 @@ std::vector<policies::network::used_network> host_networks() {
   namespace network = policies::network;
   constexpr int default_route_bits_max = 7; // VPN clients split the default route into 0.0.0.0/1 and 128.0.0.0/1.
   std::map<std::uint32_t, std::string> devices;
-  for (const auto& link : netlink::links().value_or(std::vector<netlink::link>{}))
+  for (const auto& link : listing_or_warn(netlink::links()))
     devices[link.index] = link.name;
   const auto is_troupes = [&](std::uint32_t index) { return devices[index].starts_with("tr-"); };
   std::vector<network::used_network> out;
-  for (const auto& route : netlink::routes().value_or(std::vector<netlink::route>{})) {
+  for (const auto& route : listing_or_warn(netlink::routes())) {
     if (route.bits <= default_route_bits_max || route.protocol == network::route_protocol || is_troupes(route.index))
       continue;
     const auto cidr = network::subnet_of(route.to, route.bits);
     const auto device = route.index == 0 ? "" : " on " + devices[route.index];
     out.push_back({cidr, fmt::format("this host's route to {}{}", network::to_text(cidr), device)});
   }
-  for (const auto& address : netlink::addresses().value_or(std::vector<netlink::address>{}))
+  for (const auto& address : listing_or_warn(netlink::addresses()))
     if (!is_troupes(address.index))
       out.push_back({network::single_address(address.ip),
                      fmt::format("this host's address {} on {}", policies::services::to_text(address.ip),

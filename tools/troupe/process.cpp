@@ -1,6 +1,7 @@
 #include "tools/troupe/process.hpp"
 #include "actors/apiserver/auth/service_tokens.hpp"
 #include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
 #include "actors/cluster/assembly/traffic.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/join/registrar.hpp"
@@ -322,6 +323,9 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);
   i->system = std::make_unique<caf::actor_system>(i->system_settings);
   i->problems = actors::health::reporter(*i->main_thread.emplace(*i->system, /*hide=*/true));
+  if (!i->kubelet_server && actors::cluster::runs_containers(i->config))
+    i->problems.raise({"KubeletPortClosed", "nodes/" + i->config.node_name, "cannot open the kubelet's HTTPS port",
+                       "Search this node's log for kubelet_port_closed, remove the cause, and restart the node."});
   i->directory = i->system->spawn(actors::directory::directory);
   i->spawn_links();
   i->spawn_renewal(keys);

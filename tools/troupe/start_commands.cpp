@@ -153,7 +153,8 @@ void note_unit(const std::string& instance, const std::string& unit) {
     return;
   }
   std::filesystem::create_directories(file.parent_path(), error);
-  std::ofstream(file) << unit << "\n";
+  if (!(std::ofstream(file) << unit << "\n" << std::flush))
+    fmt::print(stderr, "troupe: warning: cannot write {}, so 'troupe down' will not stop {}\n", file.string(), unit);
 }
 
 /// Whether the directory belongs to a node that joined a cluster, or is to.

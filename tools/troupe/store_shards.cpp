@@ -41,11 +41,24 @@ int show_shards(const shard_settings& s, const json::object& found) {
   return 0;
 }
 
+/// Updates `found`. If the server is unavailable, it keeps `found` and prints each new error once.
+void poll_shards(api_client& cluster, json::object& found, std::string& last_error) {
+  auto next = cluster.get(shards_path);
+  if (next) {
+    found = std::move(*next);
+    return last_error.clear();
+  }
+  const auto& error = next.error();
+  if (error.code != 0 && error.code != 503) throw command_error(error.message);
+  if (last_error != error.message) fmt::print(stderr, "Waiting for the API server: {}\n", error.message);
+  last_error = error.message;
+}
+
 /// Starts moves. With --wait, it reports each phase until the types are in their new shards, but not the cleanup.
 int move_types(const shard_settings& s, const std::string& subpath, const json::object& request) {
   const auto cluster = connect_cluster(s);
   auto found = unwrap(cluster->post(shards_path + subpath, json::serialize(request)));
-  for (std::string reported; s.wait;) {
+  for (std::string reported, last_error; s.wait;) {
     bool moving = false;
     std::string phases;
     for (const auto& m : objects_at(found, "moves")) {
@@ -56,9 +69,7 @@ int move_types(const shard_settings& s, const std::string& subpath, const json::
     reported = phases;
     if (!moving) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    auto next = cluster->get(shards_path);
-    if (next) found = std::move(*next);
-    else if (next.error().code != 0 && next.error().code != 503) return complain(next.error().message);
+    poll_shards(*cluster, found, last_error);
   }
   return show_shards(s, found);
 }
@@ -82,7 +93,7 @@ int place_shard(const shard_settings& s) {
   require_shard_placement(*cluster);
   const json::object request{{"shard", s.shard}, {"hosts", host_names(s)}};
   auto found = unwrap(cluster->post(std::string(shards_path) + "/hosts", json::serialize(request)));
-  for (std::string reported; s.wait;) {
+  for (std::string reported, last_error; s.wait;) {
     const auto all = objects_at(found, "shards");
     const auto shard = std::ranges::find_if(all, [&](auto& each) { return api::int_at(each, {"id"}) == s.shard; });
     if (shard == all.end() || !api::bool_at(*shard, {"placing"})) break;
@@ -91,9 +102,7 @@ int place_shard(const shard_settings& s) {
     if (!s.json() && state != reported) fmt::print(stderr, "{}", state);
     reported = state;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    auto next = cluster->get(shards_path);
-    if (next) found = std::move(*next);
-    else if (next.error().code != 0 && next.error().code != 503) return complain(next.error().message);
+    poll_shards(*cluster, found, last_error);
   }
   return show_shards(s, found);
 }
