@@ -12,6 +12,7 @@
 #include "policies/framework/controller/condition.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::controller {
 
@@ -43,6 +44,11 @@ apiserver::call_ptr selected(const apiserver::resource_path& at, const std::stri
   auto out = *apiserver::list(who(), at, ns);
   out.query["labelSelector"] = selector;
   return share(std::move(out));
+}
+
+/// For failures that the status cannot show. The next sync retries.
+void log_autoscaler_failure(std::string_view event, const api::object_key& key, const std::string& error) {
+  spdlog::warn("autoscaler: {} key={} error=\"{}\"", event, key.text(), error);
 }
 
 std::string selector_of(autoscalingv1::scale scale) { return std::string(scale.status().selector()); }
@@ -133,7 +139,10 @@ void autoscaler_state::read_pods(const look_ptr& l) {
   auto selector = selector_of(*l->scale);
   if (selector.empty()) return decide(l, tl::unexpected<std::string>("no selector"));
   ask(selected({"", "v1", "pods"}, l->key.ns, selector), [=, this](auto& r) {
-    if (!r) return end(l->key); // The API server is away: the next look finds it again.
+    if (!r) {
+      log_autoscaler_failure("pods_not_listed", l->key, r.error());
+      return end(l->key);
+    }
     l->pods = (*r)->items;
     ask_adapters(l);
   });
@@ -237,7 +246,10 @@ void autoscaler_state::write_status(const look_ptr& l, const controllers::autosc
   autoscalingv2::horizontal_pod_autoscaler_editor(body).set_status(plan.status);
   // Somebody who was faster has changed the wish: the next look begins with it.
   ask(apiserver::update(who(), {"autoscaling", "v2", "horizontalpodautoscalers"}, std::move(body), "status"),
-      [=, this](auto&) { end(l->key); });
+      [=, this](auto& r) {
+        if (!r) log_autoscaler_failure("status_not_written", l->key, r.error());
+        end(l->key);
+      });
 }
 
 namespace {

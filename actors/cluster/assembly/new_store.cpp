@@ -44,7 +44,10 @@ task<> new_store_state::run() {
     const auto map_query = share(shards::map_range());
     const auto response = co_await self->request(store, timeout, list_atom::value, map_query);
     const auto stored = shards::stored_map_in(*response);
-    if (!stored) co_return again();
+    if (!stored) {
+      default_object_failed(*self, "store/0", "cannot read the shard map: " + stored.error());
+      co_return again();
+    }
     if (stored->map.encrypted) co_return confirm();
 
     const std::set<std::string> types{"secrets"};
@@ -64,7 +67,11 @@ task<> new_store_state::run() {
 /// The shards actor notifies this process's API server of the new map before it responds.
 void new_store_state::confirm() {
   self->request(shards, timeout, read_atom::value)
-      .then([this](const shared<shards::shard_map>&, mvcc::revision) { finish(); }, [this](caf::error&) { again(); });
+      .then([this](const shared<shards::shard_map>&, mvcc::revision) { finish(); },
+            [this](caf::error& error) {
+              default_object_failed(*self, "store/0", text_of(error));
+              again();
+            });
 }
 
 namespace {

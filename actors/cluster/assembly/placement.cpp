@@ -66,7 +66,8 @@ void placement_state::apply() {
     if (child.name.starts_with("informer/")) next.informers.push_back(child.name);
   // If the supervisor fails, its successor gets the children again.
   self->request(supervisor, std::chrono::minutes(1), changed_atom::value, share(std::move(children)))
-      .then([this, next] { started = next; }, [](caf::error&) {});
+      .then([this, next] { started = next; },
+            [](caf::error& error) { spdlog::warn("placement: not_confirmed why=\"{}\"", text_of(error)); });
 }
 
 task<> placement_state::report(response_promise<std::uint64_t, std::string> promise) {

@@ -22,13 +22,16 @@ void role_label_state::label() {
         done = r->ok();
         if (done) return default_object_written(*self, "nodes/" + config.node);
         if (r->code != 404) default_object_failed(*self, "nodes/" + config.node, r->message());
+        else default_object_written(*self, "nodes/" + config.node); // There is no Node to label yet.
         // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
         if (r->code != 404 && r->code != 503)
           spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());
         retry();
       },
-      [this, of](caf::error&) {
-        if (of == attempt) retry();
+      [this, of](caf::error& error) {
+        if (of != attempt) return;
+        default_object_failed(*self, "nodes/" + config.node, text_of(error));
+        retry();
       });
 }
 

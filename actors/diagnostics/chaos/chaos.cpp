@@ -105,7 +105,9 @@ void chaos_state::end(std::uint64_t number) {
   auto f = under_way.extract(number);
   if (f.empty()) return;
   auto& what = f.mapped().what;
-  if (chaos_rules::of_ways(what.what)) static_cast<void>(config.how.mend(number));
+  if (chaos_rules::of_ways(what.what))
+    if (const auto removed = config.how.mend(number); !removed)
+      spdlog::error("chaos: rules_not_removed why=\"{}\"", removed.error());
   if (what.what == fault_kind::slow_actor) slow_actors(what, milliseconds(0));
   adjust();
   spdlog::warn("chaos: ends fault=\"{}\"", chaos_rules::describe(what));

@@ -6,6 +6,7 @@
 #include "net/process/process.hpp"
 #include <csignal>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 namespace troupe::actors::chaos {
@@ -68,7 +69,9 @@ environment_ptr with_wrong_clock(environment_ptr real, std::shared_ptr<const sea
 means real_means(std::string instance, const std::vector<std::string>& command) {
   if (nftables::permitted()) {
     nftables::client kernel;
-    if (auto tables = kernel.run("list tables")) static_cast<void>(kernel.run(nftables::mend_all(instance, *tables)));
+    auto result = kernel.run("list tables");
+    if (result) result = kernel.run(nftables::mend_all(instance, *result));
+    if (!result) spdlog::warn("chaos: rules_not_removed why=\"{}\"", result.error());
   }
   means out;
   out.crash = [] { std::raise(SIGKILL); };

@@ -2,7 +2,10 @@
 #include "actors/store/interface/peer.hpp"
 #include "storage/mvcc/wire.hpp"
 #include "storage/raft/encoding.hpp"
+#include <atomic>
+#include <bit>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
 
@@ -12,6 +15,14 @@ using mvcc::reader;
 using mvcc::writer;
 
 constexpr std::uint8_t wire_version = 1;
+
+/// Logs the 1st, 2nd, 4th and so on, so that a peer cannot flood the log.
+void log_undecodable(std::string_view data) {
+  static std::atomic<std::uint64_t> total{0};
+  if (data.empty()) return; // This encodes a null handle.
+  if (const auto count = ++total; std::has_single_bit(count))
+    spdlog::error("store: message_undecodable bytes={} total={}", data.size(), count);
+}
 
 template <class Fill> std::string packed(Fill fill) {
   std::string out;
@@ -24,7 +35,9 @@ template <class T, class Read> void unpacked(std::string_view data, T& x, Read r
   reader in(data);
   if (in.byte() != wire_version) in.fail();
   read(in);
-  if (!in.done()) x = T{};
+  if (in.done()) return;
+  log_undecodable(data);
+  x = T{};
 }
 
 template <class T> std::string pack_value(const T& x) {
@@ -231,7 +244,9 @@ void from_wire(std::string_view data, store_status& x) {
 std::string to_wire(const storage::raft::envelope& x) { return storage::raft::encode(x); }
 void from_wire(std::string_view data, storage::raft::envelope& x) {
   // An envelope to nobody is dropped by every receiver.
-  x = storage::raft::decode_envelope(data).value_or(storage::raft::envelope{{}, {}, storage::raft::timeout_now{}});
+  auto decoded = storage::raft::decode_envelope(data);
+  if (!decoded) log_undecodable(data);
+  x = std::move(decoded).value_or(storage::raft::envelope{{}, {}, storage::raft::timeout_now{}});
 }
 
 std::string to_string(const store_status& x) {
