@@ -43,6 +43,7 @@ void kubelet_state::begin(directory::directory_actor dir, node_context_ptr conte
   });
   follow_checkpoints(dir);
   needs.follow("pods", ctx->config.facts.name);
+  needs.follow("nodes", ctx->config.facts.name);
   // Subscribe first: what happens while the inventory travels is heard twice rather than not at all.
   self->send(ctx->config.runtime.pods, watch_atom::value, me);
   if (ctx->config.devices) self->send(ctx->config.devices, watch_atom::value, me);
@@ -238,6 +239,14 @@ void kubelet_state::revive(const std::string& uid) {
 
 namespace {
 
+/// Registration sets the Node, and a status update notices its deletion.
+void own_node_changed(kubelet_state& s, const informer::update& u) {
+  if (!s.node || u.restored()) return;
+  for (const auto& c : u.changes)
+    if (c.after && c.after->uid() == s.node->uid() && c.after->revision() >= s.node->revision()) s.node = c.after;
+  s.admit_pods();
+}
+
 meter_config meter_config_of(const kubelet_config& c, const std::shared_ptr<claim_places>& claims) {
   return {.node = c.facts.name,
           .milli_cpu = c.facts.milli_cpu,
@@ -298,7 +307,9 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         if (!self->state.api) return make_error(errc::unavailable, "the API server is not available");
         return self->delegate(self->state.api, call_atom::value, c);
       },
-      [self](changed_atom, const shared<informer::update>& u) { self->state.pods_changed(*u); },
+      [self](changed_atom, const shared<informer::update>& u) {
+        u->type.resource == "nodes" ? own_node_changed(self->state, *u) : self->state.pods_changed(*u);
+      },
       [self](write_atom, const object_handle& checkpoint) { self->state.save_checkpoint(checkpoint); },
       [self](event_atom, const shared<runtime::container_event>& e) { self->state.happened(e); },
       [self](tick_atom) {
@@ -348,7 +359,8 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
       [self](load_atom, const shared<pod_list>& all) { self->state.manifests_changed(*all); },
       [self](make_atom, const object_handle& pod) -> caf::result<void> {
         std::vector<std::string> living;
-        for (auto& each : self->state.active()) living.emplace_back(each->uid());
+        for (auto& each : self->state.active())
+          living.emplace_back(each->uid());
         return self->delegate(self->state.ctx->config.devices, make_atom::value, pod, std::move(living));
       },
       [self](stats_atom, const node_rules::device_amounts& now) {

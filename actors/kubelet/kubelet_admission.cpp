@@ -1,7 +1,6 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/kubelet/kubelet.hpp"
-#include "policies/api/conditions.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/placement.hpp"
@@ -50,6 +49,14 @@ void reserve_room(kubelet_state& k, kubelet_state::entry& candidate, const rules
                  "AdmissionDelayed", "Waiting for terminating pods to stop: " + obstacle.message);
 }
 
+/// The kubelet's own settings are enough to admit a pod while the API server is away, but not to reject one.
+bool starts_without_node(const kubelet_state& k, const kubelet_state::entry& candidate) {
+  if (rules::is_static(*candidate.pod) || k.ctx->offline->uses_saved_pods) return true;
+  if (k.api) return false;
+  const auto own = api::object::make(rules::node_object(k.ctx->config.facts, {}, k.ctx->env->now()));
+  return !rules::check_placement(candidate.pod, own, occupants_beside(k, candidate), k.devices).obstacle;
+}
+
 /// Returns false if the decision needs the current Node.
 bool decide_admission(kubelet_state& k, kubelet_state::entry& candidate) {
   const auto finish = [&](const std::optional<rules::refusal>& rejection) {
@@ -61,14 +68,14 @@ bool decide_admission(kubelet_state& k, kubelet_state::entry& candidate) {
   if (const auto rejection = check_host(k, pod)) return finish(rejection);
   // A pod with a start time was admitted before the host restarted. It stays even if the Node has changed since.
   if (pod.status().start_time()) return finish({});
-  const bool needs_no_api = rules::is_static(pod) || k.ctx->offline->uses_saved_pods;
-  if (!k.node || corev1::node(*k.node).status().allocatable().empty()) return !needs_no_api || finish({});
+  if (!k.node || corev1::node(*k.node).status().allocatable().empty()) {
+    if (starts_without_node(k, candidate)) finish({});
+    return true;
+  }
 
   const auto decision = rules::check_placement(candidate.pod, k.node, occupants_beside(k, candidate), k.devices);
   if (!k.labels_written && decision.obstacle && decision.obstacle->reason == "NodeAffinity") return true;
-  // The usual pod needs no request: the scheduler has seen a recent Node, and the cached one agrees.
-  const bool trusted = needs_no_api || api::is_condition_true(pod.status().conditions(), "PodScheduled");
-  if (candidate.stage < admission_stage::node_read && (decision.obstacle || !trusted)) return false;
+  if (decision.obstacle && candidate.stage < admission_stage::node_read) return false;
   if (!decision.obstacle || !decision.waits) return finish(decision.obstacle);
   reserve_room(k, candidate, *decision.obstacle, decision.victims);
   return true;

@@ -19,8 +19,10 @@ namespace {
 
 constexpr auto stale_reason = "InformerStale";
 
-std::string_view node_of(const object_handle& pod) {
-  return pod ? api::string_at(pod->spec(), {"nodeName"}) : std::string_view{};
+/// A subscriber that names a node sees the pods that are bound to it, or the Node itself.
+std::string_view node_of(const object_handle& object) {
+  if (!object) return {};
+  return object->kind() == "Node" ? object->name() : api::string_at(object->spec(), {"nodeName"});
 }
 
 /// The change as one node sees it: a pod comes when it is bound to the node.

@@ -1,3 +1,4 @@
+#include "actors/framework/base/send.hpp"
 #include "tests/actors/kubelet/world.hpp"
 
 namespace troupe::actors::kubelet::testing {
@@ -34,8 +35,12 @@ TEST_F(kubelet_admission, a_scheduled_pod_yields_to_a_running_one_after_a_restar
 
 TEST_F(kubelet_admission, the_current_node_decides) {
   change_node({"spec", "taints"}, R"([{"key":"k","effect":"NoExecute"}])");
+  informer::update update{.type = {"", "nodes"}};
+  update.changes.push_back({{}, cluster.objects.at("nodes/n1")});
+  notify(agent, changed_atom::value, share(std::move(update)));
   create_pod("{}", "intolerant");
   EXPECT_EQ(reason_of("intolerant"), "TaintToleration");
+  // The informer has not delivered this change yet.
   change_node({"metadata", "labels", "disk"}, R"("ssd")");
   cluster.fail_next = 1;
   create_pod(R"({"nodeSelector":{"disk":"ssd"},"tolerations":[{"operator":"Exists"}]})");
