@@ -152,12 +152,13 @@ policies::chaos::scenario parsed_scenario(const std::string& fields) {
 std::vector<known_bug> silent_bugs() {
   const std::string small = R"("cluster":{"controlPlane":1,"workers":1},"run":"3s",)";
   return {
-      // A member that catches up passes more events to its caches than their windows hold.
+      // A member that catches up passes more events to its caches than their windows hold. This needs a seed
+      // that lowers the window, which does not depend on the trace.
       {"skipped_events", bug::skipped_events, parsed_scenario(R"(
          "cluster":{"controlPlane":3,"workers":0,"limits":"tiny"},"run":"5s","checks":["informers"],
          "workload":{"bursts":{"objects":12,"every":"1s"},"revocations":{"every":"200ms"}},
          "faults":{"schedule":[{"at":"1s","for":"1500ms","fault":"pause","node":"master3"}]})"),
-       1, "informer"},
+       2, "informer"},
       // The old leader sees new Jobs before it notices that it has lost the Lease.
       {"unfenced_leader", bug::unfenced_leader, parsed_scenario(R"(
          "cluster":{"controlPlane":3,"workers":1},"run":"9s","workload":{"oneShotJobs":{"every":"700ms"}},
@@ -170,7 +171,7 @@ std::vector<known_bug> silent_bugs() {
          "faults":{"schedule":[{"at":"3s","for":"1s","fault":"crash","node":"master3"},
            {"at":"3900ms","for":"5s","fault":"crash","node":"master1"},
            {"at":"3900ms","for":"5s","fault":"lostStore","node":"master2"}]})"),
-       1, "member"},
+       1, "revision"},
       {"unreadable_write", bug::unreadable_write,
        parsed_scenario(small + R"("workload":{"unusualValues":{"every":"100ms"}},"checks":["writes"])"), 1,
        "does not read back"},
