@@ -100,9 +100,13 @@ void membership_state::follow(store::mvcc::revision after) {
   watched = store;
   self->request(store, config.timeout, watch_atom::value, share(std::move(request)),
                 caf::actor_cast<store::subscriber_actor>(self))
-      .then([](store::mvcc::revision) {},
-            [=, this](caf::error&) {
-              if (asked == watch) retry();
+      .then([this](store::mvcc::revision) { health::reporter(*self).clear("NodeRecordsNotLoaded", "watch"); },
+            [=, this](caf::error& e) {
+              if (asked != watch) return;
+              health::reporter(*self).raise(
+                  {"NodeRecordsNotLoaded", "watch", text_of(e), "Check the store with 'troupe store members'."},
+                  std::chrono::minutes(1));
+              retry();
             });
 }
 

@@ -31,20 +31,21 @@ template <class Fill> std::string packed(Fill fill) {
   fill(w);
   return out;
 }
-template <class T, class Read> void unpacked(std::string_view data, T& x, Read read) {
+template <class T, class Read> bool unpacked(std::string_view data, T& x, Read read) {
   reader in(data);
   if (in.byte() != wire_version) in.fail();
   read(in);
-  if (in.done()) return;
+  if (in.done()) return true;
   log_undecodable(data);
   x = T{};
+  return false;
 }
 
 template <class T> std::string pack_value(const T& x) {
   return packed([&](writer& w) { put(w, x); });
 }
-template <class T> void unpack_value(std::string_view data, T& x) {
-  unpacked(data, x, [&](reader& in) { take(in, x); });
+template <class T> bool unpack_value(std::string_view data, T& x) {
+  return unpacked(data, x, [&](reader& in) { take(in, x); });
 }
 
 } // namespace
@@ -53,10 +54,10 @@ std::string to_wire(const mvcc::txn_request& x) { return pack_value(x); }
 std::string to_wire(const mvcc::txn_response& x) { return pack_value(x); }
 std::string to_wire(const mvcc::range_request& x) { return pack_value(x); }
 std::string to_wire(const mvcc::range_response& x) { return pack_value(x); }
-void from_wire(std::string_view data, mvcc::txn_request& x) { unpack_value(data, x); }
-void from_wire(std::string_view data, mvcc::txn_response& x) { unpack_value(data, x); }
-void from_wire(std::string_view data, mvcc::range_request& x) { unpack_value(data, x); }
-void from_wire(std::string_view data, mvcc::range_response& x) { unpack_value(data, x); }
+bool from_wire(std::string_view data, mvcc::txn_request& x) { return unpack_value(data, x); }
+bool from_wire(std::string_view data, mvcc::txn_response& x) { return unpack_value(data, x); }
+bool from_wire(std::string_view data, mvcc::range_request& x) { return unpack_value(data, x); }
+bool from_wire(std::string_view data, mvcc::range_response& x) { return unpack_value(data, x); }
 
 std::string to_wire(const watch_request& x) {
   return packed([&](writer& w) {
@@ -67,8 +68,8 @@ std::string to_wire(const watch_request& x) {
     w.number(x.credit);
   });
 }
-void from_wire(std::string_view data, watch_request& x) {
-  unpacked(data, x, [&](reader& in) {
+bool from_wire(std::string_view data, watch_request& x) {
+  return unpacked(data, x, [&](reader& in) {
     x.id = in.number();
     take(in, x.keys);
     x.from = in.signed_number();
@@ -89,8 +90,8 @@ std::string to_wire(const event_batch& x) {
     w.signed_number(x.compact_revision);
   });
 }
-void from_wire(std::string_view data, event_batch& x) {
-  unpacked(data, x, [&](reader& in) {
+bool from_wire(std::string_view data, event_batch& x) {
+  return unpacked(data, x, [&](reader& in) {
     x.watch = in.number();
     x.revision = in.signed_number();
     auto n = in.count();
@@ -133,8 +134,8 @@ std::string to_wire(const command_request& x) {
     }
   });
 }
-void from_wire(std::string_view data, command_request& x) {
-  unpacked(data, x, [&](reader& in) {
+bool from_wire(std::string_view data, command_request& x) {
+  return unpacked(data, x, [&](reader& in) {
     switch (in.byte()) {
       case 0: {
         auto id = in.signed_number();
@@ -187,8 +188,8 @@ std::string to_wire(const command_response& x) {
     w.signed_number(x.compact_revision);
   });
 }
-void from_wire(std::string_view data, command_response& x) {
-  unpacked(data, x, [&](reader& in) {
+bool from_wire(std::string_view data, command_response& x) {
+  return unpacked(data, x, [&](reader& in) {
     x.header_revision = in.signed_number();
     x.lease = in.signed_number();
     x.ttl_seconds = in.signed_number();
@@ -221,8 +222,8 @@ std::string to_wire(const store_status& x) {
     }
   });
 }
-void from_wire(std::string_view data, store_status& x) {
-  unpacked(data, x, [&](reader& in) {
+bool from_wire(std::string_view data, store_status& x) {
+  return unpacked(data, x, [&](reader& in) {
     x.revision = in.signed_number();
     x.compact_revision = in.signed_number();
     for (auto* n : {&x.term, &x.leader, &x.self, &x.applied_index, &x.commit_index, &x.last_index, &x.snapshot_index,
@@ -242,11 +243,13 @@ void from_wire(std::string_view data, store_status& x) {
 }
 
 std::string to_wire(const storage::raft::envelope& x) { return storage::raft::encode(x); }
-void from_wire(std::string_view data, storage::raft::envelope& x) {
+bool from_wire(std::string_view data, storage::raft::envelope& x) {
   // An envelope to nobody is dropped by every receiver.
   auto decoded = storage::raft::decode_envelope(data);
-  if (!decoded) log_undecodable(data);
+  const bool valid = decoded.has_value();
+  if (!valid) log_undecodable(data);
   x = std::move(decoded).value_or(storage::raft::envelope{{}, {}, storage::raft::timeout_now{}});
+  return valid;
 }
 
 std::string to_string(const store_status& x) {

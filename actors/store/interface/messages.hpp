@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/message.hpp"
 #include "storage/mvcc/placement.hpp"
 #include <caf/meta/type_name.hpp>
@@ -107,11 +108,11 @@ struct store_status {
   std::vector<store_member> members;
 };
 
-/// The versioned encodings. Reading never throws: damaged bytes give the empty value, which every receiver refuses.
+/// The versioned encodings. For damaged bytes, `from_wire` stores the empty value and returns false.
 template <class T> inline constexpr bool is_wire = false;
 #define TROUPE_STORE_WIRE(type)                                                                                        \
   [[nodiscard]] std::string to_wire(const type& x);                                                                    \
-  void from_wire(std::string_view bytes, type& x);                                                                     \
+  bool from_wire(std::string_view bytes, type& x);                                                                     \
   template <> inline constexpr bool is_wire<type> = true;
 TROUPE_STORE_WIRE(mvcc::txn_request)
 TROUPE_STORE_WIRE(mvcc::txn_response)
@@ -132,8 +133,7 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   } else {
     std::string bytes;
     if (auto err = f(bytes)) return err;
-    from_wire(bytes, x);
-    return {};
+    return from_wire(bytes, x) ? caf::error() : make_error(errc::invalid_argument);
   }
 }
 [[nodiscard]] std::string to_string(const store_status& x);
@@ -153,7 +153,8 @@ typename Inspector::result_type inspect(Inspector& f, shared<T>& x) {
     std::string bytes;
     if (auto err = f(bytes)) return err;
     auto fresh = std::make_shared<T>();
-    store::from_wire(bytes, *fresh);
+    // A damaged response must not look like one without keys. Empty bytes encode a null handle.
+    if (!store::from_wire(bytes, *fresh) && !bytes.empty()) return make_error(errc::invalid_argument);
     x = shared<T>{std::move(fresh)};
     return {};
   }

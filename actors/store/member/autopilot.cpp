@@ -20,8 +20,9 @@ std::string_view verb_of(policies::cluster::member_step_kind k) {
 }
 
 std::uint32_t wanted_voters_in(const mvcc::range_response& found) {
-  auto wanted = found.kvs.empty() ? std::nullopt : policies::cluster::parse_wanted_voters(*found.kvs.front()->value);
-  return wanted.value_or(policies::cluster::autopilot_config{}.voters);
+  if (found.kvs.empty()) return policies::cluster::autopilot_config{}.voters;
+  if (const auto wanted = policies::cluster::parse_wanted_voters(*found.kvs.front()->value)) return *wanted;
+  throw request_error(make_error(errc::storage_failed, "the stored number of voters cannot be read"));
 }
 
 /// Returns 0 unless the group has exactly one voter.
@@ -92,7 +93,8 @@ task<> autopilot_state::look() {
     if (wanted.empty()) health::reporter(*self).clear_all("MembershipChangeFailing");
     if (wanted.empty()) co_return again();
     carry_out(status.term, wanted);
-  } catch (const request_error&) {
+  } catch (const request_error& error) {
+    report_rejected_change(*this, error.cause());
     again();
   }
 }

@@ -72,5 +72,14 @@ TEST(messages_test, damaged_bytes_give_the_empty_value) {
   EXPECT_EQ(e.to.value, 0U);
 }
 
+TEST(messages_test, a_damaged_response_is_an_error_and_not_an_empty_range) {
+  std::vector<char> frame;
+  std::string damaged = "garbage";
+  ASSERT_FALSE(caf::binary_serializer(nullptr, frame)(damaged));
+  caf::binary_deserializer source(nullptr, frame);
+  shared<mvcc::range_response> response;
+  EXPECT_TRUE(actors::inspect(source, response));
+}
+
 } // namespace
 } // namespace troupe::actors::store
