@@ -56,7 +56,8 @@ std::string_view first_bytes(std::string_view input, std::size_t size) noexcept 
   if (input.size() <= size) return input;
   for (int i = 0; i < continuation_bytes_max && size > 0 && is_continuation(input[size]); ++i)
     --size;
-  return {input.data(), size};
+  input.remove_suffix(input.size() - size);
+  return input;
 }
 
 std::string_view last_bytes(std::string_view input, std::size_t size) noexcept {
