@@ -105,7 +105,8 @@ const remote_group* remote_group_of(const policies::schema::registry& types, con
 void remote_client::proxy(const remote_group& to, http_call c, const http_exchange& x) {
   if (!to.resources || !outbound_) {
     // Without Retry-After, at which clients would ask ten times.
-    x.responder.respond(503, answer_headers("application/json"), api::json::serialize(remote_unavailable().document()));
+    x.responder.respond(503, answer_headers("application/json"),
+                        api::json::serialize(remote_unavailable().document()) + '\n');
     return;
   }
   const bool upgrade = x.request.fields.has_token("connection", "upgrade") && x.request.fields.contains("upgrade") &&
