@@ -86,8 +86,8 @@ json::value merge_values(const json::value* live, const json::value* config, con
     return merge_lists(x ? *x : empty_list, y ? *y : empty_list, type);
   }
   auto *x = live->if_object(), *y = config->if_object();
-  // Null says nothing about what is there.
-  if (type.is == shape::form::free) return *live;
+  // The configuration is null here. That replaces an undeclared list, which is atomic, but not the members of a map.
+  if (type.is == shape::form::free) return x ? *live : *config;
   return merge_maps(x ? *x : empty_map, y ? *y : empty_map, type);
 }
 

@@ -144,7 +144,8 @@ void check_transition(const tested_field& field, const field_state& from, const 
   // Merging keeps parts of a structured value, and gives null a meaning of its own.
   const bool replaces =
       !merges || (sets && !(from && from->is_structured()) && json::serialize(*to).find("null") == std::string::npos);
-  EXPECT_TRUE(!replaces || body == wanted) << body;
+  const bool applies_to_atom = resource.custom && method == write_method::apply && !(from && from->is_object());
+  EXPECT_TRUE(!(replaces || applies_to_atom) || body == wanted) << body;
   EXPECT_TRUE(from || !sets || !field.keeps_empty || body != old) << "the value is lost";
 
   const auto stored = api::object::parse(api::stored_text(strategy::unchanged(resource, body, old) ? old : body));
