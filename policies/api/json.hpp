@@ -41,8 +41,8 @@ void set_at(json::object& root, path where, json::value value);
 /// Removes the member at `where`; true if it was there.
 bool erase_at(json::object& root, path where) noexcept;
 
-/// Equality as Kubernetes' semantic deep-equal sees it: member order is ignored, and a missing member, null, an empty
-/// object and an empty array are the same.
+/// Equality that treats null, `{}` and `[]` as absent. That is wrong for a pointer to an empty struct and for free-form
+/// JSON, so compare API structs with `schema::equal`.
 [[nodiscard]] bool semantically_equal(const json::value& a, const json::value& b) noexcept;
 
 /// Whether two values have the same JSON text: unlike `==`, this compares the order of members.
