@@ -1,6 +1,8 @@
 #include "actors/apiserver/worker.hpp"
 #include "actors/apiserver/filter_chain.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/problem_kind.hpp"
+#include "actors/store/interface/values.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {
@@ -25,6 +27,17 @@ struct worker_parts {
   provider_client::means provider_means() {
     return {[this](auto call, auto then) { remote.send(std::move(call), std::move(then)); },
             [this] { return env.now(); }, health::reporter(*env.self())};
+  }
+
+  void report_missing_secret(const shards::shard_map& map) {
+    constexpr health::problem_kind missing{"EncryptionSecretMissing",
+                                           "Restore the current pki directory of this node, and restart it."};
+    std::string cause;
+    if (map.encrypted)
+      for (const auto& type : map.encrypted->types)
+        if (!shards::check_encryption_key(env.config().cipher, &map, type))
+          cause = "this API server lacks the current encryption secret, so it cannot write " + type;
+    missing.set(*env.self(), "", cause);
   }
 
   [[nodiscard]] api::json::object describe() const {
@@ -72,7 +85,10 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
         if (authorizer::takes(update->type)) return parts->access.apply(*update);
         flow_gate::takes(update->type) ? parts->gate.apply(*update) : parts->registry.apply(*update);
       },
-      [parts](changed_atom, const shared<shards::shard_map>& map) { parts->stores.set_map(map); },
+      [parts](changed_atom, const shared<shards::shard_map>& map) {
+        parts->stores.set_map(map);
+        parts->report_missing_secret(*map);
+      },
       [parts](retry_atom, std::uint64_t timer) { parts->env.fire(timer); },
   };
 }

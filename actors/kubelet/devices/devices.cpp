@@ -157,7 +157,7 @@ void manager_state::prepare() {
   if (opened)
     door = std::move(*opened);
   else
-    device_plugins_unavailable.record(*self, config.home, opened.error());
+    device_plugins_unavailable.set(*self, config.home, opened.error());
 }
 
 void manager_state::open(const arrival& a) {

@@ -123,8 +123,8 @@ void machine::watch(std::function<void(std::string)> ended) {
   adopted_.clear();
   auto watcher = std::make_shared<directory_watch>(*io_, where_.exits(), std::move(ended));
   if (!watcher->open()) {
-    problems.record({"ContainerExitsNotWatched", where_.exits(), files::failure("inotify").value(),
-                     "Raise fs.inotify.max_user_instances and restart the node."});
+    problems.raise({"ContainerExitsNotWatched", where_.exits(), files::failure("inotify").value(),
+                    "Raise fs.inotify.max_user_instances and restart the node."});
     return;
   }
   io_->post([watcher] {
