@@ -117,7 +117,8 @@ void filtered_cache_state::send_checksums() {
 void filtered_cache_state::when_reached(std::int64_t at_least, std::function<void()> serve, on_failure fail) {
   if (!available()) return fail(unavailable());
   if (at_least == 0) return serve();
-  if (waiting >= config.limits.reads_max) return fail(make_error(errc::overloaded, config.type.text()));
+  if (waiting >= tunable("node_api.waiting_reads", config.limits.reads_max, 2))
+    return fail(make_error(errc::overloaded, config.type.text()));
   ++waiting;
   auto reached = [=, this](std::int64_t revision) {
     --waiting;

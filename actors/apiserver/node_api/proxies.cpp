@@ -73,7 +73,7 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
   // Each controller has its own calls under way.
   constexpr std::size_t controllers_factor = 16;
   const auto factor = components.has(policies::cluster::component::controller_manager) ? controllers_factor : 1;
-  if (under_way >= factor * limits.calls_max)
+  if (under_way >= factor * tunable("node_api.calls", limits.calls_max, 2))
     return failed(api::too_many_requests("too many requests, please try again later"));
   ++under_way;
   auto c = *given;

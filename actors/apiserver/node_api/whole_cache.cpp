@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 
 namespace troupe::actors::node_api {
@@ -44,7 +45,8 @@ template <class Response, class... Ts>
 void whole_cache_state::ask(const untyped_promise& promise, std::function<void(const Response&)> then,
                             const Ts&... request) {
   if (!cache) return promise.deliver(make_error(errc::unavailable, config.type.text()));
-  if (waiting >= config.limits.reads_max) return promise.deliver(make_error(errc::overloaded, config.type.text()));
+  if (waiting >= tunable("node_api.waiting_reads", config.limits.reads_max, 2))
+    return promise.deliver(make_error(errc::overloaded, config.type.text()));
   ++waiting;
   self->request(cache, config.limits.read_timeout, request...)
       .then(

@@ -2,6 +2,7 @@
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <set>
@@ -53,7 +54,7 @@ caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& o
 }
 
 void puller_state::next() {
-  while (running.size() < config.pulls_max && !queue.empty()) {
+  while (running.size() < tunable("kubelet.image_pulls", config.pulls_max) && !queue.empty()) {
     auto key = queue.front().first;
     running.emplace(key, std::move(queue.front().second));
     queue.pop_front();
