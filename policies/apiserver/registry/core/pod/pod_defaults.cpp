@@ -93,7 +93,11 @@ void set_pod_spec_defaults(json::object& spec) {
     spec["serviceAccount"] = json::value(spec["serviceAccountName"]);
   for (auto list : {"containers", "initContainers", "ephemeralContainers"})
     each(spec, list, set_container);
-  each(spec, "volumes", set_volume);
+  each(spec, "volumes", [](json::object& volume) {
+    set_volume(volume);
+    if (auto* image = object_in(volume, "image"))
+      fill_blank(*image, "pullPolicy", is_latest(api::string_at(*image, {"reference"})) ? "Always" : "IfNotPresent");
+  });
   normalize_quantities(spec, "overhead");
 }
 
