@@ -89,7 +89,7 @@ void controller_state::add_keys(const api::group_resource& type, const informer:
     what.keys(type, c, view, [&](const api::object_key& key) {
       if (const auto owner = pod_owner ? view.of(what.key_type()).find(key) : nullptr;
           owner && owner->uid() == api::string_at(*pod_owner, {"uid"}))
-        loops.pod_changed(*owner, *c.before, c.after.pointer().get(), env->now());
+        loops.pod_changed(*owner, *c.before, c.after.pointer().get(), seen[type], env->now());
       const auto now = self->clock().now();
       const auto cooling = cooldowns.find(key);
       if (cooling == cooldowns.end() || (type == what.key_type() && changes_intent(c))) {

@@ -11,14 +11,20 @@ namespace {
 bool writes_pod(const step& write) { return write.type.group.empty() && write.type.resource == "pods"; }
 bool creates_pod(const step& write) { return write.what == action::create && writes_pod(write); }
 
+/// One spec needs one revision, so a second one is a repeat whatever its name and hash are.
+bool creates_revision(const step& write) {
+  return write.what == action::create &&
+         (write.type.resource == "replicasets" || write.type.resource == "controllerrevisions");
+}
+
 /// Pods come and go for many good reasons, so only updates of them can be a conflict.
 bool can_conflict(const step& write) {
   if (write.what == action::update) return true;
-  return (write.what == action::create || write.what == action::remove) && !writes_pod(write) &&
-         !write.key.name.empty();
+  return (write.what == action::create || write.what == action::remove) && !writes_pod(write);
 }
 
 std::string target_of(const step& write) {
+  if (write.key.name.empty() || creates_revision(write)) return "its new " + write.type.text();
   return (write.subresource.empty() ? "" : "the " + write.subresource + " of ") + write.type.text() + " " +
          write.key.text();
 }
@@ -52,16 +58,23 @@ std::uint64_t content_hash(const json::value& value, std::uint64_t seed) {
 }
 
 std::uint64_t content_of(const step& write) {
-  const auto* status = write.subresource == "status" ? write.body.if_contains("status") : nullptr;
-  return status ? content_hash(*status, 1) : content_hash(write.body, 1);
+  std::uint64_t sum = 1;
+  if (creates_revision(write)) return sum;
+  // A write changes either the status or the rest.
+  for (const auto& member : write.body)
+    if ((member.key() == "status") == (write.subresource == "status"))
+      sum += content_hash(member.value(), schema::fingerprint(member.key()));
+  return sum;
 }
 
 /// Describes the end of a pod that never did any work. Returns an empty string for all other changes.
 std::string early_failure(const api::object& before, const api::object* after, api::time_point now) {
   constexpr std::size_t message_bytes_max = 512;
-  if ((after && api::is_active(*after)) || !api::is_active(before)) return {};
+  const bool is_released = after && before.controller_owner() && !after->controller_owner();
+  if ((after && api::is_active(*after) && !is_released) || !api::is_active(before)) return {};
   const auto created = api::parse_time(api::string_at(before.metadata(), {"creationTimestamp"}));
   if (!created || now - *created > queueing::loop_backoff::quiet_period) return {};
+  if (is_released) return fmt::format("the labels of pod {} do not match the selector", before.name());
   if (!after || after->deleting())
     return api::is_pod_ready(before) ? "" : fmt::format("pod {} was deleted before it became ready", before.name());
   const auto status = corev1::pod(*after).status();
@@ -105,10 +118,12 @@ void loop_guard::written(const api::object& owner, const step& write, queueing::
 }
 
 void loop_guard::pod_changed(const api::object& owner, const api::object& before, const api::object* after,
-                             api::time_point now) {
+                             std::int64_t seen, api::time_point now) {
   auto failure = early_failure(before, after, now);
   if (failure.empty()) return;
   auto& known = history_of(owner);
+  if (before.revision() <= known.counted_revision) return;
+  known.seen_revision = seen;
   known.pod_failure = std::move(failure);
   known.has_new_failure = true;
 }
@@ -127,8 +142,9 @@ std::optional<health::problem> loop_guard::throttle(const api::object& owner, pl
   for (const auto& [target, last] : known.writes) {
     if (!last.backoff.is_looping(now)) continue;
     next.look_again_after(time_until(last.backoff.expiry(), now));
-    found = {write_conflict_reason, "", fmt::format("another client keeps changing {}; backing off", target),
-             "Find the other client in the object's managedFields or in the audit log, and stop it.", true};
+    found = {write_conflict_reason, "",
+             fmt::format("another client or admission keeps changing {}; backing off", target),
+             "Stop the other writer. Look in the object's managedFields, and at mutating webhooks and policies.", true};
   }
   if (known.replacements.is_looping(now)) {
     next.look_again_after(time_until(known.replacements.expiry(), now));
@@ -151,7 +167,10 @@ std::optional<health::problem> loop_guard::throttle(const api::object& owner, pl
     replaces_pods = replaces_pods || std::ranges::any_of(steps, creates_pod);
   }
   std::erase_if(next.batches, [](const batch& steps) { return steps.empty(); });
-  if (replaces_pods && std::exchange(known.has_new_failure, false)) known.replacements.repeat(now);
+  if (replaces_pods && std::exchange(known.has_new_failure, false)) {
+    known.replacements.repeat(now);
+    known.counted_revision = known.seen_revision;
+  }
   return found;
 }
 

@@ -12,7 +12,7 @@ inline constexpr const char* failing_pods_reason = "PodsKeepFailing";
 
 /// Detects two loops in which every request succeeds, and slows them down:
 /// - Another client keeps undoing a write, so that the controller repeats it with the same content.
-/// - New pods fail or are deleted at once, so that the controller keeps replacing them.
+/// - New pods fail, are deleted or are released at once, so that the controller keeps replacing them.
 ///
 /// The `owner` is the object that the controller reconciles. A change of its spec resets the backoff.
 class loop_guard {
@@ -23,8 +23,10 @@ public:
 
   /// Call this after a step has changed an object.
   void written(const api::object& owner, const step& write, queueing::instant now);
-  /// Call this when a pod of the owner changes. `after` is null if the pod is gone.
-  void pod_changed(const api::object& owner, const api::object& before, const api::object* after, api::time_point now);
+  /// Call this when a pod of the owner changes. `after` is null if the pod is gone. `seen` is the revision up to
+  /// which the controller had seen all pods before this change.
+  void pod_changed(const api::object& owner, const api::object& before, const api::object* after, std::int64_t seen,
+                   api::time_point now);
 
   /// Removes the steps that are not due yet and those that depend on them, and makes the plan come back for them.
   /// Returns the owner's current loop, without a subject.
@@ -42,6 +44,8 @@ private:
     queueing::loop_backoff replacements{};
     std::string pod_failure{};
     bool has_new_failure = false;
+    /// Pods up to `counted_revision` existed before the last repeat, so their failures belong to that one.
+    std::int64_t seen_revision = -1, counted_revision = -1;
 
     [[nodiscard]] queueing::instant due(const step& write) const;
   };

@@ -10,9 +10,10 @@ struct loop_guard_test : testing::Test {
   static api::object_ptr owner_at(int generation) {
     return api::object::make({{"metadata", {{"name", "web"}, {"uid", "1"}, {"generation", generation}}}});
   }
-  static api::object_ptr pod_in(const char* phase) {
+  static api::object_ptr pod_in(const char* phase, std::int64_t revision = 1) {
     return api::object::make({{"metadata", {{"name", "p"}, {"creationTimestamp", "1970-01-01T00:00:00Z"}}},
-                              {"status", {{"phase", phase}, {"reason", "SysctlForbidden"}}}});
+                              {"status", {{"phase", phase}, {"reason", "SysctlForbidden"}}}},
+                             revision);
   }
   step status_write(int value) const { return update_status({"apps", "replicasets"}, *owner, {{"replicas", value}}); }
 
@@ -48,7 +49,7 @@ TEST_F(loop_guard_test, a_write_that_keeps_being_undone_slows_down_but_a_new_val
 
 TEST_F(loop_guard_test, a_busy_workload_is_not_a_loop) {
   for (int i = 0; i < 100; ++i) {
-    guard.pod_changed(*owner, *pod_in("Running"), pod_in("Failed").get(), api::time_point(1h));
+    guard.pod_changed(*owner, *pod_in("Running"), pod_in("Failed").get(), 0, api::time_point(1h));
     ASSERT_EQ(reconcile({new_pod, status_write(i % 2)}), 2U);
   }
   EXPECT_FALSE(found);
@@ -58,7 +59,7 @@ TEST_F(loop_guard_test, pods_that_fail_or_vanish_at_once_are_replaced_slowly_unt
   for (const auto& end : {pod_in("Failed"), api::object_ptr()}) {
     std::size_t created = 0;
     for (int i = 0; i < 600; ++i) {
-      guard.pod_changed(*owner, *pod_in("Pending"), end.get(), api::time_point(1s));
+      guard.pod_changed(*owner, *pod_in("Pending", i + 1), end.get(), i + 1, api::time_point(1s));
       created += reconcile({new_pod});
     }
     EXPECT_LT(created, 20U);
@@ -67,6 +68,38 @@ TEST_F(loop_guard_test, pods_that_fail_or_vanish_at_once_are_replaced_slowly_unt
     owner = owner_at(static_cast<int>(owner->generation()) + 1);
     EXPECT_EQ(reconcile({new_pod}), 1U);
     EXPECT_FALSE(found);
+  }
+}
+
+TEST_F(loop_guard_test, deleting_many_new_pods_once_is_not_a_loop) {
+  for (int i = 1; i <= 50; ++i) {
+    guard.pod_changed(*owner, *pod_in("Pending", i), nullptr, 50 + i, api::time_point(1s));
+    ASSERT_EQ(reconcile({new_pod}), 1U);
+  }
+  EXPECT_FALSE(found);
+}
+
+TEST_F(loop_guard_test, pods_that_never_match_the_selector_are_a_loop) {
+  auto owned = editable(*pod_in("Pending"));
+  api::set_at(owned, {"metadata", "ownerReferences"}, json::parse(R"([{"uid":"1","controller":true}])"));
+  for (int i = 1; i <= 20; ++i) {
+    guard.pod_changed(*owner, *api::object::make(owned, i), pod_in("Pending").get(), i, api::time_point(1s));
+    reconcile({new_pod});
+  }
+  EXPECT_EQ(found.value().reason, failing_pods_reason);
+}
+
+TEST_F(loop_guard_test, a_new_name_or_status_does_not_hide_a_repeat) {
+  const api::group_resource sets{"apps", "replicasets"}, slices{"discovery.k8s.io", "endpointslices"};
+  for (std::size_t kind = 0; kind < 3; ++kind) {
+    guard = {};
+    for (int i = 0; i < 20; ++i) {
+      const std::vector writes{create(sets, {{"metadata", {{"name", std::to_string(i)}}}}),
+                               create(slices, {{"metadata", {{"generateName", "web-"}}}}),
+                               update(sets, {{"metadata", {{"name", "r"}}}, {"status", {{"observedGeneration", i}}}})};
+      reconcile({writes[kind]});
+    }
+    EXPECT_TRUE(found) << kind;
   }
 }
 
