@@ -1,6 +1,8 @@
 #include "tools/inspect/api_reader.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
 #include "net/http/target.hpp"
 #include "policies/diagnostics/why/gather.hpp"
+#include "tools/inspect/problems.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/troupe/master.hpp"
 
@@ -30,6 +32,15 @@ std::optional<std::vector<inspection::node_sample>> actors(api_client& cluster) 
   return found ? std::optional(inspection::read_nodes(*found)) : std::nullopt;
 }
 
+/// Without a quorum, every further read would time out too.
+void fail_without_quorum(api_client& cluster, const inspection::read_error& error) {
+  const auto health = cluster_health(cluster);
+  const auto lost = actors::store::quorum_problem(0);
+  for (const auto& each : health.problems)
+    if (each.reason == lost.reason && each.subject == lost.subject)
+      throw command_error(error.message + "\n" + inspection::health_text(health));
+}
+
 } // namespace
 
 api_reader::api_reader(const inspect_settings& settings) : settings_(settings), client_(unwrap(open_api(settings))) {}
@@ -39,6 +50,7 @@ bool api_reader::fill_gaps() {
   for (const auto& each : gaps.reads) {
     auto answer = ask(*client_, each);
     if (!answer && answer.error().code == 0) fail(answer.error()); // The other reads would each wait for the timeout.
+    if (!answer && answer.error().code >= 503) fail_without_quorum(*client_, answer.error());
     notes_.learn(each, std::move(answer));
   }
   if (gaps.actors) notes_.learn(actors(*client_));
