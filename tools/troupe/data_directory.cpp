@@ -80,7 +80,8 @@ bool is_troupe_entry(const std::string& name) {
 
 bool has_node_files(const std::string& data_dir) {
   std::error_code error;
-  return fs::exists(data_dir + "/pki/node.crt", error) || fs::exists(data_dir + "/roster.json", error);
+  const auto has = [&](std::string_view name) { return fs::exists(fs::path(data_dir) / name, error); };
+  return has("pki/node.crt") || has("roster.json") || (has("kubeconfig") && has(scheduled_backups_name));
 }
 
 bool is_data_dir(const std::string& data_dir) {

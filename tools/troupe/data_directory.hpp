@@ -17,7 +17,7 @@ inline constexpr const char* reset_marker = "reset-node-name";
 /// While this file exists, the node may create the state that it lacks (saved_state.hpp).
 inline constexpr const char* initializing_marker = "initializing";
 
-/// Whether the directory has a roster or a node certificate.
+/// Whether the directory has a roster, a node certificate, or a kubeconfig and scheduled backups.
 [[nodiscard]] bool has_node_files(const std::string& data_dir);
 
 /// Whether Troupe uses this name in a data directory. Other entries belong to the user and are never changed.

@@ -25,6 +25,10 @@ void move_stores(const std::filesystem::path& from, const std::filesystem::path&
   std::filesystem::create_directories(to, error);
   for (const auto& each : stores_in(from)) {
     if (!error) std::filesystem::rename(each, to / each.filename(), error);
+    if (error == std::errc::device_or_resource_busy)
+      throw command_error(fmt::format("cannot move {}, because it is a mount point; unmount it and try again. With the "
+                                      "node stopped, you can then move the new store's files to that disk",
+                                      each.string()));
     if (error)
       throw command_error(fmt::format("cannot move {} to {}: {}", each.string(), to.string(), error.message()));
   }

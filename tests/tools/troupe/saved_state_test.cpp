@@ -2,6 +2,7 @@
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/saved_state.hpp"
+#include <fstream>
 #include <gmock/gmock.h>
 
 namespace troupe::tools {
@@ -82,6 +83,13 @@ TEST_F(saved_state_test, a_member_that_has_only_its_keys_cannot_join_under_its_o
   for (const auto* name : {"store", "cluster.json", "roster.json"})
     fs::remove_all(config.data_dir + "/" + name);
   EXPECT_THAT(error(), HasSubstr("'troupe node remove host7'"));
+}
+
+TEST_F(saved_state_test, a_kubeconfig_with_backups_shows_that_the_node_has_run_before) {
+  fs::create_directories(config.data_dir + "/scheduled-backups");
+  EXPECT_EQ(error(), "");
+  std::ofstream(config.data_dir + "/kubeconfig") << "kind: Config\n";
+  EXPECT_THAT(error(), HasSubstr("cluster.json is missing"));
 }
 
 TEST_F(saved_state_test, a_worker_needs_its_files_but_can_join_again) {
