@@ -117,6 +117,13 @@ def test_a_running_cluster_begins_anew_on_another_machine(c):
         expect_equal({p["spec"]["nodeName"] for p in k.json("get", "pods")["items"]}, {fresh.name, second.name})
 
 
+def objects_in_shard(c, host, file, shard):
+    """A shard also has a term key for each elected component that has written to it."""
+    with open(file, "rb") as backup:
+        terms = set(re.findall(rb"/troupe/terms/[a-z-]+/%d" % shard, backup.read()))
+    return next(s["keys"] for s in state_of(c, host, file)["shards"] if s["id"] == shard) - len(terms)
+
+
 def test_types_in_two_shards_go_back_into_the_same_directory(c):
     with Hosts(1) as hosts:
         host = hosts[0]
@@ -134,14 +141,14 @@ def test_types_in_two_shards_go_back_into_the_same_directory(c):
         before = facts(k, "pods", "deployments")
         state = state_of(c, host, file)
         expect_equal([s["id"] for s in state["shards"]], [0, new])
-        expect_equal(state["shards"][1]["keys"], 2)
+        expect_equal(objects_in_shard(c, host, file, new), 2)
         k.run("delete", "deployment", "web")
         wait_for("the pods to go", lambda: not k.names("pods"))
         fleet.processes[host].stop()
 
         # What does not run is read from its directory.
         fleet.of(host, "store", "snapshot", "save", same)
-        expect_equal([s["keys"] for s in state_of(c, host, same)["shards"]][1], 0)
+        expect_equal(objects_in_shard(c, host, same, new), 0)
         refused = host.call(c.troupe, "store", "snapshot", "restore", file, "--data-dir", host.data)
         expect(refused.returncode == 1 and "--replace" in refused.stderr, refused)
         fleet.of(host, "store", "snapshot", "restore", file, "--replace")
