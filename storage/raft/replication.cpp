@@ -90,6 +90,9 @@ tl::expected<void, step_errc> fsm::on(server_id from, const append_request& m) {
     return {};
   }
   if (!log_.contains(m.previous)) {
+    // Every leader has the committed entries. After a rejection, it would send the same request forever.
+    if (m.previous.index == hard_.commit && log_.term(hard_.commit).value_or(m.previous.term) != m.previous.term)
+      return tl::unexpected(step_errc::diverged);
     const auto hint = log_.last_at_or_below(m.previous.index, m.previous.term);
     send_when_durable(from, append_response{hard_.term, m.previous.index, true, hint});
     return {};

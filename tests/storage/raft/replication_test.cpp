@@ -57,6 +57,7 @@ TEST(raft_replication, nothing_committed_is_ever_overwritten) {
   EXPECT_TRUE(m.step(2, append_request{{5}, at(2, 2), {2}, {command(3, 4)}})); // below the commit index: not looked at
   EXPECT_EQ(m.raft->entries_log().term({3}), term_number{3});
   EXPECT_EQ(m.step(2, heartbeat{{5}, {9}, 0, 0}), tl::unexpected(step_errc::diverged)); // it never confirmed so much
+  EXPECT_EQ(m.step(2, append_request{{5}, at(4, 4), {4}, {}}), tl::unexpected(step_errc::diverged));
 }
 
 TEST(raft_replication, an_answer_waits_for_the_disk_also_when_it_brings_nothing_new) {
