@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <cstdlib>
 #include <cstring>
 #include <unordered_set>
 #include <vector>
@@ -116,10 +117,8 @@ json::value number_to_json(std::string_view text) {
   if (const auto large = text::parse_integer<std::uint64_t>(text)) return *large;
   double number = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  // JSON has no infinity: a number that no double holds becomes the largest one.
-  if (error != std::errc::result_out_of_range) return number;
-  number = text.find("e-") == text.npos && text.find("E-") == text.npos ? 1.7976931348623157e308 : 0.0;
-  return text.starts_with('-') ? -number : number;
+  // Unlike from_chars, strtod tells underflow (zero) from overflow (infinity, which the JSON reader rejects).
+  return error == std::errc::result_out_of_range ? std::strtod(std::string(text).c_str(), nullptr) : number;
 }
 
 json::value to_json(const node& from) {

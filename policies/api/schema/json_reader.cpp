@@ -2,8 +2,10 @@
 #include "policies/api/schema/go_text.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <cmath>
 #include <cstring>
 #include <fmt/format.h>
+#include <limits>
 
 namespace troupe::policies::schema {
 
@@ -130,7 +132,8 @@ private:
       while (at_ != end_ && is_digit(*at_))
         ++at_;
     }
-    if (at_ != end_ && (*at_ == 'e' || *at_ == 'E')) {
+    const bool has_exponent = at_ != end_ && (*at_ == 'e' || *at_ == 'E');
+    if (has_exponent) {
       ++at_;
       if (at_ != end_ && (*at_ == '+' || *at_ == '-')) ++at_;
       if (at_ == end_ || !is_digit(*at_)) return bad("in exponent of numeric literal");
@@ -139,7 +142,9 @@ private:
     }
     out.is = node::shape::number;
     out.text = {first, static_cast<std::size_t>(at_ - first)};
-    return true;
+    const bool may_overflow = has_exponent || out.text.size() > std::numeric_limits<double>::max_exponent10;
+    if (!may_overflow || std::isfinite(number_to_json(out.text).to_number<double>())) return true;
+    return fail(fmt::format("json: cannot unmarshal number {:.100} into Go value of type float64", out.text));
   }
 
   bool string(std::string_view& out) {

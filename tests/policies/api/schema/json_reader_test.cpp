@@ -16,7 +16,18 @@ TEST(json_reader, reads_every_kind_of_value) {
             R"({"a":[1,-2,true,false,null,"x"],"b":{}})");
   EXPECT_EQ(read("18446744073709551615"), "18446744073709551615");
   EXPECT_EQ(read("-0"), "0");
-  EXPECT_EQ(read("1e999"), "1.7976931348623157E308");
+}
+
+TEST(json_reader, rejects_numbers_that_overflow_a_double) {
+  EXPECT_EQ(read("[1e999]"), "!json: cannot unmarshal number 1e999 into Go value of type float64");
+  for (const auto& number : {std::string("-1.8E308"), std::string(310, '9'), std::string(400, '9') + "e-1"})
+    EXPECT_TRUE(read(number).starts_with("!json: cannot unmarshal number ")) << number;
+  EXPECT_EQ(read("1.7976931348623157e308"), "1.7976931348623157E308");
+}
+
+TEST(json_reader, rounds_numbers_that_underflow_to_zero) {
+  EXPECT_EQ(read("1e-999"), "0E0");
+  EXPECT_EQ(read("0." + std::string(400, '0') + "1"), "0E0");
 }
 
 TEST(json_reader, unescapes_as_go_does) {
