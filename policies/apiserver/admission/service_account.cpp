@@ -1,3 +1,4 @@
+#include "policies/api/generated_name.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include <algorithm>
@@ -14,11 +15,8 @@ constexpr std::string_view mount_path = "/var/run/secrets/kubernetes.io/servicea
 bool mirror(corev1::pod pod) { return pod.annotations().contains("kubernetes.io/config.mirror"); }
 
 std::string random_volume_name(const request& req) {
-  constexpr std::string_view alphabet = "bcdfghjklmnpqrstvwxz2456789";
-  std::string out(volume_prefix);
-  for (int i = 0; i < 5; ++i)
-    out += alphabet[(req.random ? (*req.random)() : 0) % alphabet.size()];
-  return out;
+  auto random = [&req] { return req.random ? (*req.random)() : 0; };
+  return std::string(volume_prefix) + api::random_suffix(random);
 }
 
 /// The lifetime of 3,607 seconds distinguishes this token from those that pods request themselves.
