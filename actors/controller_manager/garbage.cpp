@@ -7,6 +7,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/tunable.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
@@ -31,6 +32,13 @@ std::optional<std::pair<apiserver::resource_path, api::object_key>> place_of(con
                    api::object_key{type->namespaced ? ns : "", o.name}};
 }
 
+std::set<std::string> dependent_uids(const controllers::owner_graph& graph, std::string_view owner_uid) {
+  std::set<std::string> out;
+  for (const auto* each : graph.dependents(owner_uid))
+    out.emplace(each->object->uid());
+  return out;
+}
+
 std::string failure_text(const apiserver::reply& r) { return fmt::format("{} (status {})", r.message(), r.code); }
 
 } // namespace
@@ -42,9 +50,15 @@ void garbage_state::types_changed(const policies::schema::registry& types) {
     if (type.stored() && type.storage != api::group_resource{"", "events"}) now.insert(type.storage);
   types_known = types.complete();
   for (auto& type : now)
-    if (!expected.contains(type)) dependencies(self, directory).follow(type.text());
+    if (!expected.contains(type))
+      dependencies(self, directory).follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
+        readable.set_informer(type, provider);
+      });
   for (auto& type : expected)
-    if (!now.contains(type)) dependencies(self, directory).forget("informer/" + type.text());
+    if (!now.contains(type)) {
+      dependencies(self, directory).forget("informer/" + type.text());
+      readable.forget(type);
+    }
   expected = std::move(now);
   std::erase_if(seen, [this](auto& type) { return !expected.contains(type); });
   pump();
@@ -71,6 +85,9 @@ void garbage_state::changed(const informer::update& u) {
     if (c.after)
       for (auto& uid : graph.put(u.type, c.after)) queue.add(uid);
   }
+  // The deletion of an unreadable object arrives as an empty update, and owners may be waiting for it.
+  if (u.changes.empty())
+    for (const auto& each : failing) queue.add(each.first);
   if (expected.contains(u.type)) seen.insert(u.type);
 }
 
@@ -105,7 +122,25 @@ void garbage_state::work(const std::string& uid) {
     auto* node = graph.find(uid);
     return verify(uid, std::move(decided.verify), node ? std::string(node->object->ns()) : std::string{});
   }
-  run(uid, std::make_shared<const controllers::plan>(std::move(decided.steps)), 0);
+  auto steps = std::make_shared<const controllers::plan>(std::move(decided.steps));
+  if (const auto* owner = graph.find(uid); owner && owner->object->deleting() && !steps->batches.empty())
+    return start_task(finalize(owner->object, std::move(steps)));
+  run(uid, std::move(steps), 0);
+}
+
+task<> garbage_state::finalize(api::object_ptr owner, std::shared_ptr<const controllers::plan> steps) {
+  const std::string uid(owner->uid()), ns(owner->ns());
+  const auto planned = dependent_uids(graph, uid);
+  const auto types = env->types();
+  try {
+    co_await readable.confirm(*types, ns, config.call_timeout);
+  } catch (const request_error& error) {
+    co_return done(uid, "cannot read all objects that may be its dependents: " + text_of(error.cause()));
+  }
+  if (api && backlog.empty() && std::ranges::includes(planned, dependent_uids(graph, uid)))
+    co_return run(uid, std::move(steps), 0);
+  queue.add(uid);
+  done(uid, {});
 }
 
 void garbage_state::verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns) {
@@ -208,6 +243,7 @@ caf::behavior garbage_collector(garbage_state::self_pointer self, environment_pt
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) {
+        self->state.readable.invalidate(u->type);
         if (self->state.backlog.add(u)) self->state.process_backlog();
       },
       [=](load_atom) { self->state.process_backlog(); },

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/controller_manager/readable_check.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
 
@@ -18,6 +19,8 @@ struct garbage_state {
   void pump();
   void work(const std::string& uid);
   void verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns);
+  /// Runs a plan that removes an owner's finalizer, unless the owner may have a dependent that the plan lacks.
+  task<> finalize(api::object_ptr owner, std::shared_ptr<const controllers::plan> steps);
   void run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch);
   /// An empty error means success.
   void done(const std::string& uid, const std::string& error);
@@ -29,6 +32,7 @@ struct garbage_state {
   controller_config config;
   directory::directory_actor directory;
   apiserver::apiserver_actor api;
+  readable_check readable{self->core(), api};
   informer::update_backlog backlog;
   controllers::owner_graph graph;
   controllers::absent_owners absent;

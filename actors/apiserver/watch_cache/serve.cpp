@@ -1,7 +1,7 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
-#include "policies/apiserver/pipeline/unreadable.hpp"
+#include "policies/apiserver/interface/unreadable.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>

@@ -1,4 +1,5 @@
 #include "tests/support/api_fixture.hpp"
+#include "tests/support/unreadable_object.hpp"
 
 namespace troupe::actors::apiserver {
 namespace {
@@ -6,14 +7,7 @@ namespace {
 struct unreadable_objects_test : api_fixture {
   void SetUp() override { start_api(); }
 
-  std::int64_t corrupt(const api::group_resource& type) {
-    store::mvcc::put_request write;
-    write.key = api::storage_key(type, damaged);
-    write.value = store::mvcc::make_bytes("not JSON");
-    store::mvcc::txn_request txn;
-    txn.success.emplace_back(std::move(write));
-    return commit(std::move(txn));
-  }
+  std::int64_t corrupt(const api::group_resource& type) { return put_unreadable(*this, type, damaged); }
   const api::object_table& informed(const api::group_resource& type) {
     const auto found = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, "informer/" + type.text()).value_or(nullptr);
     return static_cast<informer::informer_state::self_pointer>(found->get())->state.objects;

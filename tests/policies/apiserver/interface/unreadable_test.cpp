@@ -1,4 +1,4 @@
-#include "policies/apiserver/pipeline/unreadable.hpp"
+#include "policies/apiserver/interface/unreadable.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pipeline {
