@@ -1,17 +1,19 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
+#include "actors/apiserver/node_api/retained_certificates.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/framework/informer/dated.hpp"
+#include "actors/framework/informer/provider.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <set>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::node_api {
 
@@ -72,6 +74,8 @@ struct excerpts_state {
 
   void follow(const api::group_resource& type);
   void changed(const informer::update& u);
+  void secrets_changed(informer::update u);
+  task<> confirm_deletion(api::object_key key);
   void remake(const api::object_key& key, std::vector<informer::change>& changes);
   void keep(const api::object_key& key, std::optional<api::json::object> body, std::vector<informer::change>& changes);
   void types_changed(const policies::schema::registry& types);
@@ -90,6 +94,8 @@ struct excerpts_state {
   std::vector<informer::dated_informer_actor> informers; ///< of the sources
   source_tables from;
   std::set<std::size_t> seen; ///< sources whose first update is in
+  retained_certificates certificates;
+  watch_cache::watch_cache_actor secret_cache;
   bool wanted = false;
   api::object_table objects;
   std::int64_t revision = 1; ///< counts the updates
@@ -99,7 +105,7 @@ struct excerpts_state {
 void excerpts_state::follow(const api::group_resource& type) {
   dependencies(self, directory).follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
     for (std::size_t i = 0; i < informers.size(); ++i)
-      if (how->sources[i] == type) informers[i] = caf::actor_cast<informer::dated_informer_actor>(provider);
+      if (how->sources[i] == type) informers[i] = informer::from_provider(provider);
   });
 }
 
@@ -148,6 +154,36 @@ void excerpts_state::changed(const informer::update& u) {
     }
   }
   publish(std::move(changes));
+}
+
+void excerpts_state::secrets_changed(informer::update u) {
+  const auto missing = certificates.apply(u);
+  u.all = certificates.secrets();
+  changed(u);
+  for (const auto& key : missing)
+    start_task(confirm_deletion(key));
+}
+
+task<> excerpts_state::confirm_deletion(api::object_key key) {
+  const caf::timespan interval = std::chrono::seconds(5);
+  const std::int64_t any_revision = 0; // The cache is never behind its informer.
+  const auto retained = certificates.find(key);
+  if (!retained) co_return;
+  bool deleted = false;
+  try {
+    if (secret_cache) {
+      const auto found =
+          co_await self->request(secret_cache, interval, read_atom::value, key.ns, key.name, any_revision);
+      deleted = !found;
+    }
+  } catch (const request_error& error) {
+    // The cache reports the health problem.
+    spdlog::debug("excerpts: certificate_retained secret={} error=\"{}\"", key.text(), error.what());
+  }
+  if (certificates.find(key) != retained) co_return;
+  if (!deleted) co_return self->delayed_send(self, interval, retry_atom::value, key.ns, key.name);
+  certificates.release(key);
+  changed({{"", "secrets"}, false, 0, {{retained, {}}}, certificates.secrets()});
 }
 
 /// The informer of Secrets, which is followed already, greets a second time.
@@ -212,6 +248,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
   s.directory = directory;
   if (type == policies::ingress::served_type) {
     s.gateways.emplace();
+    dependencies(self, directory).bind("watch_cache/secrets", s.secret_cache);
     dependencies(self, directory).subscribe(types::types_role);
   }
   s.from.resize(s.how->sources.size());
@@ -240,7 +277,12 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
         self->state.read(0, answer);
         return answer;
       },
-      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](changed_atom, const shared<informer::update>& u) {
+        u->type == api::group_resource{"", "secrets"} ? self->state.secrets_changed(*u) : self->state.changed(*u);
+      },
+      [self](retry_atom, const std::string& ns, const std::string& secret) {
+        start_task(self->state.confirm_deletion({ns, secret}));
+      },
       [self](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
       [self](run_atom) {
         self->state.gateways_due = false;

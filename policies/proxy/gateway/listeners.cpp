@@ -90,7 +90,7 @@ void resolver::read_certificates(const cluster_view& view, const api::object& ga
     auto& known = secrets_.try_emplace(key, secrets_before_[key]).first->second;
     if (known.secret != secret) known = {secret, secret ? check_(*secret) : std::string()};
     if (!secret)
-      to.unresolved.raise("InvalidCertificateRef", name + " does not exist");
+      to.unresolved.raise("InvalidCertificateRef", name + " does not exist or is unreadable");
     else if (!known.complaint.empty())
       to.unresolved.raise("InvalidCertificateRef", name + " cannot be used: " + known.complaint);
     else

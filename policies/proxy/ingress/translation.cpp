@@ -304,7 +304,7 @@ void translator::add_certificates(networkingv1::ingress ingress) {
     if (secret_name.empty()) continue;
     auto* secret = api::object_at(ingress.document(), {"secrets", secret_name});
     if (!secret) {
-      complain(ingress, "SecretNotFound", fmt::format("secret \"{}\" not found", secret_name));
+      complain(ingress, "SecretNotFound", fmt::format("secret \"{}\" not found or unreadable", secret_name));
       continue;
     }
     std::set<std::string_view> hosts;

@@ -1,6 +1,7 @@
 #include "fixture.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
+#include "tests/support/unreadable_object.hpp"
 
 namespace troupe::actors::node_api {
 namespace {
@@ -62,6 +63,31 @@ TEST_F(excerpts_test, a_node_gets_the_keys_of_our_ingresses_and_no_secret) {
   EXPECT_EQ(key(), "none");
   erase(policies::ingress::classes_type, "", "ours");
   EXPECT_EQ(n1.names(), list{});
+}
+
+TEST_F(excerpts_test, an_unreadable_secret_keeps_its_certificate_but_not_its_passwords) {
+  start();
+  put(policies::ingress::classes_type, "", "ours", R"({"spec": {"controller": "troupe.dev/ingress"}})");
+  put(policies::ingress::ingresses_type, "a", "web", R"({"metadata": {"name": "web", "namespace": "a",
+    "annotations": {"nginx.ingress.kubernetes.io/auth-secret": "s"}},
+    "spec": {"ingressClassName": "ours", "tls": [{"secretName": "s"}]}})");
+  put(secrets, "a", "s", R"({"data": {"tls.key": "old-key", "auth": "password"}})");
+  worker n1(*this, policies::ingress::served_type);
+  n1.connect(open("n1"));
+  const auto serves = [&](std::string_view value) {
+    pass(std::chrono::seconds(6));
+    n1.receive();
+    return n1.table.find({"a", "web"})->encoded()->find(value) != std::string::npos;
+  };
+  ASSERT_TRUE(serves("password"));
+  put_unreadable(*this, secrets, {"a", "s"});
+  EXPECT_TRUE(serves("old-key"));
+  EXPECT_FALSE(serves("password"));
+  put(secrets, "a", "s", R"({"data": {"tls.key": "new-key"}})");
+  put_unreadable(*this, secrets, {"a", "s"});
+  EXPECT_TRUE(serves("new-key"));
+  erase(secrets, "a", "s");
+  EXPECT_FALSE(serves("new-key"));
 }
 
 } // namespace
