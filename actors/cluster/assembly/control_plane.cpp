@@ -3,6 +3,7 @@
 #include "actors/apiserver/node_api/references.hpp"
 #include "actors/apiserver/outbound/outbound.hpp"
 #include "actors/apiserver/outbound/stock_nodes.hpp"
+#include "actors/apiserver/quorum_monitor.hpp"
 #include "actors/apiserver/types/types.hpp"
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/cluster/assembly/access_defaults.hpp"
@@ -162,6 +163,10 @@ void add_stock_nodes(std::vector<child_spec>& out, const cluster_config& config,
 void add_api_server(std::vector<child_spec>& out, const cluster_config& config, const server_parts& p,
                     const std::function<void()>& ready) {
   add_caches(out, config, p);
+  if (!config.runs(component::store))
+    out.push_back({.name = "quorum_monitor", .make = [p](caf::event_based_actor* parent) {
+                     return apiserver::spawn_quorum_monitor(*parent, p.directory);
+                   }});
   if (p.make_registrar) out.push_back({.name = "registrar", .make = p.make_registrar});
   out.push_back(child_of("apiserver", apiserver::pool, p.context, p.directory, std::size_t(config.workers), p.entry));
   out.push_back({.name = "bootstrap", .make = [p, config, ready](caf::event_based_actor* parent) {

@@ -11,7 +11,7 @@ namespace troupe::actors::store {
           "Run 'troupe store members', and start or reconnect the members that are down."};
 }
 
-/// Whether this process has a member of shard 0 with that problem. Every consistent read needs that shard.
+/// Whether a member or the quorum monitor of this process has that problem for shard 0, which consistent reads need.
 [[nodiscard]] inline bool has_lost_quorum(caf::actor_system& system) {
   const auto wanted = quorum_problem(0);
   return std::ranges::any_of(health::problems_of(system), [&](const health::listed_problem& each) {

@@ -1,0 +1,45 @@
+#include "actors/apiserver/quorum_monitor.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/store/interface/quorum_probe.hpp"
+#include "actors/store/interface/quorum_problem.hpp"
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+struct quorum_monitor_state {
+  static inline const char* name = "quorum_monitor";
+  store::store_actor member;
+  store::quorum_probe quorum;
+};
+
+void check_quorum(stateful<quorum_monitor_state>* self) {
+  auto& state = self->state;
+  auto problem = store::quorum_problem(0);
+  problem.cause = "this API server cannot reach a quorum of the store, so it can serve neither writes nor watches";
+  const health::reporter problems(*self);
+  // With the grace period, the host waits as long as a member without a leader does.
+  if (state.quorum.lost())
+    problems.raise(std::move(problem), store::quorum_probe::interval);
+  else
+    problems.clear_all(problem.reason);
+  state.quorum.tick(self->core(), state.member);
+  self->delayed_send(self, store::quorum_probe::interval, tick_atom::value);
+}
+
+caf::behavior quorum_monitor(stateful<quorum_monitor_state>* self, const directory::directory_actor& directory) {
+  dependencies(self, directory).bind("store/0", self->state.member);
+  tell_state(self, [self] { return api::json::object{{"quorumLost", self->state.quorum.lost()}}; });
+  self->delayed_send(self, store::quorum_probe::interval, tick_atom::value);
+  return {[self](tick_atom) { check_quorum(self); }};
+}
+
+} // namespace
+
+caf::actor spawn_quorum_monitor(caf::local_actor& parent, const directory::directory_actor& directory) {
+  return parent.spawn(quorum_monitor, directory);
+}
+
+} // namespace troupe::actors::apiserver
