@@ -1,4 +1,5 @@
 #include "net/link/basp_filter.hpp"
+#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <utility>
 
@@ -109,7 +110,7 @@ void basp_filter::note(const bytes& head) {
 }
 
 void basp_filter::remember(std::uint64_t writer) {
-  if (!wrote_.insert(writer).second || wrote_.size() <= writers_max / 2) return;
+  if (!wrote_.insert(writer).second || wrote_.size() <= tunable("link.writers", writers_max, 128) / 2) return;
   wrote_.erase(writer);
   wrote_before_ = std::exchange(wrote_, {writer});
 }

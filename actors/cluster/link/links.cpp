@@ -5,6 +5,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -113,7 +114,7 @@ void links_state::again(std::uint64_t node) {
   auto* r = record_of(node);
   if (!r || r->removed || !policies::cluster::dials(config.self, identity_of(*r))) return;
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
-  auto wait = std::min(limit, config.retry_min * (1 << std::min(d.failures, 10u)));
+  auto wait = std::min(limit, config.retry_min * (1 << std::min(d.failures, tunable("link.backoff_doublings", 10U))));
   ++d.failures;
   auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(*random));
   self->delayed_send(self, wait / 2 + jitter, retry_atom::value, node);

@@ -1,4 +1,5 @@
 #include "actors/cluster/link/reachable.hpp"
+#include "policies/framework/tunable.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/binary_serializer.hpp>
 #include <vector>
@@ -18,7 +19,7 @@ bool claimed_ids::claim(std::string_view caf_node, std::uint64_t node) {
   auto& known = history_[node];
   known.emplace_back(caf_node);
   owners_.emplace(caf_node, node);
-  if (known.size() > ids_of_a_node_max) {
+  if (known.size() > tunable("link.process_ids", ids_of_a_node_max)) {
     owners_.erase(known.front());
     known.pop_front();
   }
