@@ -139,6 +139,16 @@ TEST_F(template_hash_upgrade, an_empty_field_that_an_earlier_release_ignored_wai
   EXPECT_EQ(pods_with("dnsConfig"), 3);
 }
 
+/// An ignored field followed by an unobserved change leaves the same objects, so it cannot be treated differently.
+TEST_F(template_hash_upgrade, an_empty_field_that_comes_with_a_change_of_replicas_is_rolled_out) {
+  w.edit(deployments, {"deployments", "web"}, [](json::object& body) {
+    api::ensure_object(body, {"spec", "template", "spec", "dnsConfig"});
+    api::set_at(body, {"spec", "replicas"}, 2);
+  });
+  settle();
+  EXPECT_EQ(pods_with("dnsConfig"), 2);
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers
