@@ -1,4 +1,5 @@
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/metrics/collector.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <fmt/format.h>
@@ -83,6 +84,15 @@ TEST_F(collector_test, a_node_that_is_away_holds_nobody_up) {
   EXPECT_TRUE(got.contains("a"));
   EXPECT_FALSE(got.contains("gone"));
   EXPECT_TRUE(read({}).empty());
+}
+
+TEST_F(collector_test, an_invalid_response_is_an_incident_for_an_hour) {
+  const auto broken = own(sys.spawn(node, std::string("unescaped\""), &asked));
+  actors::notify(dir, offer_atom::value, std::string("kubelet/c"), caf::actor_cast<caf::strong_actor_ptr>(broken));
+  EXPECT_TRUE(read({"c"}).empty());
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "NodeMetricsMissing");
+  sched.advance_time(61min);
+  EXPECT_TRUE(health::problems_of(sys).empty());
 }
 
 } // namespace

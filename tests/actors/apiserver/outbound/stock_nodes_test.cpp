@@ -1,4 +1,5 @@
 #include "actors/apiserver/outbound/stock_nodes.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <fmt/format.h>
@@ -79,6 +80,14 @@ TEST_F(stock_nodes_test, adapters_restart_with_a_renewed_certificate) {
   run();
   EXPECT_GT(adapter(), first);
   EXPECT_EQ(issued, 2);
+}
+
+TEST_F(stock_nodes_test, a_certificate_that_cannot_be_signed_is_reported) {
+  const auto fail = [](const std::string&, api::duration) { return tl::unexpected<std::string>("no CA key"); };
+  subject = own(sys.spawn(stock_nodes, dir, stock_nodes_config{"", fail}));
+  report_member("other");
+  report_node("192.0.2.1");
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "KubeletClientCertificateFailed");
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/support/unreadable_object.hpp"
 
 namespace troupe::actors::watch_cache {
 namespace {
@@ -68,6 +69,16 @@ TEST_F(consistency_test, an_informer_detects_a_gap_at_the_next_event) {
   put(type, "a", "x");
   EXPECT_EQ(reasons(), "InformerInconsistent");
   EXPECT_EQ(follower->objects.size(), 2U);
+}
+
+TEST_F(consistency_test, an_informer_that_cannot_list_is_reported_until_it_recovers) {
+  put_unreadable(*this, type, {"a", "x"});
+  EXPECT_EQ(reasons(), "ObjectUnreadable");
+  pass(std::chrono::seconds(90));
+  EXPECT_NE(reasons().find("InformerStale"), std::string::npos);
+  put(type, "a", "x");
+  pass(std::chrono::seconds(30));
+  EXPECT_EQ(reasons(), "");
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/node_conditions.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include "tests/support/fake_api.hpp"
@@ -47,6 +48,19 @@ TEST_F(node_conditions_test, a_condition_appears_with_the_first_failure_and_turn
   EXPECT_EQ(written(), "False the component has recovered");
   pass(6s);
   EXPECT_GT(log.calls.size(), 2u) << "the patch is repeated until the Node shows it";
+}
+
+TEST_F(node_conditions_test, a_rejected_update_is_reported_until_the_node_shows_the_condition) {
+  log.codes.assign(100, 500);
+  condition.set("RulesNotWritten", "full");
+  node_shows("");
+  EXPECT_TRUE(health::problems_of(sys).empty());
+  pass(std::chrono::seconds(70));
+  EXPECT_EQ(health::problems_of(sys).at(0).reason, "NodeUpdateFailing");
+  node_shows(R"({"type": "ServiceProxyUnavailable", "status": "True", "reason": "RulesNotWritten",
+    "message": "full"})");
+  pass(std::chrono::seconds(6));
+  EXPECT_TRUE(health::problems_of(sys).empty());
 }
 
 } // namespace
