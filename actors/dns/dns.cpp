@@ -16,6 +16,8 @@ namespace {
 
 constexpr health::problem_kind dns_not_listening{
     "DNSNotListening", "Check that the node may add the address and listen on it.", std::chrono::seconds(30)};
+constexpr health::problem_kind external_name_not_resolved{
+    "ExternalNameNotResolved", "Check that the node reaches its upstream DNS servers, and that they resolve the name."};
 
 constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
 
@@ -155,12 +157,16 @@ api::json::object describe(const dns_state& s) {
           {"addressesWithNames", s.index ? s.index->names.size() : 0}};
 }
 
-tl::expected<running_server, std::string> start_server(const dns_config& config, std::uint64_t seed) {
+tl::expected<running_server, std::string> start_server(const dns_config& config, std::uint64_t seed,
+                                                       const health::reporter& problems) {
   auto address = policies::services::parse_address(config.address);
   if (!address) return tl::unexpected("invalid IP address: " + config.address);
   service_config how{.address = *address, .port = 0, .own_address = false};
   how.node_address = policies::services::parse_address(config.node_ip).value_or(text::ip_address());
   how.cluster_port = policies::services::cluster_dns_port;
+  how.on_lookup_failure = [problems](const std::string& name) {
+    problems.record(external_name_not_resolved.about(name, "the upstream DNS servers failed or did not respond"));
+  };
   if (config.resolv_conf) {
     how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
     how.upstreams = how.look();
@@ -215,7 +221,9 @@ caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const
       if (auto done = net::dns::release_loopback_address(own, port); !done)
         spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());
     };
-  const starter start = [config, seed = env->random()()] { return start_server(config, seed); };
+  const starter start = [config, seed = env->random()(), problems = health::reporter(parent)] {
+    return start_server(config, seed, problems);
+  };
   return parent.spawn(dns, directory, std::move(config), start);
 }
 

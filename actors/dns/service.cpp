@@ -68,7 +68,8 @@ wire::upstream_list upstreams_of(std::string_view resolv_conf, const text::ip_ad
 service::service(const service_config& config, std::uint64_t seed)
     : guard_(context_.get_executor()),
       forwarder_(context_, wire::forwarder_config{.upstreams = config.upstreams, .port = config.upstream_port}, seed),
-      seed_(seed), look_(config.look), look_every_(config.look_every), timer_(context_) {}
+      seed_(seed), look_(config.look), look_every_(config.look_every), timer_(context_),
+      on_lookup_failure_(config.on_lookup_failure) {}
 
 /// The host may get other servers at any time: with a lease, on another network, from its administrator.
 void service::look_at_upstreams() {
@@ -170,7 +171,11 @@ void service::follow(wire::message so_far, const wire::message& asked, const std
                      reply done) {
   auto next = asked;
   next.questions[0].name = name;
-  auto join = [so_far = std::move(so_far), done = std::move(done)](wire::message found) mutable {
+  auto join = [this, name, recursive = asked.recursion_desired, so_far = std::move(so_far),
+               done = std::move(done)](wire::message found) mutable {
+    // The client still gets the CNAME record, and may resolve it elsewhere.
+    const bool failed = found.code != wire::rcode::no_error && found.code != wire::rcode::name_error;
+    if (failed && recursive && on_lookup_failure_) on_lookup_failure_(name);
     so_far.truncated = found.truncated;
     so_far.answers.insert(so_far.answers.end(), found.answers.begin(), found.answers.end());
     done(std::move(so_far));

@@ -24,6 +24,9 @@ inline constexpr std::uint32_t ttl = 30;
 [[nodiscard]] net::dns::message to_message(const net::dns::message& asked, const policies::services::dns_answer& answer,
                                            const std::string& domain);
 
+/// Receives the target of an ExternalName Service that no upstream server resolved, on the service's thread.
+using lookup_failure_handler = std::function<void(const std::string& name)>;
+
 struct service_config {
   text::ip_address address; ///< where it listens; added to the loopback interface
   std::uint16_t port = 53;
@@ -35,6 +38,7 @@ struct service_config {
   std::uint16_t upstream_port = 53;
   text::ip_address node_address{}; ///< A second listener for other hosts, unless it is unspecified
   std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
+  lookup_failure_handler on_lookup_failure{}; ///< May be null.
 };
 
 /// The name servers of a resolv.conf's text, without `except`, which would be asked in a circle.
@@ -81,6 +85,7 @@ private:
   std::function<net::dns::upstream_list()> look_;
   std::chrono::milliseconds look_every_;
   boost::asio::steady_timer timer_;
+  lookup_failure_handler on_lookup_failure_;
   std::optional<net::dns::server> server_, cluster_server_;
   std::thread thread_;
 };

@@ -1,9 +1,11 @@
 #include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/host_reporter.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "policies/cloud_controller/load_balancer/api_vip.hpp"
 #include <spdlog/spdlog.h>
 
@@ -12,6 +14,10 @@ namespace troupe::actors::load_balancer {
 namespace policy = policies::load_balancer;
 
 namespace {
+
+constexpr health::problem_kind vip_probe_failed{
+    "VirtualIPProbeFailed", "Check that the node reaches a quorum. Until then, it cannot hold the virtual IP.",
+    std::chrono::seconds(30)};
 
 struct vip_state {
   static inline const char* name = "vip_speaker";
@@ -54,16 +60,20 @@ void vip_state::probe() {
   self->delayed_send(self, policy::vip_probe_interval, run_atom::value);
   if (!network) open_network();
   turn();
-  if (!api) return;
+  if (!api) return vip_probe_failed.set(*self, config.node_name, "");
   const auto call = apiserver::get(apiserver::admin(), {"", "v1", "namespaces"}, {"", "kube-system"});
   const auto until = self->clock().now() + policy::vip_health_timeout;
   self->request(api, policy::vip_health_timeout, call_atom::value, call)
       .then(
           [this, until](const shared<apiserver::reply>& reply) {
+            vip_probe_failed.set(*self, config.node_name, reply->ok() ? "" : reply->message());
             if (reply->ok()) healthy_until = std::max(healthy_until, until);
             turn();
           },
-          [this](caf::error&) { turn(); });
+          [this](caf::error& error) {
+            vip_probe_failed.set(*self, config.node_name, text_of(error));
+            turn();
+          });
 }
 
 void vip_state::turn() {

@@ -1,6 +1,7 @@
 #include "actors/dns/dns.hpp"
 #include "actors/framework/base/send.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::dns {
 namespace {
@@ -117,6 +118,18 @@ TEST_F(dns_test, gets_queries_only_when_it_has_records_and_drains_when_it_is_rem
     pass(2s);
     EXPECT_EQ(received->back(), "closed");
   }
+}
+
+TEST_F(dns_test, reports_a_lasting_failure_until_it_ends) {
+  failures = 100;
+  start();
+  pass(5s);
+  EXPECT_FALSE(lists_problem(sys, "DNSNotListening"));
+  pass(35s);
+  EXPECT_TRUE(lists_problem(sys, "DNSNotListening"));
+  failures = 0;
+  pass(6s);
+  EXPECT_FALSE(lists_problem(sys, "DNSNotListening"));
 }
 
 } // namespace

@@ -111,5 +111,22 @@ TEST(service_test, upstreams_are_those_of_resolv_conf_but_never_itself) {
       (wire::upstream_list{make_address("10.0.0.1"), make_address("fd00::1"), make_address("10.0.0.2")}));
 }
 
+TEST(service_test, reports_an_external_name_only_if_the_upstream_fails) {
+  std::atomic<int> failures{0};
+  auto upstream = start({}); // It responds with SERVFAIL until it has an index.
+  auto s = start({.upstreams = {boost::asio::ip::address_v4(loopback)},
+                  .upstream_port = upstream->port(),
+                  .on_lookup_failure = [&](const std::string&) { ++failures; }});
+  s->publish(index_with(R"({"type":"ExternalName","externalName":"a.other.test"})"));
+  EXPECT_EQ(ask(s->port(), "web.shop.svc.cluster.local").answers.size(), 1u);
+  EXPECT_EQ(failures, 1);
+  const api::object_table none;
+  upstream->publish(policies::services::make_dns_index("other.test", none, none, none));
+  s->publish(index_with(R"({"type":"ExternalName","externalName":"b.shop.svc.other.test"})"));
+  for (const bool recursion : {true, false})
+    EXPECT_EQ(ask(s->port(), "web.shop.svc.cluster.local", recursion).answers.size(), 1u);
+  EXPECT_EQ(failures, 1);
+}
+
 } // namespace
 } // namespace troupe::actors::dns

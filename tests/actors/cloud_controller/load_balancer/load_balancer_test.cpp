@@ -1,9 +1,11 @@
 #include "actors/cloud_controller/controller.hpp"
 #include "actors/cloud_controller/load_balancer/provider.hpp"
 #include "actors/cloud_controller/load_balancer/speaker.hpp"
+#include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
 #include "actors/framework/base/send.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "tests/support/api_fixture.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::load_balancer {
 namespace {
@@ -124,6 +126,21 @@ TEST_F(load_balancer_test, an_address_moves_from_a_silent_node_in_time_and_from_
   caf::anon_send_exit(speakers.at(second), caf::exit_reason::user_shutdown);
   pass(400ms);
   EXPECT_EQ(holders().size(), 2u) << holders();
+}
+
+TEST_F(load_balancer_test, reports_failing_probes_of_the_virtual_ip) {
+  const presence_maker open = [on = lan](net::lan::presence::listener heard) {
+    return std::unique_ptr<net::lan::presence>(new simulated_presence(on, "n1", std::move(heard)));
+  };
+  own(spawn_vip_speaker(sys, env, dir, {"c", "n1", {}, open}));
+  pass(5s);
+  EXPECT_FALSE(lists_problem(sys, "VirtualIPProbeFailed"));
+  pass(27s);
+  EXPECT_TRUE(lists_problem(sys, "VirtualIPProbeFailed"));
+  call(apiserver::create(apiserver::admin(), namespaces,
+                         object(R"({"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system"}})")));
+  pass(2s);
+  EXPECT_FALSE(lists_problem(sys, "VirtualIPProbeFailed"));
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 #include "actors/proxy/network/kernel.hpp"
 #include "actors/proxy/network/routes.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/support/problems.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::network {
@@ -263,6 +264,18 @@ TEST_F(routes_test, a_hollow_kernel_accepts_everything) {
   auto report = ask<kernel_report>(k, write_atom::value, kernel_job{});
   ASSERT_TRUE(report);
   EXPECT_EQ(report->steps, 0u);
+}
+
+TEST_F(routes_test, reports_a_lasting_failure_until_it_ends) {
+  log->broken = true;
+  update(true, {{{}, node("b", 2)}});
+  pass(5s);
+  EXPECT_FALSE(lists_problem(sys, "RoutesNotWritten"));
+  pass(70s);
+  EXPECT_TRUE(lists_problem(sys, "RoutesNotWritten"));
+  log->broken = false;
+  pass(40s);
+  EXPECT_FALSE(lists_problem(sys, "RoutesNotWritten"));
 }
 
 } // namespace

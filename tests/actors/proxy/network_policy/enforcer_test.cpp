@@ -5,6 +5,7 @@
 #include "actors/proxy/network_policy/enforcer.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::network_policy {
 namespace {
@@ -92,6 +93,18 @@ TEST_F(enforcer_test, a_warning_is_repeated_before_its_event_expires) {
   EXPECT_EQ(reasons, std::vector<std::string>(1, "TooManyRules"));
   pass(31min);
   EXPECT_EQ(reasons, std::vector<std::string>(2, "TooManyRules"));
+}
+
+TEST_F(enforcer_test, reports_a_lasting_failure_until_it_ends) {
+  broken = true;
+  update(model::policies_type, true, {{{}, policy}});
+  pass(5s);
+  EXPECT_FALSE(lists_problem(sys, "NetworkPoliciesNotEnforced"));
+  pass(70s);
+  EXPECT_TRUE(lists_problem(sys, "NetworkPoliciesNotEnforced"));
+  broken = false;
+  pass(40s);
+  EXPECT_FALSE(lists_problem(sys, "NetworkPoliciesNotEnforced"));
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/proxy/services/proxy.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::proxy {
 namespace {
@@ -250,6 +251,18 @@ TEST_F(proxy_test, a_warning_is_repeated_before_its_event_expires) {
   EXPECT_EQ(*reasons, std::vector<std::string>(1, "AddressReserved"));
   pass(31min);
   EXPECT_EQ(*reasons, std::vector<std::string>(2, "AddressReserved"));
+}
+
+TEST_F(proxy_test, reports_a_lasting_failure_until_it_ends) {
+  log->broken = true;
+  start();
+  pass(5s);
+  EXPECT_FALSE(lists_problem(sys, "ServiceRulesNotWritten"));
+  pass(70s);
+  EXPECT_TRUE(lists_problem(sys, "ServiceRulesNotWritten"));
+  log->broken = false;
+  pass(40s);
+  EXPECT_FALSE(lists_problem(sys, "ServiceRulesNotWritten"));
 }
 
 } // namespace
