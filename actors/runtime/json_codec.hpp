@@ -86,10 +86,10 @@ template <class T> void decode(const json::value& v, T& x) {
 /// The document of a described value.
 template <class T> std::string to_json(const T& x) { return api::json::serialize(codec::encode(x)); }
 
-/// Reads a document; false if it is not JSON.
+/// Reads a document; false if it is not the JSON array or object that `T` needs.
 template <class T> bool from_json(std::string_view text, T& x) {
   const auto v = api::parse_stored(text);
-  if (v.is_null()) return false;
+  if (codec::is_a<T, std::vector> ? !v.is_array() : !v.is_object()) return false;
   codec::decode(v, x);
   return true;
 }

@@ -19,6 +19,8 @@ namespace offline = policies::offline;
 
 namespace {
 
+constexpr health::problem_kind offline_state_not_removed{
+    "OfflineStateNotRemoved", "Delete the file from the data directory. It can contain Secrets."};
 constexpr health::problem_kind offline_state_not_saved{"OfflineStateNotSaved",
                                                        "Check the node's disk for errors and free space."};
 
@@ -237,7 +239,8 @@ struct discard_state {
 };
 
 caf::behavior discard(stateful<discard_state>* self, const std::shared_ptr<state_disk>& disk) {
-  disk->remove();
+  if (const auto removed = disk->remove(); !removed)
+    offline_state_not_removed.record(*self, offline_state_file, removed.error());
   self->quit();
   return {};
 }

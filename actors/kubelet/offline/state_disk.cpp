@@ -45,11 +45,17 @@ public:
     return {};
   }
 
-  void remove() override {
+  outcome remove() override {
     const net::owned::directory data(directory_);
     const std::string name(offline_state_file);
-    (void)data.remove(name + ".new"); // An interrupted `replace` leaves this file.
-    if (files::exists(path_) && data.remove(name)) (void)storage::engine::sync_directory(directory_);
+    // An interrupted `replace` leaves the second file.
+    for (const auto& file : {name, name + ".new"}) {
+      if (!files::exists(directory_ + "/" + file)) continue;
+      if (auto removed = data.remove(file); !removed) return tl::unexpected(removed.error());
+      if (auto synced = storage::engine::sync_directory(directory_); !synced)
+        return tl::unexpected(synced.error().text());
+    }
+    return {};
   }
 
 private:

@@ -21,7 +21,7 @@ public:
   [[nodiscard]] virtual outcome replace(std::string_view bytes) = 0;
   /// After a crash, any part of `bytes` may be stored.
   [[nodiscard]] virtual outcome append(std::string_view bytes) = 0;
-  virtual void remove() = 0;
+  [[nodiscard]] virtual outcome remove() = 0;
 };
 
 /// Returns the file in `data_dir`. Only its owner can read it.
@@ -31,7 +31,8 @@ public:
 struct memory_state_disk final : state_disk {
   std::string content;
   std::size_t writes = 0;
-  bool full = false; ///< Makes writes fail.
+  bool full = false;      ///< Makes writes fail.
+  bool read_only = false; ///< Makes `remove` fail.
 
   tl::expected<std::string, std::string> read() override { return content; }
   outcome replace(std::string_view bytes) override {
@@ -44,7 +45,11 @@ struct memory_state_disk final : state_disk {
     ++writes;
     return {};
   }
-  void remove() override { content.clear(); }
+  outcome remove() override {
+    if (read_only) return tl::unexpected(std::string("Read-only file system"));
+    content.clear();
+    return {};
+  }
 };
 
 } // namespace troupe::actors::kubelet

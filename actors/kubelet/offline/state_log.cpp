@@ -45,7 +45,8 @@ state_disk::outcome state_log::save(tables state) {
     obsolete_secret_ = !rewrite && (obsolete_secret_ || offline::has_obsolete_secret(written_, state));
     written_ = std::move(state);
   } else if (!offline::may_keep_saved(written_, std::move(state))) {
-    disk_->remove();
+    if (const auto removed = disk_->remove(); !removed)
+      return tl::unexpected(done.error() + "; the outdated file cannot be removed: " + removed.error());
     written_.clear();
     bytes_ = 0;
     obsolete_secret_ = false;

@@ -5,6 +5,7 @@
 #include "policies/kubelet/offline/checkpoint.hpp"
 #include "policies/kubelet/offline/state_file.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/support/problems.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {
@@ -220,9 +221,22 @@ TEST_F(offline_state_test, a_file_that_cannot_be_updated_is_removed_until_writes
   put(pods_type, "a", "second", own_pod);
   pass(1100ms);
   EXPECT_EQ(disk->content, "");
+  EXPECT_TRUE(lists_problem(sys, "OfflineStateNotSaved"));
   disk->full = false;
   pass(3100ms);
   EXPECT_EQ(saved_pods(), 2u);
+  EXPECT_FALSE(lists_problem(sys, "OfflineStateNotSaved"));
+}
+
+TEST_F(offline_state_test, reports_and_retries_the_removal_of_an_outdated_file) {
+  run_online();
+  disk->full = disk->read_only = true;
+  put(pods_type, "a", "second", own_pod);
+  pass(1100ms);
+  EXPECT_TRUE(health::problems_of(sys).at(0).cause.ends_with("Read-only file system"));
+  disk->read_only = false;
+  pass(3100ms);
+  EXPECT_EQ(disk->content, "");
 }
 
 } // namespace

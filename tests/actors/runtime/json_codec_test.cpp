@@ -33,7 +33,9 @@ TEST(json_codec, files_of_other_versions_are_read) {
   EXPECT_EQ(r.cgroup, "/keep");
   EXPECT_EQ(r.pause_pid, 0u);
   EXPECT_FALSE(from_json("{", r));
-  EXPECT_TRUE(from_json("[]", r));
+  EXPECT_FALSE(from_json("[]", r));
+  std::vector<std::string> list;
+  EXPECT_FALSE(from_json("{}", list)) << "a damaged list is not an empty one";
 }
 
 } // namespace

@@ -1,8 +1,10 @@
+#include "actors/runtime/embedded/root_path.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
 #include "net/registry/digest.hpp"
 #include "tests/actors/runtime/archive.hpp"
 #include <filesystem>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 namespace troupe::actors::runtime {
@@ -66,6 +68,21 @@ TEST_F(layer_stack_test, a_shared_layer_inherits_its_directories_from_each_image
     EXPECT_EQ(mode_and_owner(extra / "home"), std::pair(0711u, 0u));
     EXPECT_FALSE(std::filesystem::exists(extra / "hidden"));
   }
+}
+
+TEST(root_path, a_file_that_cannot_be_examined_is_not_missing) {
+  const std::string root = std::filesystem::canonical(std::filesystem::temp_directory_path());
+  EXPECT_EQ(resolve_in_root(root, "/"), "/");
+  EXPECT_FALSE(resolve_in_root(root, "/troupe-missing/file"));
+#ifdef __SANITIZE_ADDRESS__
+  GTEST_SKIP() << "the sanitizers need file descriptors";
+#endif
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{0, usual.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  EXPECT_THROW((void)resolve_in_root(root, "/"), std::system_error);
+  EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
 }
 
 } // namespace
