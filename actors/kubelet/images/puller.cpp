@@ -1,4 +1,5 @@
 #include "actors/kubelet/images/puller.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -32,9 +33,12 @@ void puller_state::begin(const environment& e) {
   fail_with(files, self->address());
   self->attach_functor([helper = files] { caf::anon_send_exit(helper, caf::exit_reason::user_shutdown); });
   // Nobody may be told about images before their record is known.
-  self->request(files, file_timeout, load_atom::value)
+  self->request(files, config.pull_timeout, load_atom::value)
       .await([this](const std::string& text) { access = node::image_access::parse(text); },
-             [](caf::error&) { spdlog::warn("kubelet: no_record_of_images"); });
+             [this](caf::error& error) {
+               spdlog::error("kubelet: no_record_of_images error=\"{}\"", text_of(error));
+               access = node::image_access::parse("");
+             });
 }
 
 caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& order) {

@@ -3,10 +3,11 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/certificates/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/image_reference.hpp"
-#include "policies/api/stored_json.hpp"
+#include "policies/kubelet/images/image_access.hpp"
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -18,8 +19,8 @@ constexpr health::problem_kind credential_providers_invalid{"CredentialProviders
                                                             "Correct the file and restart the node."};
 constexpr health::problem_kind credential_provider_failed{"CredentialProviderFailed",
                                                           "Check the provider's binary and configuration."};
-constexpr health::problem_kind image_access_lost{"ImageAccessLost",
-                                                 "Remove the private images, so that pods pull them again."};
+constexpr health::problem_kind image_access_lost{
+    "ImageAccessLost", "Remove the node's private images, stop the node, delete the file, and start the node."};
 constexpr health::problem_kind image_access_not_saved{
     "ImageAccessNotSaved", "Check the node's disk for errors and free space. The next pull writes the file again."};
 
@@ -109,16 +110,19 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   return {
       [self](read_atom, const std::string& image) { return share(self->state.logins(image)); },
       [self, record](load_atom) {
+        using policies::node::image_access;
+        if (::access(record.c_str(), F_OK) != 0 && errno == ENOENT) return image_access().text();
         auto text = files::read(record).value_or("");
-        if (files::exists(record) && !api::parse_stored(text).is_object())
-          image_access_lost.record(*self, record,
-                                   "the file cannot be read, so any pod can use the private images on this node");
+        if (image_access::parse(text).incomplete())
+          image_access_lost.set(*self, record,
+                                "the file was damaged, so pods must pull images again and cannot use imported ones");
         return text;
       },
       [self, record](write_atom, const std::string& text) -> caf::result<void> {
-        const auto done = files::write(record, text);
-        image_access_not_saved.set(*self, record, done ? "" : done.error());
-        if (!done) return make_error(errc::runtime_failed, done.error());
+        // This syncs the file. Otherwise a power failure could empty it, which would block all imported images.
+        const auto done = net::certificates::save_private(record, text);
+        image_access_not_saved.set(*self, record, done ? "" : done.error().message);
+        if (!done) return make_error(errc::runtime_failed, done.error().message);
         return caf::unit;
       },
   };

@@ -23,15 +23,22 @@ image_access image_access::parse(std::string_view json) {
   image_access out;
   boost::system::error_code error;
   auto document = api::json::parse(json, error);
-  if (error) return out;
-  if (auto* open = api::array_at(document, {"pulling"}))
-    for (auto& name : *open)
-      if (name.is_string()) out.open_[std::string(name.as_string())] = 1;
-  auto* images = api::object_at(document, {"images"});
-  if (!images) return out;
+  const auto* open = api::array_at(document, {"pulling"});
+  const auto* images = api::object_at(document, {"images"});
+  out.incomplete_ = !open || !images || document.as_object().contains("incomplete");
+  if (!open || !images) return out;
+  for (auto& name : *open) {
+    if (name.is_string())
+      out.open_[std::string(name.as_string())] = 1;
+    else
+      out.incomplete_ = true;
+  }
   for (auto& [id, names] : *images) {
     auto& record = out.images_[std::string(id)];
-    if (!names.is_object()) continue;
+    if (!names.is_object() || names.as_object().empty()) {
+      out.incomplete_ = true;
+      continue;
+    }
     for (auto& [name, value] : names.as_object()) {
       auto& rights = record.names[std::string(name)];
       rights.everybody = api::bool_at(value, {"everybody"});
@@ -60,15 +67,17 @@ std::string image_access::text() const {
   api::json::array open;
   for (auto& [name, count] : open_)
     open.emplace_back(name);
-  return api::json::serialize(api::json::object{{"images", std::move(images)}, {"pulling", std::move(open)}});
+  api::json::object out{{"images", std::move(images)}, {"pulling", std::move(open)}};
+  if (incomplete_) out["incomplete"] = true;
+  return api::json::serialize(out);
 }
 
 bool image_access::may_use(std::string_view image, const std::string& id, bool named,
                            const std::vector<pull_login>& logins) const {
   auto record = images_.find(id);
-  if (record == images_.end()) return !open_.contains(whole_name(image));
+  if (record == images_.end()) return !incomplete_ && !open_.contains(whole_name(image));
   auto rights = record->second.names.find(without_tag(image));
-  if (rights == record->second.names.end()) return named && !open_.contains(whole_name(image));
+  if (rights == record->second.names.end()) return named && !incomplete_ && !open_.contains(whole_name(image));
   if (rights->second.everybody) return true;
   // The same password proves as much from another Secret, and so does a Secret whose password was changed.
   return std::any_of(logins.begin(), logins.end(), [&](auto& login) {

@@ -15,8 +15,11 @@ namespace troupe::policies::node {
 /// those loaded from files, are for everybody.
 class image_access {
 public:
+  /// The result is `incomplete` if the text is damaged or empty.
   [[nodiscard]] static image_access parse(std::string_view json);
   [[nodiscard]] std::string text() const;
+  /// Records were lost, so an image without a record may be private, and no pod may use it without a pull.
+  [[nodiscard]] bool incomplete() const noexcept { return incomplete_; }
 
   /// Whether a pod with these logins may use the image of that id without asking its registry again. `named`: the image
   /// has the name that the pod calls it by; one that nobody has pulled by this name has it from a file.
@@ -49,6 +52,7 @@ private:
   std::map<std::string, image_record> images_;   ///< by id
   std::map<std::string, int, std::less<>> open_; ///< pulls that have begun, by the image's full name
   std::uint64_t changes_ = 0;
+  bool incomplete_ = false;
 };
 
 } // namespace troupe::policies::node

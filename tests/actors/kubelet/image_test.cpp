@@ -1,4 +1,7 @@
 #include "tests/actors/kubelet/world.hpp"
+#include <filesystem>
+#include <fstream>
+#include <unistd.h>
 
 namespace troupe::actors::kubelet::testing {
 namespace {
@@ -132,6 +135,34 @@ TEST_F(pod_image, images_that_are_volumes_are_pulled_and_mounted) {
   EXPECT_EQ(mount.image + " " + mount.image_path + " " + mount.container_path, "reg.test/model:1 weights /model");
   EXPECT_TRUE(mount.read_only && mount.host_path.empty());
   EXPECT_EQ(rt.find("app")->config.image_ref, "sha256:busybox");
+}
+
+struct image_records : world {
+  std::filesystem::path home =
+      std::filesystem::temp_directory_path() / ("troupe-image-records-" + std::to_string(::getpid()));
+  image_records() {
+    std::filesystem::create_directories(home);
+    config.pulls.registries.data_dir = home.string();
+  }
+  ~image_records() override { std::filesystem::remove_all(home); }
+  void start_with_local_image() {
+    start();
+    run();
+    create_pod(R"({"containers":[{"name":"app","image":"busybox","imagePullPolicy":"Never"}]})");
+  }
+};
+
+TEST_F(image_records, a_node_without_the_file_allows_imported_images) {
+  start_with_local_image();
+  EXPECT_EQ(phase(), "Running");
+  EXPECT_TRUE(problem_reasons().empty());
+}
+
+TEST_F(image_records, an_emptied_file_denies_local_images) {
+  std::ofstream(home / "image-access.json").close();
+  start_with_local_image();
+  EXPECT_EQ(phase(), "Pending");
+  EXPECT_TRUE(problem_reasons().contains("ImageAccessLost"));
 }
 
 } // namespace

@@ -49,7 +49,7 @@ TEST(image_access, records_live_on_in_their_text) {
   EXPECT_EQ(again.text(), all.text());
   EXPECT_FALSE(again.may_use("reg.test/a:1", "sha256:1", true, {}));
   EXPECT_TRUE(again.may_use("b", "sha256:2", true, {}));
-  EXPECT_TRUE(image_access::parse("{\"images\":[]").may_use("b", "sha256:2", true, {}));
+  EXPECT_FALSE(again.incomplete());
 }
 
 TEST(image_access, images_that_are_gone_are_forgotten_but_not_those_that_came_meanwhile) {
@@ -63,6 +63,18 @@ TEST(image_access, images_that_are_gone_are_forgotten_but_not_those_that_came_me
   EXPECT_FALSE(all.may_use("b", "sha256:2", true, {}));
   EXPECT_FALSE(all.may_use("c", "sha256:3", true, {}));
   EXPECT_FALSE(all.keep_only({"sha256:2", "sha256:3"}, all.mark()));
+}
+
+TEST(image_access, damaged_records_deny_each_image_until_it_is_pulled_again) {
+  for (const auto* damaged : {"", "{", "[]", "{}", R"({"images":[],"pulling":[]})", R"({"images":{},"pulling":[1]})",
+                              R"({"images":{"sha256:1":0},"pulling":[]})"}) {
+    auto all = image_access::parse(damaged);
+    EXPECT_FALSE(all.may_use("a", "sha256:1", true, {team})) << damaged;
+    all.pulled("a", "sha256:1", team);
+    const auto restarted = image_access::parse(all.text());
+    EXPECT_TRUE(restarted.may_use("a", "sha256:1", true, {team})) << damaged;
+    EXPECT_FALSE(restarted.may_use("b", "sha256:2", true, {})) << damaged;
+  }
 }
 
 } // namespace
