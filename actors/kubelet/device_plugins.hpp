@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/kubelet/pod_list.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include "policies/runtime/interface/config.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -25,8 +26,9 @@ using devices_actor = caf::typed_actor<
     /// The subscriber gets (stats_atom, node::device_amounts) now and after each change.
     caf::reacts_to<watch_atom, caf::actor>,
     /// Gives a pod what its containers ask for, once for its life; what nobody here offers is not looked at. With the
-    /// uids of the pods that have not ended: the devices of others are free.
-    caf::reacts_to<make_atom, object_handle, std::vector<std::string>>,
+    /// uids of the pods that have not ended: the devices of others are free. The last argument lists the pods that were
+    /// already running when the kubelet started.
+    caf::reacts_to<make_atom, object_handle, std::vector<std::string>, shared<pod_list>>,
     /// Before each start of a container, by the pod's uid and its name: what it gets.
     caf::replies_to<start_atom, std::string, std::string>::with<shared<device_grant>>>;
 

@@ -169,6 +169,8 @@ void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime:
   if (existing) {
     for (auto& s : existing->sandboxes) ctx->users->keep(s.config.uid, s.config.first_user); // before others take them
     for (auto& s : existing->sandboxes)
+      if (s.ready && (!adopted || s.config.uid == uid)) found_running.insert(s.config.uid);
+    for (auto& s : existing->sandboxes)
       if (s.config.uid == uid) sandboxes.push_back(s);
     for (auto& c : existing->containers)
       if (std::any_of(sandboxes.begin(), sandboxes.end(), [&](auto& s) { return s.id == c.sandbox; }))
@@ -206,6 +208,7 @@ void kubelet_state::pod_down(const caf::down_msg& down) {
     auto uid = found->first;
     ctx->probes->forget(uid);
     ctx->users->give_back(uid);
+    found_running.erase(uid);
     checkpoints.erase({"", uid});
     pods.erase(found);
     admit_pods();
@@ -356,13 +359,8 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
       [self](stats_atom) -> caf::result<std::string> {
         return self->delegate(self->state.ctx->meter, stats_atom::value);
       },
-      [self](load_atom, const shared<pod_list>& all) { self->state.manifests_changed(*all); },
-      [self](make_atom, const object_handle& pod) -> caf::result<void> {
-        std::vector<std::string> living;
-        for (auto& each : self->state.active())
-          living.emplace_back(each->uid());
-        return self->delegate(self->state.ctx->config.devices, make_atom::value, pod, std::move(living));
-      },
+      [self](load_atom, const shared<pod_list>& all, bool complete) { self->state.manifests_changed(*all, complete); },
+      [self](make_atom, const object_handle& pod) { return self->state.request_devices(pod); },
       [self](stats_atom, const node_rules::device_amounts& now) {
         self->state.devices = now;
         self->state.look_at_node();

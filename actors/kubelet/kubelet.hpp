@@ -12,6 +12,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace troupe::actors::kubelet {
@@ -43,8 +44,8 @@ using kubelet_inside = kubelet_actor::extend<
     caf::replies_to<list_atom>::with<shared<pod_list>>, caf::reacts_to<stop_atom, std::string, std::string>,
     /// From its shutdown manager: whether the machine goes down, and a pod that has to end within so many seconds.
     caf::reacts_to<status_atom, bool>, caf::reacts_to<stop_atom, std::string, std::int64_t>,
-    /// From its manifests: all static pods of the node.
-    caf::reacts_to<load_atom, shared<pod_list>>,
+    /// From its manifests: the static pods of the node, and whether every manifest could be read.
+    caf::reacts_to<load_atom, shared<pod_list>, bool>,
     /// Its own timer: the mirror pod of that name may come back.
     caf::reacts_to<tick_atom, std::string, std::string>,
     /// From a pod that begins: it needs devices.
@@ -84,11 +85,14 @@ struct kubelet_state {
 
   // kubelet_orphans.cpp
   void remove_orphans();
+  /// Removes the sandboxes of unknown pods, and adds those that must stay to `unmatched_statics`.
+  void remove_orphan_sandboxes(const std::vector<runtime::sandbox_status>& sandboxes);
+  [[nodiscard]] bool is_unmatched_static(const api::object_key& key) const;
   /// The status timer repeats this while `has_orphan_files` is set.
   task<> remove_orphan_files();
 
   // kubelet_static.cpp: pods from files
-  void manifests_changed(const pod_list& all);
+  void manifests_changed(const pod_list& all, bool complete);
   void settle_statics();
   void settle_static(const api::object_key& key);
   void start_static(const api::object_key& key);
@@ -140,6 +144,7 @@ struct kubelet_state {
   // kubelet_admission.cpp
   /// Starts the actors of the waiting pods that can be admitted or rejected now.
   void admit_pods();
+  caf::result<void> request_devices(const object_handle& pod);
   // kubelet_trust_bundles.cpp
   /// Does nothing for a pod that mounts no ClusterTrustBundle.
   void subscribe_to_trust_bundles(const entry& pod);
@@ -153,6 +158,9 @@ struct kubelet_state {
   std::map<std::string, entry> pods;      ///< by uid
   static_entries statics;                 ///< by name
   bool manifests_read = true;             ///< false: static pods may be to come
+  bool manifests_complete = true;         ///< If false, a static pod may be missing from `statics`.
+  std::vector<runtime::sandbox_status> unmatched_statics; ///< Kept because an unreadable manifest may define them
+  std::set<std::string> found_running;    ///< The UIDs of the pods that had a ready sandbox before adoption
   shared<runtime::inventory> inventory;   ///< while pods are matched with it: what runs already
   bool adopted = false;                   ///< the first list and the inventory were matched
   bool listed = false;                    ///< the informer has sent its first list

@@ -120,4 +120,18 @@ void kubelet_state::admit_pods() {
   if (needs_node && api && !reading_node) start_task(read_node_for_admission(*this));
 }
 
+caf::result<void> kubelet_state::request_devices(const object_handle& pod) {
+  std::vector<std::string> living;
+  pod_list running;
+  for (const auto& each : active()) {
+    living.emplace_back(each->uid());
+    if (found_running.contains(living.back())) running.push_back(each);
+  }
+  // Pods that run without an actor keep their devices too.
+  if (!adopted) living.insert(living.end(), found_running.begin(), found_running.end());
+  for (const auto& each : unmatched_statics)
+    living.push_back(each.config.uid);
+  return self->delegate(ctx->config.devices, make_atom::value, pod, std::move(living), share(std::move(running)));
+}
+
 } // namespace troupe::actors::kubelet

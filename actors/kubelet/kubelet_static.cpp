@@ -19,8 +19,9 @@ const apiserver::resource_path pods_path{"", "v1", "pods"};
 constexpr std::chrono::seconds mirror_rest{1};
 } // namespace
 
-void kubelet_state::manifests_changed(const pod_list& all) {
+void kubelet_state::manifests_changed(const pod_list& all, bool complete) {
   manifests_read = true;
+  manifests_complete = complete;
   problems.clear_all(static_pod_duplicated.reason);
   for (auto& [key, s] : statics)
     s.wanted = {};
@@ -32,6 +33,8 @@ void kubelet_state::manifests_changed(const pod_list& all) {
     else
       s.wanted = pod;
   }
+  if (!unmatched_statics.empty() && ctx->config.disk) has_orphan_files = true;
+  remove_orphan_sandboxes(std::exchange(unmatched_statics, {}));
   settle_statics();
   settle();
 }
@@ -160,7 +163,9 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
   auto* pod = running == pods.end() ? nullptr : running->second.pod.pointer().get();
   apiserver::call_ptr call;
   // A pod that is wanted may not be found yet, as after a restart: its mirror stays.
-  bool removes = s.mirror && (s.mirror->deleting() || (pod ? !static_pods::shows(*s.mirror, *pod) : !s.wanted));
+  const bool matched = adopted && !ctx->offline->uses_saved_pods;
+  const bool may_run = s.wanted || (!manifests_complete && (!matched || is_unmatched_static(key)));
+  bool removes = s.mirror && (s.mirror->deleting() || (pod ? !static_pods::shows(*s.mirror, *pod) : !may_run));
   if (removes) {
     call = apiserver::remove(who, pods_path, key,
                              {{"gracePeriodSeconds", 0}, {"preconditions", {{"uid", s.mirror->uid()}}}});

@@ -5,9 +5,11 @@
 #include "actors/kubelet/machine.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
+#include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 
@@ -83,14 +85,15 @@ bool manifests_state::look() {
     changed = changed || !known.pod || !policies::static_pods::same(*known.pod, **pod);
     known.pod = std::move(*pod);
   }
-  return changed;
+  const bool all_known = std::ranges::all_of(files, [](const auto& each) { return each.second.pod != nullptr; });
+  return std::exchange(complete, all_known) != all_known || changed;
 }
 
 void manifests_state::tell() const {
   pod_list all;
   for (auto& [file, each] : files)
     if (each.pod) all.push_back(each.pod);
-  if (subscriber) actors::notify(subscriber, load_atom::value, share(std::move(all)));
+  if (subscriber) actors::notify(subscriber, load_atom::value, share(std::move(all)), complete);
 }
 
 manifests_actor::behavior_type manifests(manifests_state::self_pointer self, manifests_config config) {

@@ -10,7 +10,7 @@ namespace troupe::actors::kubelet {
 
 /// Follows a directory with manifests of static pods, or a single one.
 using manifests_actor = caf::typed_actor<
-    /// The subscriber gets (load_atom, shared<pod_list>), all that there are, now and after each change.
+    /// The subscriber gets (load_atom, shared<pod_list>, bool complete) now and after each change.
     caf::reacts_to<watch_atom, caf::actor>,
     /// Its own timer.
     caf::reacts_to<tick_atom>>;
@@ -26,7 +26,7 @@ struct manifests_state {
   using self_pointer = stateful<manifests_state, manifests_actor::base>*;
   explicit manifests_state(self_pointer s) : self(s) {}
 
-  /// Reads what has changed; true if a pod did.
+  /// Reads what has changed; true if a pod or `complete` did.
   bool look();
   void tell() const;
 
@@ -38,6 +38,7 @@ struct manifests_state {
   manifests_config config;
   std::map<std::string, manifest> files; ///< by path
   caf::actor subscriber;
+  bool complete = false; ///< The path has been listed, and each file has been valid at least once.
 };
 
 /// `spawn_blocking(system, *env, manifests, config)`.

@@ -124,6 +124,19 @@ void add_answer(const json::object& document, kubelet::device_grant& to) {
   for_each_in(document, "cdiDevices", [&](auto& name) { to.cdi_devices.emplace_back(name.as_string()); });
 }
 
+/// Fails if another pod uses devices of `resource` that the ledger does not list, because those may be any of them.
+tl::expected<void, std::string> check_records(const manager_state& s, const rules::asker& who,
+                                              const std::string& resource, const kubelet::pod_list& running) {
+  if (s.ledger.has(who.pod, who.container, resource)) return {};
+  for (const auto& other : running) {
+    if (other->uid() == who.pod || s.ledger.accounts_for(*other, resource)) continue;
+    auto cause = fmt::format("no record of which {} devices pod {} uses", resource, other->key().text());
+    device_allocations_lost.record(*s.self, "pods/" + other->key().text(), cause);
+    return tl::unexpected(std::move(cause));
+  }
+  return {};
+}
+
 } // namespace
 
 manager_state::~manager_state() {
@@ -141,10 +154,9 @@ void manager_state::prepare() {
   if (auto made = files::make_directories(config.home, directory_mode); !made)
     spdlog::warn("devices: no_directory why=\"{}\"", made.error());
   const auto file = config.home + "/allocations.json";
-  if (const auto kept = api::parse_stored(files::read(file).value_or("")); kept.is_object())
-    ledger.restore(kept.get_object());
-  else if (files::exists(file))
-    device_allocations_lost.record(*self, file, "the file cannot be read, so a device may be given to a second pod");
+  const auto kept = api::parse_stored(files::read(file).value_or(""));
+  if (!(kept.is_object() && ledger.restore(kept.get_object())) && files::exists(file))
+    device_allocations_lost.record(*self, file, "the file is damaged, so containers may start without their devices");
   remove_sockets(config.home);
   auto me = caf::actor_cast<caf::actor_addr>(self);
   auto opened = net::devices::door::open(config.home + "/kubelet.sock", [me, home = config.home](const auto& r) {
@@ -246,7 +258,8 @@ tl::expected<void, std::string> manager_state::allocate_one(const rules::asker& 
   return {};
 }
 
-caf::result<void> manager_state::allocate(const api::object& pod, const std::vector<std::string>& living) {
+caf::result<void> manager_state::allocate(const api::object& pod, const std::vector<std::string>& living,
+                                          const kubelet::pod_list& running) {
   std::set<std::string> pods(living.begin(), living.end());
   pods.emplace(pod.uid());
   ledger.keep_only(pods);
@@ -259,6 +272,7 @@ caf::result<void> manager_state::allocate(const api::object& pod, const std::vec
     for (auto [resource_name, limit] : c.spec.resources().limits()) {
       const std::string resource(resource_name);
       const auto count = limit.value();
+      if (done && count > 0 && ledger.knows(resource)) done = check_records(*this, who, resource, running);
       if (done && ledger.knows(resource)) done = allocate_one(who, resource, static_cast<std::size_t>(count));
     }
   }
@@ -299,9 +313,8 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         self->state.told.clear();
         self->state.tell();
       },
-      [self](make_atom, const object_handle& pod, const std::vector<std::string>& living) {
-        return self->state.allocate(*pod, living);
-      },
+      [self](make_atom, const object_handle& pod, const std::vector<std::string>& living,
+             const shared<kubelet::pod_list>& running) { return self->state.allocate(*pod, living, *running); },
       [self](start_atom, const std::string& pod, const std::string& container) {
         return self->state.start(pod, container);
       },

@@ -44,7 +44,8 @@ struct manager_state {
   void open(const arrival& a);
   void changed(std::uint64_t number, const device_list& list);
   void closed(std::uint64_t number);
-  caf::result<void> allocate(const api::object& pod, const std::vector<std::string>& living);
+  caf::result<void> allocate(const api::object& pod, const std::vector<std::string>& living,
+                             const kubelet::pod_list& running);
   /// The error is a text for the user.
   tl::expected<void, std::string> allocate_one(const policies::devices::asker& who, const std::string& resource,
                                                std::size_t count);

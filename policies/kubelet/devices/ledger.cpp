@@ -1,4 +1,5 @@
 #include "policies/kubelet/devices/ledger.hpp"
+#include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -111,6 +112,17 @@ std::vector<const allocation*> ledger::of(std::string_view pod, std::string_view
   return out;
 }
 
+bool ledger::has(std::string_view pod, std::string_view container, std::string_view resource) const {
+  return std::ranges::any_of(of(pod, container), [&](const auto* each) { return each->resource == resource; });
+}
+
+bool ledger::accounts_for(const api::object& pod, std::string_view resource) const {
+  for (const auto& container : node::containers_of(pod))
+    for (auto [name, limit] : container.spec.resources().limits())
+      if (name == resource && limit.value() > 0 && !has(pod.uid(), container.name(), resource)) return false;
+  return true;
+}
+
 json::object ledger::checkpoint() const {
   json::array given, resources;
   for (auto& a : given_)
@@ -124,17 +136,24 @@ json::object ledger::checkpoint() const {
   return {{"version", 1}, {"resources", std::move(resources)}, {"given", std::move(given)}};
 }
 
-void ledger::restore(const json::object& checkpoint) {
+bool ledger::restore(const json::object& checkpoint) {
   for (auto& resource : set_of(api::array_at(checkpoint, {"resources"})))
     stocks_.try_emplace(resource);
   auto* given = api::array_at(checkpoint, {"given"});
-  if (!given) return;
+  if (!given) return false;
+  bool intact = true;
   for (auto& entry : *given) {
     auto text = [&](std::string_view name) { return std::string(api::string_at(entry, {name})); };
     auto* answer = api::object_at(entry, {"answer"});
-    given_.push_back({text("pod"), text("container"), text("resource"), set_of(api::array_at(entry, {"devices"})),
-                      answer ? *answer : json::object{}});
+    const auto* listed = api::array_at(entry, {"devices"});
+    auto ids = set_of(listed);
+    const bool named = !text("pod").empty() && !text("container").empty() && !text("resource").empty();
+    if (named && answer && listed && !ids.empty() && ids.size() == listed->size())
+      given_.push_back({text("pod"), text("container"), text("resource"), std::move(ids), *answer});
+    else
+      intact = false;
   }
+  return intact;
 }
 
 } // namespace troupe::policies::devices

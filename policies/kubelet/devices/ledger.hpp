@@ -57,10 +57,14 @@ public:
                                                                         std::size_t count) const;
   void give(allocation a) { given_.push_back(std::move(a)); }
   [[nodiscard]] std::vector<const allocation*> of(std::string_view pod, std::string_view container) const;
+  [[nodiscard]] bool has(std::string_view pod, std::string_view container, std::string_view resource) const;
+  /// Whether each container of the pod that requests `resource` has an allocation.
+  [[nodiscard]] bool accounts_for(const api::object& pod, std::string_view resource) const;
 
   /// What outlives the process; the devices themselves are told anew by their plugins.
   [[nodiscard]] api::json::object checkpoint() const;
-  void restore(const api::json::object& checkpoint);
+  /// Returns false if a part is damaged. The other parts are restored.
+  bool restore(const api::json::object& checkpoint);
 
 private:
   struct device_stock {

@@ -22,6 +22,13 @@ struct static_pods : world {
     start();
     run();
   }
+  /// Restarts the kubelet and the reader of the manifests, which forgets their last valid content.
+  void restart_process() {
+    kill_agent();
+    caf::anon_send_exit(config.manifests, caf::exit_reason::kill);
+    follow();
+    advance(60s);
+  }
   void write(const std::string& image = "busybox", const std::string& file = "web.yaml") {
     std::ofstream(home / file) << "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\nspec:\n  containers:\n"
                                << "  - {name: app, image: '" << image << "', imagePullPolicy: IfNotPresent}\n";
@@ -116,6 +123,78 @@ TEST_F(static_pods, an_unreadable_directory_stops_no_pod) {
   EXPECT_EQ(phase("web-n1"), "Running");
   EXPECT_TRUE(problem_reasons().contains("StaticPodsUnreadable"));
   std::filesystem::remove(home);
+}
+
+TEST_F(static_pods, a_directory_that_is_unreadable_at_startup_stops_no_pod) {
+  write();
+  follow();
+  std::filesystem::remove_all(home);
+  std::filesystem::create_symlink(home, home);
+  restart_process();
+  EXPECT_EQ(rt.sandboxes.size(), 1u);
+  EXPECT_EQ(phase("web-n1"), "Running");
+  std::filesystem::remove(home);
+  std::filesystem::create_directory(home);
+  write();
+  advance(5s);
+  EXPECT_EQ(rt.count("start"), 1);
+  EXPECT_TRUE(problem_reasons().empty());
+  rt.end(*rt.find("app"), 1);
+  advance(30s);
+  EXPECT_EQ(rt.count("start"), 2) << "the pod was adopted";
+}
+
+TEST_F(static_pods, a_file_that_is_damaged_at_startup_keeps_its_pod_until_it_is_removed) {
+  write();
+  follow();
+  std::ofstream(home / "web.yaml") << "kind: Po";
+  restart_process();
+  EXPECT_EQ(rt.sandboxes.size(), 1u);
+  create_pod();
+  EXPECT_EQ(phase(), "Running");
+  std::filesystem::remove(home / "web.yaml");
+  advance(5s);
+  EXPECT_EQ(rt.sandboxes.size(), 1u);
+  EXPECT_EQ(phase("web-n1"), "gone");
+}
+
+TEST_F(static_pods, a_damaged_file_does_not_keep_the_old_version_of_another_pod) {
+  write();
+  follow();
+  std::ofstream(home / "other.yaml") << "kind: Po";
+  write("busybox:2");
+  restart_process();
+  EXPECT_EQ(rt.sandboxes.size(), 1u);
+  EXPECT_EQ(rt.find("app")->config.image, "busybox:2");
+}
+
+TEST_F(static_pods, a_user_namespace_with_the_host_network_never_reaches_admission) {
+  write();
+  std::ofstream(home / "web.yaml", std::ios::app) << "  hostNetwork: true\n  hostUsers: false\n";
+  follow();
+  advance(5s);
+  EXPECT_TRUE(rt.sandboxes.empty());
+  EXPECT_TRUE(problem_reasons().contains("StaticPodInvalid"));
+}
+
+TEST_F(static_pods, a_duplicate_is_reported_until_it_is_removed) {
+  write();
+  write("busybox", "web2.yaml");
+  follow();
+  EXPECT_TRUE(problem_reasons().contains("StaticPodDuplicated"));
+  std::filesystem::remove(home / "web2.yaml");
+  advance(2s);
+  EXPECT_TRUE(problem_reasons().empty());
+}
+
+TEST_F(static_pods, a_runtime_that_cannot_list_is_reported_until_it_can) {
+  rt.lists = false;
+  follow();
+  advance(90s);
+  EXPECT_TRUE(problem_reasons().contains("ContainersNotListed"));
+  rt.lists = true;
+  advance(60s);
+  EXPECT_TRUE(problem_reasons().empty());
 }
 
 } // namespace

@@ -1,11 +1,13 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/devices/devices.hpp"
 #include "tests/support/devices/plugin.hpp"
+#include "tests/support/problems.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -25,6 +27,7 @@ struct device_plugins : testing::Test {
   caf::scoped_actor self{sys};
   std::filesystem::path dir = std::filesystem::temp_directory_path() / ("troupe-dp-" + std::to_string(::getpid()));
   manager_actor manager;
+  kubelet::pod_list running;
 
   device_plugins() { start(); }
   ~device_plugins() override {
@@ -64,7 +67,7 @@ struct device_plugins : testing::Test {
   }
   std::string allocate(const std::string& uid, int count, const std::vector<std::string>& living = {}) {
     std::string out;
-    self->request(manager, 20s, make_atom::value, pod(uid, count), living)
+    self->request(manager, 20s, make_atom::value, pod(uid, count), living, share(kubelet::pod_list(running)))
         .receive([] {}, [&](caf::error& e) { out = e.context().get_as<std::string>(0); });
     return out;
   }
@@ -123,6 +126,23 @@ TEST_F(device_plugins, strange_plugins_are_refused_with_the_reason) {
             "requested API version \"v2\" is not supported by kubelet. Supported version is \"v1beta1\"");
   device_plugin odd({.resource = "cpu", .directory = dir.string(), .home = ""}, {});
   EXPECT_EQ(odd.join(), "the ResourceName \"cpu\" is invalid");
+}
+
+TEST_F(device_plugins, a_damaged_checkpoint_gives_no_device_to_a_second_pod) {
+  for (const std::string_view damaged :
+       {"", "{}", R"({"given":[{"pod":"p1","container":"app","resource":"example.com/thing","devices":[1]}]})"}) {
+    stop();
+    std::ofstream(dir / "allocations.json") << damaged;
+    start();
+    EXPECT_TRUE(lists_problem(sys, "DeviceAllocationsLost"));
+    device_plugin plugin({.resource = thing, .directory = dir.string(), .home = ""}, {{"a", true}, {"b", true}});
+    EXPECT_EQ(plugin.join(), "");
+    ASSERT_TRUE(offers(2, 2));
+    running = {pod("p1", 1)};
+    EXPECT_TRUE(allocate("p2", 1, {"p1"}).starts_with("no record of which example.com/thing devices")) << damaged;
+    EXPECT_EQ(allocate("p1", 1), "") << "its sandbox is created again";
+    EXPECT_EQ(allocate("p2", 1, {"p1"}), "");
+  }
 }
 
 } // namespace
