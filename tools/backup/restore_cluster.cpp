@@ -272,9 +272,9 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
   editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard);
   out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
-  // From here on there is little that can fail, and what there was is kept.
-  write_beside_store(out.node, keys, out.members);
+  // The old store goes first, so that it never starts with the backup's roster and keys.
   out.put_aside = set_stores_aside(folder, now_seconds);
+  write_beside_store(out.node, keys, out.members);
   move_stores(made.path, folder);
   end_initialization(folder);
   whole.kept = true;

@@ -7,9 +7,9 @@
 /// The directories of a node's store members: "store", "store-1" and so on. Errors are thrown as `command_error`.
 namespace troupe::tools {
 
-/// Returns the members' directories, with "store" last.
+/// Returns the members' directories, with "store" last. An empty one, such as a new mount point, is left out.
 [[nodiscard]] std::vector<std::filesystem::path> stores_in(const std::filesystem::path& data_dir);
-/// Moves them to another directory, which is created if necessary.
+/// Moves them to another directory, which is created if necessary. A mount point stays, and its files are copied.
 void move_stores(const std::filesystem::path& from, const std::filesystem::path& to);
 /// Moves them to "replaced-<time>" in the data directory and returns that path, or nothing if there are none.
 std::string set_stores_aside(const std::filesystem::path& data_dir, std::int64_t now_seconds);
