@@ -80,6 +80,19 @@ result<reply> state::apply(const lease_revoke_request& r, txn_context& in) {
   return mark_.current + (in.sub > 0 ? 1 : 0);
 }
 
+result<std::size_t> state::lease_bytes(lease_id id, std::size_t bytes_max) const {
+  std::size_t total = 0;
+  const auto found = leases_.find(id);
+  if (found == leases_.end()) return total;
+  for (const auto& key : found->second.keys) {
+    if (total >= bytes_max) break;
+    const auto kv = find_newest(key, true);
+    if (!kv) return tl::unexpected(kv.error());
+    total += key.size() + (*kv && (*kv)->value ? (*kv)->value->size() : 0);
+  }
+  return total;
+}
+
 result<reply> state::apply(const compact_request& r) {
   if (r.at <= mark_.compacted) return failure(error{errc::compacted, {}, mark_.compacted});
   if (r.at > mark_.current) return failure(error{errc::future_revision, {}});

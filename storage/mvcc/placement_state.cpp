@@ -7,6 +7,18 @@
 
 namespace troupe::storage::mvcc {
 
+namespace {
+
+engine::scan_options versions_below(const std::string& prefix) {
+  const auto below = key_range::prefix(prefix);
+  engine::scan_options o;
+  o.lower = escaped(below.key);
+  if (below.range_end != std::string_view("\0", 1)) o.upper = escaped(below.range_end);
+  return o;
+}
+
+} // namespace
+
 bool state::fenced(const key_range& keys) const {
   return std::any_of(fences_.begin(), fences_.end(),
                      [&](auto& prefix) { return keys.overlaps(key_range::prefix(prefix)); });
@@ -167,14 +179,30 @@ result<void> state::forget_key(std::string_view prefix) {
   return {};
 }
 
+result<std::uint32_t> state::keys_to_forget(const forget_request& r, std::size_t bytes_max) {
+  if (auto ok = commit(); !ok) return refuse(errc::storage, ok.error().text());
+  const auto o = versions_below(r.prefix);
+  const auto cursor = store_->scan(kv_family, o);
+  std::uint32_t keys = 0;
+  std::size_t total = 0;
+  std::string prefix;
+  for (cursor->seek(forgetting_ == r.prefix ? forgotten_ : o.lower); cursor->valid(); cursor->next()) {
+    const auto stored = parse_version(cursor->key());
+    if (!stored) return refuse(errc::storage, "a version key cannot be decoded");
+    if (stored->prefix != prefix && ++keys > r.keys_max) break;
+    prefix = stored->prefix;
+    total += cursor->key().size() + cursor->value().size();
+    if (total > bytes_max) return std::max(keys - 1, 1U);
+  }
+  if (auto ok = cursor->status(); !ok) return refuse(errc::storage, ok.error().text());
+  return std::max(r.keys_max, 1U);
+}
+
 result<reply> state::apply(const forget_request& r) {
   if (!fences_.contains(r.prefix)) return refuse(errc::not_fenced);
   // The walk below reads what is written; uncommitted versions have to be there, too.
   if (auto ok = commit(); !ok) return refuse(errc::storage, ok.error().text());
-  const auto below = key_range::prefix(r.prefix);
-  engine::scan_options o;
-  o.lower = escaped(below.key);
-  if (below.range_end != std::string_view("\0", 1)) o.upper = escaped(below.range_end);
+  const auto o = versions_below(r.prefix);
   auto cursor = store_->scan(kv_family, o);
   std::uint32_t done = 0;
   bool more = false;

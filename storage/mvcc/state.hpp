@@ -68,6 +68,10 @@ public:
   /// Removes versions that the compaction hid. One call handles up to `versions_max` changes, and stops early once it
   /// has read `bytes_max`. Returns false when none are left.
   [[nodiscard]] engine::result<bool> scrub(std::size_t versions_max, std::size_t bytes_max = 8 << 20);
+  /// Returns how many keys of the request fit into `bytes_max` with all their versions, but at least 1.
+  [[nodiscard]] result<std::uint32_t> keys_to_forget(const forget_request& r, std::size_t bytes_max = 8 << 20);
+  /// Returns the bytes that the lease's revocation reads. It stops counting at `bytes_max`.
+  [[nodiscard]] result<std::size_t> lease_bytes(lease_id id, std::size_t bytes_max) const;
   /// Starts to make the state durable, so that the log before can be dropped.
   [[nodiscard]] engine::result<void> start_flush();
   /// Forgets what was read or written lately and not used since the last call.

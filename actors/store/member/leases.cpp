@@ -58,12 +58,15 @@ void lease_keeper::applied(const mvcc::command& command, const mvcc::result<mvcc
 
 void lease_keeper::expire() {
   // A revocation deletes all keys of its lease at one revision, so a step can end only between leases.
-  constexpr std::size_t revocations_per_tick = 64, keys_per_tick = 1024;
+  constexpr std::size_t revocations_per_tick = 64, keys_per_tick = 1024, bytes_per_tick = 8 << 20;
   const auto& leases = member_.kv().leases();
-  for (std::size_t count = 0, keys = 0; count < revocations_per_tick && keys < keys_per_tick; ++count) {
+  for (std::size_t count = 0, keys = 0, bytes = 0;
+       count < revocations_per_tick && keys < keys_per_tick && bytes < bytes_per_tick; ++count) {
     const auto due = deadlines_.expired(member_.now(), 1);
     if (due.empty()) return;
     if (const auto lease = leases.find(due.front()); lease != leases.end()) keys += lease->second.keys.size();
+    // The revocation reads the same keys, and stops the member if that fails again.
+    bytes += member_.kv().lease_bytes(due.front(), bytes_per_tick - bytes).value_or(bytes_per_tick);
     if (!proposals_.propose_internal(mvcc::lease_revoke_request{due.front()}))
       deadlines_.retry(due.front(), member_.now() + retry_delay_);
   }

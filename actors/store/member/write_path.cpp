@@ -195,6 +195,13 @@ command_result shard::call(const shared<command_request>& request, origin from) 
   const auto* advance = std::get_if<mvcc::advance_request>(std::get_if<mvcc::placement_request>(body));
   if (advance && proposals_.exceeds_bound(advance->at_least))
     return make_error(errc::unavailable, "the shard is waiting to reserve more revisions");
+  auto* forget = std::get_if<mvcc::forget_request>(std::get_if<mvcc::placement_request>(&command));
+  if (forget && !member_.stopped()) {
+    // The log entry has only a number of keys, so the leader converts the size limit before it proposes.
+    const auto keys = member_.kv().keys_to_forget(*forget);
+    if (!keys) return to_error(keys.error());
+    forget->keys_max = *keys;
+  }
   auto id = proposals_.propose(encode(command));
   if (!id) return std::move(id.error());
   auto promise = self_->make_promise<shared<command_response>>();

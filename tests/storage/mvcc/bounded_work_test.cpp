@@ -121,5 +121,19 @@ TEST_F(bounded_work_test, deleting_a_moved_type_resumes_where_it_stopped) {
   EXPECT_EQ(stored_versions(), 0);
 }
 
+TEST_F(bounded_work_test, the_size_of_a_deletion_step_includes_old_versions) {
+  update_loop();
+  for (int i = 0; i < 50; ++i)
+    put("hot" + std::to_string(i), value);
+  ASSERT_TRUE(apply(placement_request(fence_request{"h"})).answer);
+  const auto step = [&](std::uint32_t keys_max) {
+    return kv->keys_to_forget({"h", keys_max}, 10 * value_bytes).value();
+  };
+  EXPECT_LT(work_of([&] { EXPECT_EQ(step(64), 1U); }).bytes, 11 * value_bytes);
+  apply(placement_request(forget_request{"h", 1}));
+  EXPECT_EQ(work_of([&] { EXPECT_EQ(step(64), 9U); }).skipped, 0U);
+  EXPECT_EQ(step(5), 5U);
+}
+
 } // namespace
 } // namespace troupe::storage::mvcc
