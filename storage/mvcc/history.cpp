@@ -34,7 +34,8 @@ result<event> state::read_event(const std::string& key, version_at at, bool prev
   if (auto ok = cursor->status(); !ok) return storage_error(ok.error().text());
   if (!cursor->valid()) return out;
   auto before = parse_version(cursor->key());
-  if (!before || before->prefix != prefix) return out;
+  if (!before) return storage_error("a version key cannot be decoded");
+  if (before->prefix != prefix) return out;
   auto old = decode_record(cursor->value());
   if (!old) return storage_error("a version cannot be decoded");
   if (!old->removal) out.prev_kv = materialize({prefix, before->at, *old, nullptr}, true);

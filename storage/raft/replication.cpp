@@ -89,7 +89,14 @@ tl::expected<void, step_errc> fsm::on(server_id from, const append_request& m) {
     send_when_durable(from, append_response{.term = hard_.term, .index = hard_.commit});
     return {};
   }
+  // An entry that cannot be read is not a conflict: truncating the log would drop acknowledged entries.
+  const auto cannot_read = [this](log_index index) {
+    if (index < log_.first_index() || index > log_.last_index() || log_.term(index)) return false;
+    unreadable_ = index;
+    return true;
+  };
   if (!log_.contains(m.previous)) {
+    if (cannot_read(m.previous.index)) return {};
     // Every leader has the committed entries. After a rejection, it would send the same request forever.
     if (m.previous.index == hard_.commit && log_.term(hard_.commit).value_or(m.previous.term) != m.previous.term)
       return tl::unexpected(step_errc::diverged);
@@ -100,6 +107,7 @@ tl::expected<void, step_errc> fsm::on(server_id from, const append_request& m) {
   auto fresh = std::find_if(m.list.begin(), m.list.end(), [this](const entry& e) { return !log_.contains(e.id()); });
   if (fresh != m.list.end()) {
     if (fresh->index <= hard_.commit) return tl::unexpected(step_errc::diverged);
+    if (cannot_read(fresh->index)) return {};
     truncate(fresh->index);
     for (; fresh != m.list.end(); ++fresh)
       log_.append(*fresh);

@@ -1,3 +1,4 @@
+#include "storage/mvcc/families.hpp"
 #include "tests/storage/mvcc/fixture.hpp"
 
 namespace troupe::storage::mvcc {
@@ -52,6 +53,17 @@ TEST_F(history_test, the_end_of_the_history_is_the_newest_revision) {
   put("a", "1");
   put("b", "1");
   EXPECT_EQ(kv->history({"a", ""}, 2, false)->upto, 3);
+}
+
+using damaged_history_test = test::state_test;
+
+TEST_F(damaged_history_test, an_undecodable_previous_version_is_an_error) {
+  put("a", "1");
+  const auto updated = put("a", "2");
+  engine::batch damage;
+  damage.put(kv_family, version_key(version_prefix("a"), {updated, 0}) + "x", "");
+  ASSERT_TRUE(engine_->write(damage, engine::durability::deferred));
+  EXPECT_FALSE(kv->history({"a", {}}, updated, true));
 }
 
 } // namespace

@@ -151,5 +151,16 @@ TEST(raft_replication, a_window_whose_entries_were_compacted_does_not_block) {
   EXPECT_TRUE(m.sent<install_snapshot>({3}));
 }
 
+TEST(raft_replication, an_unreadable_entry_is_reported_and_is_not_a_conflict) {
+  member m({.members = voters({1, 2, 3})}, {.id = {1}, .log_cache_bytes = 0});
+  ASSERT_TRUE(m.step(2, append_request{{1}, {}, {}, {command(1, 1), command(2, 1)}}));
+  m.raft->persisted(m.raft->take().number); // The disk has neither entry, so reading them fails.
+  for (const auto& repeated : {append_request{{1}, {}, {}, {command(1, 1)}}, append_request{{1}, at(1, 1), {}, {}}}) {
+    ASSERT_TRUE(m.step(2, repeated));
+    EXPECT_EQ(m.raft->take_unreadable(), log_index{1});
+    EXPECT_EQ(m.raft->entries_log().last_index(), log_index{2});
+  }
+}
+
 } // namespace
 } // namespace troupe::tests::raft
