@@ -1,11 +1,14 @@
 """A node that has lost state does not start, and the recovery steps in its error work."""
 
+import http.server
+import json
 import pathlib
 import re
 import shlex
 import shutil
+import threading
 
-from harness import expect, expect_equal, expect_in
+from harness import expect, expect_equal, expect_in, run_command
 from members_test import Nodes, three
 
 RUNS = "clusters"
@@ -55,3 +58,50 @@ def test_a_member_that_has_lost_its_store_joins_again(k):
         nodes.run(*suggested(error, "node reset"))
         nodes.join("c")
         nodes.vote("a", "b", "c")
+
+
+def test_an_old_copy_of_a_store_starts_only_after_a_recovery(k):
+    with three(k) as nodes:
+        store = pathlib.Path(nodes.dir("c"), "store")
+        nodes.kill("c")
+        shutil.copytree(store, nodes.dir("old"), ignore=shutil.ignore_patterns("reserve"))
+        nodes.again("c")
+        expect(nodes.write(k, "c", "later"), "the write failed")
+        nodes.kill("c")
+        shutil.rmtree(store)
+        shutil.move(nodes.dir("old"), store)
+        expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
+        nodes.kill("a")
+        nodes.kill("b")
+        failed_start(nodes, "c", "node", "store lacks writes")
+        nodes.run("store", "recover", "--yes", "--data-dir", nodes.dir("c"))
+        nodes.again("c")
+
+
+def test_inspect_why_names_a_lost_quorum_after_one_failed_read(k):
+    """A mock replaces the API server, because a real one takes many seconds to give up a read."""
+    reads = []
+    health = {"nodes": [{"name": "a", "problems": [{"reason": "QuorumLost", "subject": "store/0", "ongoing": True}]}]}
+
+    class WithoutQuorum(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            needs_store = self.path.startswith(("/api/", "/apis/"))
+            if needs_store:
+                reads.append(self.path)
+            body = json.dumps({"kind": "Status", "message": "no leader"} if needs_store else health).encode()
+            self.send_response_only(503 if needs_store else 200)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+    with k.folder() as folder, http.server.ThreadingHTTPServer(("127.0.0.1", 0), WithoutQuorum) as server:
+        config = pathlib.Path(folder, "kubeconfig")
+        config.write_text(
+            f"clusters: [{{name: c, cluster: {{server: 'http://127.0.0.1:{server.server_port}'}}}}]\n"
+            "contexts: [{name: c, context: {cluster: c}}]\ncurrent-context: c\n"
+        )
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        done = run_command([k.cluster.troupe, "inspect", "why", "-A", "--kubeconfig", str(config)])
+        server.shutdown()
+    expect_in("QuorumLost", done.stderr)
+    expect_equal((done.returncode, len(reads)), (1, 1))

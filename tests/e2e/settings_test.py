@@ -42,6 +42,15 @@ def test_every_command_prefers_flag_to_variable_to_file(k):
         expect(done.returncode == 0 and os.path.isdir(f"{folder}/images"), done.stderr)
 
 
+def test_an_unreadable_settings_file_does_not_select_the_default_directory(k):
+    with k.folder() as folder:
+        env = {"HOME": folder, "TROUPE_CONFIG": f"{folder}/missing.yaml"}
+        for command in ("image ls", "store recover", "token list", "doctor", "kubectl config current-context"):
+            rejected(run_command([k.cluster.troupe, *command.split()], env=env), "missing.yaml")
+        for arguments in (["version"], ["image", "ls", "--data-dir", folder]):
+            expect_equal(run_command([k.cluster.troupe, *arguments], env=env).returncode, 0)
+
+
 def test_version_flag_and_help_command(k):
     def output(*args):
         return run_command([k.cluster.troupe, *args]).stdout

@@ -1,4 +1,5 @@
 #include "tools/backup/recover.hpp"
+#include "actors/store/member/replica_record.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/api/resource.hpp"
@@ -11,6 +12,7 @@
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/settings.hpp"
+#include "tools/troupe/store_directories.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -216,6 +218,12 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
                node->node_name, found->revision, others);
     return fail(err, "nothing was changed: add --yes if the other control-plane nodes are permanently lost");
   }
+  try {
+    for (const auto& replica : stores_in(s.data_dir))
+      actors::store::clear_outdated_mark(replica);
+  } catch (const std::runtime_error& error) {
+    return fail(err, error.what());
+  }
   fmt::print(out, "{} is the only voter of the store now, as of revision {}\n\n  troupe {} --data-dir {}\n",
              node->node_name, found->revision, node->founder ? "up" : "node", shell_word(s.data_dir));
   if (!others.empty())
@@ -229,7 +237,7 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
 
 command_runner declare_recover(CLI::App& store) {
   auto s = std::make_shared<recover_settings>();
-  s->data_dir = local_data_dir();
+  s->data_dir = default_data_dir();
   auto* command =
       store.add_subcommand("recover", "Recover from the permanent loss of quorum, using this control-plane node only");
   command
@@ -248,8 +256,9 @@ command_runner declare_recover(CLI::App& store) {
       "  troupe store recover --yes\n"
       "  troupe up");
   return [=]() -> std::optional<int> {
-    if (*command) return recover(*s, std::cout, std::cerr);
-    return std::nullopt;
+    if (!*command) return std::nullopt;
+    if (command->count("--data-dir") == 0) s->data_dir = local_data_dir();
+    return recover(*s, std::cout, std::cerr);
   };
 }
 

@@ -77,7 +77,7 @@ int run_doctor(const doctor_settings& s) {
   const auto cluster = !s.skips("cluster") && (has_cluster || report.empty()) ? connect_for_checks(s, report) : nullptr;
   if (report.empty()) throw command_error("--skip leaves nothing to check");
   if (cluster) rules::append(report, examine_cluster(*cluster));
-  if (!cluster && !s.skips("host") && running_in(data_dir))
+  if (!cluster && !s.skips("host") && is_member && running_in(data_dir))
     rules::append(report, rules::check_health(inspect::local_health(data_dir)));
   if (cluster && !s.skips("pod-traffic"))
     rules::append(report, examine_pod_traffic(*cluster, {"", s.image, std::chrono::seconds(s.timeout_s)}));

@@ -2,6 +2,7 @@
 #include "tools/image/image.hpp"
 #include "tools/local_cluster/spec.hpp"
 #include "tools/options/output.hpp"
+#include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <iostream>
@@ -77,6 +78,8 @@ command_runner declare(CLI::App& app, const std::string& default_data_dir) {
   remove_it->footer("Examples:\n  troupe image rm docker.io/library/web:1");
 
   return [=]() -> std::optional<int> {
+    for (const auto* chosen : image->get_subcommands())
+      if (chosen->count("--data-dir") == 0 && o->cluster.empty()) o->data_dir = local_data_dir();
     if (*load_it) return load(data_dirs_of(*o), !o->cluster.empty(), o->names, std::cout, std::cerr);
     if (*list_them)
       return list(o->data_dir, o->format, std::cout, std::cerr);

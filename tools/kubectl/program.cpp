@@ -1,8 +1,10 @@
 #include "tools/inspect/settings.hpp"
 #include "tools/kubectl/command.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <fmt/format.h>
 
 namespace troupe::tools::kubectl {
 
@@ -22,6 +24,14 @@ void inspect_object(session& s, int (*show)(const inspect::inspect_settings&)) {
   }
 }
 
+/// A failure is only a warning, because the command may use another kubeconfig.
+std::string kubeconfig_of_local_node() try {
+  return local_data_dir() + "/kubeconfig";
+} catch (const command_error& error) {
+  fmt::print(stderr, "Warning: {}\n", error.what());
+  return {};
+}
+
 } // namespace
 
 std::optional<int> run_if_called(const std::vector<std::string>& program_and_arguments) {
@@ -31,7 +41,7 @@ std::optional<int> run_if_called(const std::vector<std::string>& program_and_arg
   const auto name = by_name ? "kubectl" : line.empty() ? "" : line[0];
   if (name != "kubectl" && name != "import") return std::nullopt;
   if (!by_name) line.erase(line.begin());
-  const auto own_config = local_data_dir() + "/kubeconfig";
+  const auto own_config = kubeconfig_of_local_node();
   if (name == "import") return run_command({}, importing::import_command(), line, own_config, "troupe");
   auto known = standard_commands();
   known.push_back({"why", "TYPE/NAME", "Explain why a pod is pending, a deletion is stuck or a rollout does not finish",

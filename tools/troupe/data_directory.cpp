@@ -96,6 +96,8 @@ std::string list_volume_data(const std::string& data_dir) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(fs::path(data_dir) / "volumes", error))
     if (!entry.path().filename().string().starts_with('.')) paths.insert(entry.path().string());
+  if (error && error != std::errc::no_such_file_or_directory)
+    return fmt::format("  {}/volumes (cannot be listed: {})\n", data_dir, error.message());
   std::string out;
   for (const auto& path : paths) {
     const auto bytes = actors::kubelet::disk_use(path, std::numeric_limits<std::int64_t>::max());

@@ -18,7 +18,6 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <sstream>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <vector>
@@ -350,36 +349,6 @@ tl::expected<cluster_config, std::string> complete_joined(cluster_config known, 
   if (running_in(known.data_dir)) return known;
   if (auto saved = save_instance(known); !saved) return tl::make_unexpected(saved.error());
   return known;
-}
-
-tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& data_dir) {
-  std::error_code error;
-  fs::create_directories(data_dir, error);
-  auto file = data_dir + "/lock";
-  net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
-  const int fd = lock.number();
-  if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
-  fchmod(fd, 0644); // `troupe status` of other users asks it.
-  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-    auto pid = running_in(data_dir);
-    return tl::make_unexpected(
-        fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
-                    "SIGTERM and wait for the process to exit; to also stop the pods, run 'troupe down --data-dir {}'",
-                    data_dir, pid ? std::to_string(*pid) : "unknown", shell_word(data_dir)));
-  }
-  auto text = std::to_string(getpid()) + "\n";
-  // Overwriting keeps the file's block, which a full disk would not give back.
-  if (pwrite(fd, text.data(), text.size(), 0) < 0 || ftruncate(fd, static_cast<off_t>(text.size())) != 0)
-    return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
-  return data_dir_lock(std::move(lock));
-}
-
-std::optional<pid_t> running_in(const std::string& data_dir) {
-  const net::process::fd lock(open((data_dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
-  if (!lock || flock(lock.number(), LOCK_SH | LOCK_NB) == 0) return std::nullopt;
-  char text[32] = {};
-  if (read(lock.number(), text, sizeof text - 1) <= 0) return std::nullopt;
-  return static_cast<pid_t>(std::atol(text));
 }
 
 } // namespace troupe::tools

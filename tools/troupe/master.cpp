@@ -1,5 +1,6 @@
 #include "tools/troupe/master.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -23,19 +24,24 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
   declare_output(command, to->format);
 }
 
+static bool has_kubeconfig_variable() {
+  const auto* named = std::getenv("KUBECONFIG");
+  return named != nullptr && *named != '\0';
+}
+
 std::string kubeconfig_of(const cluster_choice& c) {
   if (!c.kubeconfig.empty()) return c.kubeconfig;
   if (!c.data_dir.empty()) return c.data_dir + "/kubeconfig";
-  const auto* named = std::getenv("KUBECONFIG");
-  if ((named != nullptr && *named != '\0') || !c.context.empty()) return {};
+  if (has_kubeconfig_variable() || !c.context.empty()) return {};
   auto here = local_data_dir() + "/kubeconfig";
   std::error_code error;
   return std::filesystem::exists(here, error) ? here : std::string();
 }
 
-tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) {
-  auto found = resolve(
-      {.kubeconfig = kubeconfig_of(c), .context = c.context, .last_resort = local_data_dir() + "/kubeconfig"});
+tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) try {
+  const auto file = kubeconfig_of(c);
+  const auto last_resort = file.empty() && !has_kubeconfig_variable() ? local_data_dir() + "/kubeconfig" : "";
+  auto found = resolve({.kubeconfig = file, .context = c.context, .last_resort = last_resort});
   if (found || !c.kubeconfig.empty()) return found;
   const std::filesystem::path directory = c.data_dir.empty() ? local_data_dir() : c.data_dir;
   std::error_code error;
@@ -47,6 +53,8 @@ tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) {
                                          "a host with an API server, or copy <data-dir>/kubeconfig from there and set "
                                          "its server to that host's address.",
                                          found.error()));
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 api_client::opened open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {

@@ -71,9 +71,15 @@ std::uint16_t settle_port(const cluster_config& c, const std::string& address, s
 certificates::key own_key(const fs::path& file) {
   std::error_code error;
   fs::create_directories(file.parent_path(), error);
-  if (fs::exists(file, error))
-    if (auto text = certificates::load(file))
+  if (fs::exists(fs::symlink_status(file, error))) {
+    const auto text = certificates::load(file);
+    if (text)
       if (auto there = certificates::key::from_pem(*text); there && there->is_private()) return std::move(*there);
+    throw command_error(fmt::format("{}\nThe cluster recognizes this node by that key. Restore the file, or delete it "
+                                    "to join as a new node; if the node has joined before, first run 'troupe node "
+                                    "remove NAME' on a control-plane node.",
+                                    text ? file.string() + " is damaged" : "cannot " + text.error().message));
+  }
   auto created = unwrap(certificates::key::make_ec());
   unwrap(certificates::save_private(file, created.private_pem()));
   return created;

@@ -1,4 +1,5 @@
 #include "tools/troupe/process_problems.hpp"
+#include "actors/cluster/link/transport.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::tools {
@@ -26,6 +27,25 @@ void report_obstacles(const actors::health::reporter& problems, const std::strin
   };
   report("PlacementNotApplied", placement);
   report("KeysNotUpdated", keys);
+}
+
+bool roster_check::passes(const actors::health::reporter& problems) {
+  std::error_code error;
+  const auto modified = std::filesystem::last_write_time(file_, error);
+  if (!error && modified == intact_at_) return true;
+  const auto nodes = actors::link::load_nodes(file_);
+  if (!error && nodes) {
+    intact_at_ = modified;
+    problems.clear("RosterUnreadable");
+    return true;
+  }
+  intact_at_.reset();
+  problems.raise({"RosterUnreadable",
+                  {},
+                  "cannot read " + (nodes ? file_ + ": " + error.message() : nodes.error()),
+                  "The node cannot restart without this file. Copy it from another node. If this is the cluster's "
+                  "only node, stop it and run 'troupe store recover --yes'."});
+  return false;
 }
 
 } // namespace troupe::tools

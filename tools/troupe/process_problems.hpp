@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/health/reporter.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include <filesystem>
+#include <optional>
 
 /// The health problems that the main thread of a node finds.
 namespace troupe::tools {
@@ -9,5 +11,18 @@ void report_disk_level(const actors::health::reporter& problems, storage::engine
 
 /// Call this regularly with what keeps the node from applying its placement and its new keys. Each may be empty.
 void report_obstacles(const actors::health::reporter& problems, const std::string& placement, const std::string& keys);
+
+/// Reports a roster.json that is lost or damaged while the node runs.
+class roster_check {
+public:
+  explicit roster_check(const std::string& data_dir) : file_(data_dir + "/roster.json") {}
+
+  /// Call this regularly. An intact file is read again only after it has changed.
+  [[nodiscard]] bool passes(const actors::health::reporter& problems);
+
+private:
+  std::string file_;
+  std::optional<std::filesystem::file_time_type> intact_at_;
+};
 
 } // namespace troupe::tools

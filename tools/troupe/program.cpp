@@ -85,7 +85,7 @@ struct start_command {
 std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
   std::vector<command_runner> runners{
       declare_node_members(node),   declare_down(app, node),     declare_token(app),
-      declare_user_kubeconfig(app), declare_component(app),      image::declare(app, local_data_dir()),
+      declare_user_kubeconfig(app), declare_component(app),      image::declare(app, default_data_dir()),
       bench::declare(app),          chaos::declare(app),         inspect::declare(app),
       declare_dashboard(app),       declare_rotate(app),         upgrade::declare(app),
       doctor::declare(app),         local_cluster::declare(app), envtest::declare(app)};
@@ -146,15 +146,15 @@ int run_troupe(int argc, char** argv) {
     return e.get_exit_code();
   }
   if (up.chosen() || node.chosen() || service.chosen() || app.got_subcommand("store")) raise_open_file_limit();
-  if (up.chosen()) return run_up(std::move(up.settings), arguments);
-  if (service.chosen()) return run_service(std::move(service.settings), arguments);
   try {
+    if (up.chosen()) return run_up(std::move(up.settings), arguments);
+    if (service.chosen()) return run_service(std::move(service.settings), arguments);
     for (const auto& runner : runners)
       if (const auto status = runner()) return *status;
+    if (node.chosen()) return run_node(std::move(node.settings), arguments);
   } catch (const command_error& error) {
     return complain(error.what());
   }
-  if (node.chosen()) return run_node(std::move(node.settings), arguments);
   if (as_json || is_document(format))
     print_document(api::json::parse(version_document()), format);
   else

@@ -115,6 +115,11 @@ int leave(cluster_process& cluster) {
   return leave_cluster(config);
 }
 
+std::string failure_text(const cluster_process& cluster, const char* otherwise) {
+  const auto current = check_store_is_current(cluster.config());
+  return current ? otherwise : current.error();
+}
+
 bool is_stop_signal(int number) { return number == SIGINT || number == SIGTERM || number == SIGHUP; }
 
 int stop_on_signal(cluster_process& cluster) {
@@ -134,11 +139,13 @@ struct restart_triggers {
   late_network network;
   placement_watch placement;
   key_watch keys;
+  roster_check roster;
   restarter process;
 
   /// If a restart is due, this returns only after a failure, with the exit status.
   std::optional<int> restart_if_due(cluster_process& cluster, bool serving, int ready_fd) {
     report_obstacles(cluster.problems(), placement.obstacle(), keys.obstacle());
+    if (serving && !roster.passes(cluster.problems())) return std::nullopt; // The node would not start again.
     if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
     else if (keys.restart_due(serving)) spdlog::info("troupe: restarting why=\"the cluster's keys changed\"");
     else if (serving && network.came()) spdlog::info("troupe: network_came");
@@ -165,7 +172,7 @@ int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& 
     if (second % (seconds_between_releases * releases_between_sweeps) == seconds_to_rest) release_start_memory();
     else if (second % seconds_between_releases == 0) release_free_memory();
     if (cluster.failed())
-      return complain("an essential component failed repeatedly; see the log above");
+      return complain(failure_text(cluster, "an essential component failed repeatedly; see the log above"));
     if (cluster.removed()) return leave(cluster);
     if (const auto status = triggers.restart_if_due(cluster, true, -1)) return *status;
   }
@@ -235,7 +242,8 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
       return tl::make_unexpected(stop_on_signal(cluster));
     }
     if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
-    if (cluster.failed()) return tl::make_unexpected(fail(s, "a component failed during startup; see the log"));
+    if (cluster.failed())
+      return tl::make_unexpected(fail(s, failure_text(cluster, "a component failed during startup; see the log")));
     if (cluster.removed()) {
       to.failed(removed_text(cluster.config().data_dir));
       return tl::make_unexpected(leave(cluster));
@@ -357,7 +365,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   if (!context) return fail(s, context.error());
   keep_admin_access_valid(**cluster, s, *keys);
   restart_triggers triggers{late_network(s, config), placement_watch(running), key_watch(running, keys->version),
-                            process};
+                            roster_check(running.data_dir), process};
   const auto warnings = wait_until_ready(**cluster, ready, signals, triggers, s, manager);
   if (!warnings) return warnings.error();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;

@@ -91,7 +91,7 @@ bool has_replica(const std::string& data_dir) {
 std::string lost_state_text(const cluster_config& config, const std::string& problem) {
   const auto directory = shell_word(config.data_dir);
   auto out = fmt::format("this node cannot start, because it has lost part of its state: {}\n"
-                         "- If the data was moved or its disk is not mounted, put it back and start the node again.\n"
+                         "- If the current data was moved or its disk is not mounted, put it back and start again.\n"
                          "- If the cluster is running on other nodes, run 'troupe node remove {}' there. Then run "
                          "'troupe node reset --data-dir {}' here, and join again.",
                          problem, config.node_name.empty() ? "NAME" : config.node_name, directory);
@@ -170,6 +170,14 @@ tl::expected<void, std::string> check_saved_shards(const cluster_config& config)
   }
   actors::store::record_replicas(store, present);
   return {};
+} catch (const std::runtime_error& error) {
+  return tl::make_unexpected(error.what());
+}
+
+tl::expected<void, std::string> check_store_is_current(const cluster_config& config) try {
+  const auto store = config.data_dir + "/store";
+  if (!actors::store::is_marked_outdated(store)) return {};
+  return tl::make_unexpected(lost_state_text(config, missing_part_of_replica(store)));
 } catch (const std::runtime_error& error) {
   return tl::make_unexpected(error.what());
 }

@@ -22,6 +22,9 @@ void end_initialization(const std::string& data_dir);
 /// Checks the replicas of the additional shards. It may open shard 0, so the caller must hold the directory's lock.
 [[nodiscard]] tl::expected<void, std::string> check_saved_shards(const actors::cluster::cluster_config& config);
 
+/// Fails if the leader has found that this node's replica of shard 0 is an old copy.
+[[nodiscard]] tl::expected<void, std::string> check_store_is_current(const actors::cluster::cluster_config& config);
+
 [[nodiscard]] actors::store::store_config store_settings_of(const actors::cluster::cluster_config& config);
 
 /// Opens the replica of shard 0. Throws a `command_error`.

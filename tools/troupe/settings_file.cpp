@@ -1,5 +1,6 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/words.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/settings.hpp"
@@ -93,7 +94,10 @@ tl::expected<std::string, std::string> data_dir_in_file(const std::string& file)
 std::string local_data_dir() {
   if (const char* named = std::getenv("TROUPE_DATA_DIR"); named != nullptr && *named != '\0') return named;
   const char* file = std::getenv("TROUPE_CONFIG");
-  return data_dir_in_file(file != nullptr ? file : "").value_or(default_data_dir());
+  auto found = data_dir_in_file(file != nullptr ? file : "");
+  // The default directory may belong to another cluster.
+  if (!found) throw command_error("cannot get the data directory from TROUPE_CONFIG: " + found.error());
+  return std::move(*found);
 }
 
 void read_settings_file(CLI::App& app, const start_settings& s) {

@@ -41,8 +41,18 @@ cri::cri_config cri_of(const cluster_config& c, std::string endpoint) {
 /// Says which runtime the pods are in.
 std::string endpoint_file(const cluster_config& c) { return c.run_dir + "/cri-endpoint"; }
 
-void leave_others(const cluster_config& c) {
-  const auto before = files::read(endpoint_file(c)).value_or("");
+/// Returns an empty string if the pods are in the embedded runtime.
+tl::expected<std::string, std::string> saved_endpoint(const cluster_config& c) {
+  const auto file = endpoint_file(c);
+  auto endpoint = files::read(file).value_or("");
+  if (!endpoint.empty() || !files::exists(file)) return endpoint;
+  return tl::make_unexpected(fmt::format("{} is empty or unreadable, so the runtime of this node's pods is unknown; if "
+                                         "you have changed the runtime, stop the pods of the previous one; then "
+                                         "delete the file",
+                                         file));
+}
+
+void leave_others(const cluster_config& c, const std::string& before) {
   const bool embedded = c.runtime == runtime_kind::embedded;
   std::vector<std::string> left;
   if (embedded ? !before.empty() : !before.empty() && before != c.runtime_endpoint)
@@ -73,7 +83,12 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
       spdlog::warn("runtime: not_there why=\"{}\"", why);
       return {};
     }
-  leave_others(c);
+  const auto before = saved_endpoint(c);
+  if (!before) {
+    spdlog::error("runtime: not_started why=\"{}\"", before.error());
+    return {};
+  }
+  leave_others(c, *before);
   auto mtu = std::min(network::pod_mtu(c.instance, c.node_ip), pod_mtu_max);
   if (c.uses_wireguard()) mtu -= policies::network::wireguard_overhead;
   if (c.runtime == runtime_kind::cri) {
@@ -88,6 +103,7 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
 
 std::string runtime_problem(const cluster_config& c) {
   if (!runs_containers(c)) return {};
+  if (const auto before = saved_endpoint(c); !before) return before.error();
   if (auto missing = c.uses_wireguard() ? wireguard::missing_tools() : ""; !missing.empty()) return missing;
   if (c.runtime == runtime_kind::cri) return cri::complaint(c.runtime_endpoint);
   for (auto& condition : runtime::probe_machine(embedded_of(c)))

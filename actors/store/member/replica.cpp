@@ -1,6 +1,7 @@
 #include "actors/store/member/replica.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/member/replica_record.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
@@ -8,6 +9,16 @@ namespace troupe::actors::store {
 
 constexpr const char* damaged_replica_fix =
     "Check this node's disk. If its data is damaged, remove the node and join it again, or restore a backup.";
+
+namespace {
+
+void keep_from_rejoining(const shard_files& files) try {
+  if (files.directory) mark_outdated(files.directory->path());
+} catch (const std::runtime_error& error) {
+  spdlog::error("store: not_marked_outdated why=\"{}\"", error.what());
+}
+
+} // namespace
 
 caf::error store_stopped(errc code) { return make_error(code, "the store stopped"); }
 
@@ -29,7 +40,13 @@ bool replica::step(raft::server_id from, const raft::message& message) {
   const auto ok = fsm_->step(from, message);
   if (ok) return true;
   if (ok.error() == raft::step_errc::diverged) {
-    fail("step", "a peer would overwrite a committed entry");
+    // A heartbeat commits only entries that this member has acknowledged.
+    const auto* heartbeat = std::get_if<raft::heartbeat>(&message);
+    const auto last = fsm_->entries_log().last_index();
+    const bool outdated = heartbeat && last && heartbeat->commit > last;
+    if (outdated) keep_from_rejoining(*files_);
+    fail("step", outdated ? "the log lacks entries that this member has acknowledged"
+                          : "a peer would overwrite a committed entry");
     return false;
   }
   health::reporter(*self_).record({"PeerMessageInvalid", subject(),

@@ -10,6 +10,8 @@ namespace troupe::actors::store {
 
 namespace {
 
+constexpr const char* outdated_mark = "/OUTDATED";
+
 std::string absence_of(const std::string& path) {
   std::error_code error;
   const bool empty = std::filesystem::is_empty(path, error);
@@ -28,6 +30,8 @@ void sync_names_in(const std::string& directory) {
 std::string missing_part_of_replica(const std::string& path) {
   for (const auto& part : {path, path + "/FORMAT"})
     if (auto missing = absence_of(part); !missing.empty()) return missing;
+  if (is_marked_outdated(path))
+    return path + " lacks writes that this node has acknowledged; it is an old copy, or its disk has lost data";
   // Layout 1 has a log database in place of the journal.
   if (!absence_of(path + "/log").empty())
     if (auto missing = absence_of(path + "/journal"); !missing.empty()) return missing;
@@ -35,6 +39,18 @@ std::string missing_part_of_replica(const std::string& path) {
   if (absence_of(path + "/state.old").empty()) return {};
   if (auto missing = absence_of(path + "/state"); !missing.empty()) return missing;
   return absence_of(path + "/state/CURRENT");
+}
+
+void mark_outdated(const std::string& path) {
+  if (!std::ofstream(path + outdated_mark))
+    throw std::system_error(errno, std::generic_category(), "cannot create " + path + outdated_mark);
+  sync_names_in(path);
+}
+
+bool is_marked_outdated(const std::string& path) { return std::filesystem::exists(path + outdated_mark); }
+
+void clear_outdated_mark(const std::string& path) {
+  if (is_marked_outdated(path) && std::filesystem::remove(path + outdated_mark)) sync_names_in(path);
 }
 
 std::optional<std::set<std::uint32_t>> recorded_replicas(const std::string& store) {

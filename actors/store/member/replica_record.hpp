@@ -11,6 +11,13 @@ namespace troupe::actors::store {
 /// Describes the first part that the replica in `path` lacks. Returns an empty string if it has all of them.
 [[nodiscard]] std::string missing_part_of_replica(const std::string& path);
 
+/// Records that the replica lacks entries that it has acknowledged. Only the current leader can detect that, so without
+/// the mark the member would vote again after the next election.
+void mark_outdated(const std::string& path);
+[[nodiscard]] bool is_marked_outdated(const std::string& path);
+/// For a recovery from quorum loss, in which the administrator accepts the loss of writes.
+void clear_outdated_mark(const std::string& path);
+
 /// Returns no value if there is no record yet, as after a restore or an upgrade.
 [[nodiscard]] std::optional<std::set<std::uint32_t>> recorded_replicas(const std::string& store);
 

@@ -1,4 +1,6 @@
+#include "actors/cluster/assembly/runtime.hpp"
 #include "tests/tools/troupe/server.hpp"
+#include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/saved_state.hpp"
@@ -122,6 +124,42 @@ TEST_F(saved_state_test, a_node_that_is_given_the_store_may_create_it) {
   ASSERT_TRUE(check_in(config));
   EXPECT_TRUE(adopt_placement(config).value().components().has(policies::cluster::component::store));
   EXPECT_EQ(error(), "");
+}
+
+TEST_F(saved_state_test, a_join_does_not_replace_a_damaged_key) {
+  fake_control_plane cluster{ca, ca};
+  fs::create_directories(config.data_dir + "/pki");
+  std::ofstream(config.data_dir + "/pki/node.key") << "damaged";
+  const auto joined = host.join(cluster.string_for(ca));
+  ASSERT_FALSE(joined);
+  EXPECT_THAT(joined.error(), HasSubstr("node.key is damaged"));
+  EXPECT_EQ(host.file("pki/node.key"), "damaged");
+}
+
+TEST_F(saved_state_test, an_unreadable_lock_does_not_mean_that_the_node_is_stopped) {
+  const auto file = config.data_dir + "/lock";
+  EXPECT_FALSE(running_in(config.data_dir));
+  const auto lock = data_dir_lock::take(config.data_dir);
+  EXPECT_EQ(running_in(config.data_dir), ::getpid());
+  fs::resize_file(file, 0);
+  EXPECT_THAT(error(), HasSubstr("does not contain its process ID"));
+  fs::remove(file);
+  fs::create_symlink(file, file);
+  EXPECT_THAT(error(), HasSubstr("cannot tell whether a node is running"));
+}
+
+TEST_F(saved_state_test, an_unreadable_runtime_endpoint_keeps_the_node_from_running_pods) {
+  config.runtime = actors::cluster::runtime_kind::embedded;
+  config.run_dir = config.data_dir + "/run";
+  fs::create_directories(config.run_dir + "/cri-endpoint");
+  EXPECT_THAT(actors::cluster::runtime_problem(config), HasSubstr("cri-endpoint is empty or unreadable"));
+}
+
+TEST_F(saved_state_test, a_purge_warns_about_volumes_that_it_cannot_list) {
+  EXPECT_EQ(list_volume_data(config.data_dir), "");
+  fs::create_directories(config.data_dir);
+  fs::create_symlink("volumes", config.data_dir + "/volumes");
+  EXPECT_THAT(list_volume_data(config.data_dir), HasSubstr("cannot be listed"));
 }
 
 } // namespace
