@@ -209,8 +209,8 @@ std::vector<child_spec> control_plane(const cluster_config& config, const host_p
   shards::shards_config shard_settings{.store = parts.store.config};
   shard_settings.has_store = has_store;
   out.insert(out.begin() + (has_store ? 1 : 0), child_of("shards", shards::shards, env, directory, shard_settings));
-  out.push_back(
-      child_of("membership", membership, env, directory, membership_config{record_of(config), config.founder}));
+  const membership_config own_record{record_of(config), config.founder, config.data_dir + "/roster.json"};
+  out.push_back(child_of("membership", membership, env, directory, own_record));
   if (config.runs(component::apiserver))
     add_api_server(out, config, {parts.api, env, directory, parts.authority_pem}, parts.ready);
   return out;

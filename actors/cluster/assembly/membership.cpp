@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/membership.hpp"
 #include "actors/cluster/join/registry.hpp"
+#include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -72,9 +73,10 @@ void membership_state::loaded(const store::mvcc::range_response& found) {
       continue;
     }
     unreadable = fmt::format("cannot read {}: {}", kv->key, record.error());
-    // Keep the last readable record. Without one, the node would be removed from the store's members.
+    // Keep the last readable record. Without one, the node would lose its links and routes.
     const auto has_key = [&](const node_record& n) { return policies::cluster::node_record_key(n.id) == kv->key; };
-    if (nodes) std::ranges::copy_if(*nodes, std::back_inserter(fresh), has_key);
+    if (!nodes) nodes = share(link::load_nodes(config.roster_file).value_or(node_list{}));
+    std::ranges::copy_if(*nodes, std::back_inserter(fresh), has_key);
   }
   if (unreadable.empty())
     health::reporter(*self).clear("NodeRecordUnreadable");

@@ -13,6 +13,7 @@ namespace troupe::actors::cluster {
 struct membership_config {
   policies::cluster::node_record self;
   bool founder = false; ///< the first node makes its own record; all others have theirs from whoever admitted them
+  std::string roster_file{}; ///< Has the last readable version of a record that is unreadable at the start.
   caf::timespan timeout{std::chrono::seconds(5)};
   caf::timespan retry_delay{std::chrono::milliseconds(200)};
 };

@@ -73,8 +73,15 @@ void registrar_state::remove_objects(const std::string& node) {
 void registrar_state::delete_objects(const std::string& node, std::function<void(std::string)> then) {
   if (!api) return then("the API server is not available");
   auto who = apiserver::admin();
+  const auto lease_left = [node](std::string_view reason) {
+    spdlog::warn("registrar: lease_left name={} error=\"{}\"", node, reason);
+  };
   self->request(api, config.timeout, call_atom::value, apiserver::remove(who, lease_type, {"kube-node-lease", node}))
-    .then([](const shared<apiserver::reply>&) {}, [](caf::error&) {});
+    .then(
+      [=](const shared<apiserver::reply>& r) {
+        if (!r->ok() && r->code != 404) lease_left(r->message());
+      },
+      [=](caf::error& e) { lease_left(text_of(e)); });
   self->request(api, config.timeout, call_atom::value, apiserver::remove(who, node_type, {"", node}))
     .then(
       [=](const shared<apiserver::reply>& r) {

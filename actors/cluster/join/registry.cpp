@@ -86,6 +86,7 @@ registry read_registry(const mvcc::range_response& found) {
       out.joined.emplace(key.substr(joined_prefix.size()),
                          registry::entry<std::uint64_t>{number_in(value), kv->mod_revision});
     } else if (key == joining::last_id_key) {
+      if (!text::parse_integer<std::uint64_t>(value)) out.unreadable = fmt::format("{} is not a number", key);
       out.last_id = {number_in(value), kv->mod_revision};
     } else if (key == cluster::shard_map_key) {
       auto map = cluster::decode_shard_map(value);

@@ -102,11 +102,15 @@ void ask_state(inspector_state::self_pointer self, const caf::actor& target, con
 void ask_store(inspector_state::self_pointer self, const caf::actor& store, const caf::actor& shards,
                caf::timespan timeout, on_answer then) {
   auto refused = [=](caf::error& e) { then({{"error", "the store did not respond: " + text_of(e)}}); };
-  auto first = [=] {
-    self->request(store, timeout, status_atom::value)
-      .then([=](const store::store_status& s) { then({{"shards", json::array{describe(0, s)}}}); }, refused);
+  auto first = [=](const json::object& base) {
+    auto respond = [=](const store::store_status& s) {
+      auto out = base;
+      out["shards"] = json::array{describe(0, s)};
+      then(std::move(out));
+    };
+    self->request(store, timeout, status_atom::value).then(respond, refused);
   };
-  if (!shards) return first();
+  if (!shards) return first({});
   self->request(shards, timeout, status_atom::value)
     .then(
       [=](const shared<shards::shards_status>& all) {
@@ -123,7 +127,7 @@ void ask_store(inspector_state::self_pointer self, const caf::actor& store, cons
         }
         then({{"shards", std::move(out)}});
       },
-      [=](caf::error&) { first(); }); // Before the map is known there is shard 0.
+      [=](caf::error& e) { first({{"error", "cannot list the shards other than 0: " + text_of(e)}}); });
 }
 
 } // namespace troupe::actors::inspector

@@ -50,6 +50,21 @@ void report_rejected_change(const autopilot_state& s, const caf::error& error) {
                                   std::chrono::seconds(60));
 }
 
+/// Whether the store has a member's node record although the node list lacks it. Such a member must not be removed.
+task<bool> has_unread_record(autopilot_state& s, const store_status& status) {
+  for (const auto& each : status.members) {
+    const auto id = policies::cluster::node_of(each.id);
+    if (std::ranges::find(*s.nodes, id, &policies::cluster::node_record::id) != s.nodes->end()) continue;
+    if (!s.shard_0) co_return true;
+    mvcc::range_request range;
+    range.keys.key = policies::cluster::node_record_key(id);
+    const auto query = share(std::move(range));
+    const auto found = co_await s.self->request(s.shard_0, s.config.timeout, list_atom::value, query);
+    if (!found->kvs.empty()) co_return true;
+  }
+  co_return false;
+}
+
 } // namespace
 
 void autopilot_state::again() { self->delayed_send(self, config.interval, tick_atom::value); }
@@ -82,7 +97,11 @@ task<> autopilot_state::look() {
       const auto first = co_await self->request(shard_0, config.timeout, status_atom::value);
       preferred_voter = only_voter(first);
     }
-    const auto wanted = decide(status, std::move(allowed), preferred_voter);
+    auto wanted = decide(status, std::move(allowed), preferred_voter);
+    if (!wanted.empty()) {
+      const bool must_wait = co_await has_unread_record(*this, status);
+      if (must_wait) wanted = {}; // The membership actor reports an unreadable record.
+    }
     if (config.ballots) {
       // A volatile shard records its voters before they change, so that the loss of a majority can be detected.
       const auto ballot = ballot_for(status, wanted);

@@ -1,12 +1,15 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/reporter.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 // The map as shard 0 has it, and who wants to know.
 namespace troupe::actors::shards {
+
+constexpr health::problem_kind map_not_loaded{
+    "ShardMapNotLoaded", "Run 'troupe store members', and start the members that are away.", std::chrono::minutes(1)};
 
 void shards_state::member_changed(std::uint32_t shard) {
   route();
@@ -28,12 +31,15 @@ void shards_state::load() {
     .then(
       [=, this](const shared<store::mvcc::range_response>& found) {
         if (asked != watch) return;
+        map_not_loaded.set(*self, "read", "");
         take(*found);
         follow(found->header_revision);
       },
       [=, this](caf::error& e) {
         spdlog::debug("shards: load_failed error=\"{}\"", text_of(e));
-        if (asked == watch) again();
+        if (asked != watch) return;
+        map_not_loaded.set(*self, "read", "cannot read the shard map: " + text_of(e));
+        again();
       });
 }
 
@@ -46,9 +52,11 @@ void shards_state::follow(store::mvcc::revision after) {
   watched = members.find(0);
   self->request(watched, config.timeout, watch_atom::value, share(std::move(request)),
                 caf::actor_cast<store::subscriber_actor>(self))
-    .then([](store::mvcc::revision) {},
-          [=, this](caf::error&) {
-            if (asked == watch) self->delayed_send(self, config.retry_delay, retry_atom::value, asked);
+    .then([this](store::mvcc::revision) { map_not_loaded.set(*self, "watch", ""); },
+          [=, this](caf::error& e) {
+            if (asked != watch) return;
+            map_not_loaded.set(*self, "watch", "cannot watch the shard map: " + text_of(e));
+            self->delayed_send(self, config.retry_delay, retry_atom::value, asked);
           });
 }
 

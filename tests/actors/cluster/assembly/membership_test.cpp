@@ -1,7 +1,9 @@
 #include "actors/cluster/assembly/membership.hpp"
+#include "actors/cluster/link/transport.hpp"
 #include "actors/framework/election/election.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include "tests/tools/store/scratch.hpp"
 
 namespace troupe::actors::cluster {
 namespace {
@@ -167,6 +169,19 @@ TEST_F(membership_test, damaged_records_are_passed_over) {
   start(node(2), false);
   pass(50ms);
   EXPECT_EQ(told(), records{node(2)});
+}
+
+TEST_F(membership_test, a_record_that_is_unreadable_at_the_start_comes_from_the_roster) {
+  const tools::store::test::scratch data;
+  ASSERT_TRUE(link::save_nodes(data / "roster.json", {node(3), node(4)}));
+  start_store();
+  write(node(2));
+  commit({.success = {store::mvcc::put_request{.key = policies::cluster::node_record_key(3),
+                                               .value = store::mvcc::make_bytes("{")}}});
+  const auto follower = own(sys.spawn(membership, env, dir, membership_config{node(2), false, data / "roster.json"}));
+  self->send(follower, watch_atom::value, caf::actor_cast<caf::actor>(self));
+  pass(50ms);
+  EXPECT_EQ(told(), (records{node(2), node(3)}));
 }
 
 } // namespace

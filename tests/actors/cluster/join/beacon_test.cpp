@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "net/certificates/digest.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
+#include "tests/support/listed_problem.hpp"
 
 namespace troupe::actors::join {
 namespace {
@@ -118,6 +119,17 @@ TEST_F(beacon_test, tries_again_when_it_cannot_listen) {
   auto so_far = started;
   pass(10s);
   EXPECT_EQ(started, so_far);
+}
+
+TEST_F(beacon_test, reports_a_problem_until_it_can_listen) {
+  start();
+  broken = true;
+  one = light();
+  pass(20ms);
+  EXPECT_TRUE(health::is_listed(sys, "DiscoveryUnavailable"));
+  broken = false;
+  pass(5s);
+  EXPECT_FALSE(health::is_listed(sys, "DiscoveryUnavailable"));
 }
 
 } // namespace

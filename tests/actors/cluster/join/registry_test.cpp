@@ -53,5 +53,11 @@ TEST(registry, changes_have_the_condition_that_nobody_else_was_faster) {
   EXPECT_EQ(txn.success.size(), 2U);
 }
 
+TEST(registry, a_damaged_counter_does_not_restart_the_node_ids) {
+  store::mvcc::range_response found;
+  found.kvs = {kv("/troupe/counters/node", "x", 3)};
+  EXPECT_EQ(read_registry(found).unreadable, "/troupe/counters/node is not a number");
+}
+
 } // namespace
 } // namespace troupe::actors::join

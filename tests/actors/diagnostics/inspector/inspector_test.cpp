@@ -317,5 +317,15 @@ TEST_F(gathering_test, the_request_sets_how_long_a_node_may_work) {
   EXPECT_GT(ended, began);
 }
 
+TEST_F(inspector_test, shards_that_cannot_be_listed_are_an_error) {
+  start_store();
+  const auto broken = own(sys.spawn(silent));
+  actors::notify(dir, offer_atom::value, std::string("shards"), caf::actor_cast<caf::strong_actor_ptr>(broken));
+  run();
+  const auto response = ask({{"what", "store"}});
+  EXPECT_THAT(api::string_at(response, {"error"}), testing::StartsWith("cannot list the shards"));
+  EXPECT_EQ(response.at("shards").as_array().size(), 1U);
+}
+
 } // namespace
 } // namespace troupe::actors::inspector
