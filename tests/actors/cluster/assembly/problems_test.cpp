@@ -2,7 +2,7 @@
 #include "actors/cluster/assembly/membership.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "tests/actors/store/shards/scene.hpp"
-#include "tests/support/listed_problem.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::cluster {
 namespace {
@@ -35,7 +35,7 @@ struct cluster_problems_test : shards::sharded<actor_fixture> {
     offer(store::member_role(1), own_member);
     own(sys.spawn(store::autopilot, dir, store::autopilot_settings{}));
   }
-  bool listed(std::string_view reason) { return health::is_listed(sys, reason); }
+  bool listed(std::string_view reason) { return lists_problem(sys, reason); }
 };
 
 TEST_F(cluster_problems_test, records_that_cannot_be_loaded) {

@@ -3,7 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "net/certificates/digest.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
-#include "tests/support/listed_problem.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::join {
 namespace {
@@ -126,10 +126,10 @@ TEST_F(beacon_test, reports_a_problem_until_it_can_listen) {
   broken = true;
   one = light();
   pass(20ms);
-  EXPECT_TRUE(health::is_listed(sys, "DiscoveryUnavailable"));
+  EXPECT_TRUE(lists_problem(sys, "DiscoveryUnavailable"));
   broken = false;
   pass(5s);
-  EXPECT_FALSE(health::is_listed(sys, "DiscoveryUnavailable"));
+  EXPECT_FALSE(lists_problem(sys, "DiscoveryUnavailable"));
 }
 
 } // namespace

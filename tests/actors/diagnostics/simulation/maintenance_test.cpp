@@ -6,7 +6,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "net/certificates/certificate.hpp"
 #include "tests/actors/cluster/backup/memory_archive.hpp"
-#include "tests/support/listed_problem.hpp"
+#include "tests/support/problems.hpp"
 #include <caf/scoped_actor.hpp>
 #include <gmock/gmock.h>
 #include <spdlog/spdlog.h>
@@ -112,9 +112,9 @@ TEST_F(host_maintenance_test, manifests_are_applied_restored_and_reported) {
   w.pass(65s);
   EXPECT_THAT(list("configmaps"), testing::HasSubstr("kept"));
 
-  EXPECT_TRUE(health::is_listed(host.system(), "ManifestsNotApplied"));
+  EXPECT_TRUE(lists_problem(host.system(), "ManifestsNotApplied"));
   source->content = "{apiVersion: v1, kind: ConfigMap, metadata: {name: kept}}";
-  EXPECT_TRUE(w.pass_until([&] { return !health::is_listed(host.system(), "ManifestsNotApplied"); }, 65s));
+  EXPECT_TRUE(w.pass_until([&] { return !lists_problem(host.system(), "ManifestsNotApplied"); }, 65s));
 }
 
 TEST_F(host_maintenance_test, the_virtual_ip_moves_within_two_seconds_and_needs_a_quorum) {
