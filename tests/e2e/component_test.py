@@ -1,4 +1,4 @@
-"""Changes of placement that restart a host's process: the store, the API server and the kubelet. Nightly only."""
+"""Separate hosts for the store, the API server and the kubelet, and moves between hosts. Nightly only."""
 
 import json
 import os
@@ -115,3 +115,25 @@ def test_the_kubelet_runs_in_a_second_process_on_one_machine(c):
         expect_in("Disabled: ingress", fleet.up(host).text())
         fleet.processes[host].stop()
         expect_not_in("Disabled:", fleet.up(host, "--disable", "").text())
+
+
+def test_an_api_server_without_the_store_is_not_ready_without_a_quorum(c):
+    require_nightly()
+    with Hosts(4) as hosts:
+        first, second, third, server = hosts
+        fleet = Fleet(c, hosts)
+        fleet.up(first)
+        fleet.join(second)
+        fleet.join(third)
+        fleet.add(server, "apiserver")
+        wait_for("three voters", lambda: len(fleet.voters(first)) == 3)
+
+        def is_ready():
+            return fleet.kubectl(server).call("get", "--raw", "/readyz").returncode == 0
+
+        wait_for("readiness", is_ready)
+        fleet.processes[second].kill()
+        fleet.processes[third].kill()
+        wait_for("/readyz to fail", lambda: not is_ready(), 30)
+        fleet.again(second)
+        wait_for("/readyz to recover", is_ready)
