@@ -8,7 +8,7 @@ import shlex
 import shutil
 import threading
 
-from harness import expect, expect_equal, expect_in, run_command
+from harness import expect, expect_equal, expect_in, run_command, wait_for
 from members_test import Nodes, three
 
 RUNS = "clusters"
@@ -71,6 +71,7 @@ def test_an_old_copy_of_a_store_starts_only_after_a_recovery(k):
         shutil.rmtree(store)
         shutil.move(nodes.dir("old"), store)
         expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
+        wait_for("its exit", lambda: nodes.call("status", "--data-dir", nodes.dir("c")).returncode != 0)
         nodes.kill("a")
         nodes.kill("b")
         failed_start(nodes, "c", "node", "store lacks writes")

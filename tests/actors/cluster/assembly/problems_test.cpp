@@ -66,6 +66,7 @@ TEST_F(cluster_problems_test, an_unreadable_shard_map) {
 TEST_F(cluster_problems_test, a_shard_whose_founder_is_away) {
   start_store();
   start_shards();
+  run();
   write_map(with_shard(*map(), 2));
   skip(310s);
   EXPECT_TRUE(listed("ShardMoveStalled"));
