@@ -6,6 +6,7 @@
 #include <mutex>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <system_error>
 #include <unistd.h>
 
 namespace troupe::storage::engine {
@@ -23,7 +24,7 @@ constexpr std::uint64_t metadata_bytes = 16 << 10;
 struct reserve_file {
   std::mutex mutex; ///< guards all members but the atomic ones
   std::string directory;
-  int fd = -1;
+  int fd = -1, open_error = 0;
   dev_t device = 0;
   std::uint64_t wanted = 0, target = 0, held = 0;
   std::atomic<bool> active{false};
@@ -34,6 +35,7 @@ struct reserve_file {
     if (fd >= 0) return true;
     if (::access((directory + "/FORMAT").c_str(), F_OK) != 0) return false;
     fd = ::open((directory + "/reserve").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    open_error = fd < 0 ? errno : 0;
     struct stat found{};
     if (fd < 0 || ::fstat(fd, &found) != 0) return false;
     device = found.st_dev;
@@ -104,6 +106,7 @@ disk_reserve::~disk_reserve() {
   const std::lock_guard lock(r.mutex);
   if (r.fd >= 0) ::close(r.fd);
   r.fd = -1;
+  r.open_error = 0;
   r.active = false;
   r.level = disk_level::ample;
 }
@@ -113,6 +116,13 @@ disk_level disk_reserve::refresh() {
   const std::lock_guard lock(r.mutex);
   r.refill();
   return r.level;
+}
+
+std::string disk_reserve::error() const {
+  auto& r = process_reserve();
+  const std::lock_guard lock(r.mutex);
+  if (r.open_error == 0) return {};
+  return "cannot open " + r.directory + "/reserve: " + std::generic_category().message(r.open_error);
 }
 
 disk_level current_disk_level() noexcept { return process_reserve().level; }

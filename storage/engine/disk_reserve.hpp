@@ -27,6 +27,8 @@ public:
 
   /// Refills the reserve as far as there is room, and updates the level. Call it about once a second.
   disk_level refresh();
+  /// Returns why the reserve file cannot be opened, or an empty string.
+  [[nodiscard]] std::string error() const;
 };
 
 [[nodiscard]] disk_level current_disk_level() noexcept;

@@ -160,7 +160,9 @@ result<void> state::forget_key(std::string_view prefix) {
   constexpr version_at first{std::numeric_limits<revision>::max(), newest_sub};
   for (cursor->seek(version_key(prefix, first)); cursor->valid(); cursor->next()) {
     auto stored = parse_version(cursor->key());
-    if (!stored || stored->prefix != prefix) break;
+    if (!cursor->key().starts_with(prefix)) break;
+    if (!stored) return refuse(errc::storage, "a version key cannot be decoded");
+    if (stored->prefix != prefix) break;
     auto key = unescaped(prefix);
     if (newest) {
       auto record = decode_record(cursor->value());

@@ -1,11 +1,14 @@
 #pragma once
-#include "actors/framework/health/reporter.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <filesystem>
 #include <optional>
 
 /// The health problems that the main thread of a node finds.
 namespace troupe::tools {
+
+inline constexpr actors::health::problem_kind disk_reserve_missing{
+    "DiskReserveMissing", "Make the store's directory writable. Without the reserve, a full disk stops the store."};
 
 void report_disk_level(const actors::health::reporter& problems, storage::engine::disk_level level);
 

@@ -165,6 +165,7 @@ int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& 
   for (int second = 0;; ++second) {
     if (const auto level = reserve.refresh(); level != std::exchange(disk, level))
       report_disk_level(cluster.problems(), level);
+    disk_reserve_missing.set(cluster.problems(), {}, reserve.error());
     timespec limit{1, 0};
     int s = sigtimedwait(&signals, nullptr, &limit);
     if (is_stop_signal(s)) return stop_on_signal(cluster);

@@ -28,7 +28,12 @@ TEST(disk_reserve, is_created_beside_a_store_and_refilled_after_use) {
     disk_reserve reserve(directory, size);
     EXPECT_FALSE(std::filesystem::exists(file)) << "a new store needs an empty directory";
     std::ofstream(directory + "/FORMAT").close();
+    std::filesystem::create_directory(file);
+    reserve.refresh();
+    EXPECT_EQ(reserve.error(), "cannot open " + file + ": Is a directory");
+    std::filesystem::remove(file);
     EXPECT_EQ(reserve.refresh(), disk_level::ample);
+    EXPECT_EQ(reserve.error(), "");
     EXPECT_EQ(std::filesystem::file_size(file), size);
     EXPECT_TRUE(release_from_reserve(size / 4));
     EXPECT_EQ(current_disk_level(), disk_level::low);
