@@ -233,7 +233,7 @@ TEST_F(offline_state_test, reports_and_retries_the_removal_of_an_outdated_file) 
   disk->full = disk->read_only = true;
   put(pods_type, "a", "second", own_pod);
   pass(1100ms);
-  EXPECT_TRUE(health::problems_of(sys).at(0).cause.ends_with("Read-only file system"));
+  EXPECT_TRUE(actors::health::problems_of(sys).at(0).cause.ends_with("Read-only file system"));
   disk->read_only = false;
   pass(3100ms);
   EXPECT_EQ(disk->content, "");
