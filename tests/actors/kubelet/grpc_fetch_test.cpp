@@ -8,7 +8,7 @@ namespace {
 namespace rpc = net::rpc;
 
 /// A health service that knows "web" (serving), "old" (not serving), and no other.
-class health final : public rpc::service {
+class health_service final : public rpc::service {
 public:
   std::optional<int> find(std::string_view path) const override {
     return path == "/grpc.health.v1.Health/Check" && speaks ? std::optional(1) : std::nullopt;
@@ -35,7 +35,7 @@ private:
 };
 
 struct grpc_fetch : ::testing::Test {
-  health service;
+  health_service service;
   std::unique_ptr<rpc::server> running = std::move(*rpc::server::start({}, service));
 
   check_result ask(std::string name) {
