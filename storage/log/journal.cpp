@@ -84,6 +84,8 @@ engine::result<void> journal::load_file(std::uint32_t number, bool newest) {
   auto rest = in.rest();
   if (in.end() == preamble_bytes || rest == tail::damaged || (rest == tail::torn && !newest))
     return damaged(fmt::format("{} can't be read after offset {}", name, in.end()));
+  if (newest)
+    if (auto ok = watermark_.check({number, static_cast<std::uint32_t>(in.end())}); !ok) return ok;
   if (rest == tail::torn)
     if (auto ok = (*file)->clear_from(in.end()); !ok) return ok;
   // A process that died may have left what the system, but not the disk, knows; from now on others rely on it. After a
@@ -222,6 +224,7 @@ engine::result<void> journal::write_frame(bool sync) {
   if (sync) {
     if (auto ok = file.sync(); !ok) return ok;
     synced_ = end_;
+    if (auto ok = watermark_.advance({number_, static_cast<std::uint32_t>(end_)}); !ok) return ok;
   }
   std::lock_guard guard(mutex_);
   for (auto& c : changes_) {
@@ -285,8 +288,8 @@ engine::result<void> journal::remove_unneeded() {
 }
 
 engine::result<std::unique_ptr<raft_log>> open_journal(const std::string& path, chance_source chance,
-                                                       std::uint64_t file_bytes) {
-  auto self = std::make_unique<journal>(path, std::move(chance), file_bytes);
+                                                       std::uint64_t file_bytes, std::string watermark_file) {
+  auto self = std::make_unique<journal>(path, std::move(chance), file_bytes, std::move(watermark_file));
   if (auto ok = self->load(); !ok) return tl::unexpected(ok.error());
   return self;
 }

@@ -2,13 +2,14 @@
 #include "storage/log/frames.hpp"
 #include "storage/log/journal_index.hpp"
 #include "storage/log/log.hpp"
+#include "storage/log/watermark.hpp"
 #include <functional>
 #include <map>
 #include <mutex>
 
 namespace troupe::storage::log {
 
-class journal_file;
+inline constexpr std::uint64_t journal_file_bytes = 16 << 20;
 
 using chance_source = std::function<std::uint32_t()>;
 
@@ -16,8 +17,9 @@ using chance_source = std::function<std::uint32_t()>;
 /// besides is of no use to a log: keep each entry in memory, write it again in a table, merge tables.
 class journal final : public raft_log {
 public:
-  journal(std::string path, chance_source chance, std::uint64_t file_bytes)
-      : path_(std::move(path)), chance_(std::move(chance)), file_bytes_(file_bytes) {}
+  journal(std::string path, chance_source chance, std::uint64_t file_bytes, std::string watermark_file)
+      : path_(std::move(path)), chance_(std::move(chance)), file_bytes_(file_bytes),
+        watermark_(std::move(watermark_file)) {}
   [[nodiscard]] engine::result<void> load();
 
   raft::log_index first_index() const override;
@@ -50,6 +52,7 @@ private:
   const std::uint64_t file_bytes_;
 
   // Of the writing thread.
+  watermark watermark_;
   frame_writer frame_;
   std::vector<change> changes_; ///< of the frame that is being written
   std::uint32_t number_ = 0;    ///< of the newest file; 0: there is none
@@ -65,7 +68,8 @@ private:
 /// Opens the journal in a directory, or begins one. Refuses damage, but drops a write that a crash has cut. No client
 /// may be able to guess what comes from `chance`.
 [[nodiscard]] engine::result<std::unique_ptr<raft_log>> open_journal(const std::string& path, chance_source chance,
-                                                                     std::uint64_t file_bytes = 16 << 20);
+                                                                     std::uint64_t file_bytes = journal_file_bytes,
+                                                                     std::string watermark_file = {});
 /// Brings everything that `from` holds into `to`, which is fresh, durably.
 [[nodiscard]] engine::result<void> copy(const raft_log& from, raft_log& to);
 

@@ -61,7 +61,8 @@ engine::result<void> remove_from_replica(const store_config& c, std::string_view
 /// Up to layout 1 the log was a database. It stays until the directory is declared to have the new layout, so that a
 /// crash on the way costs nothing.
 engine::result<void> copy_old_log(const store_config& c) {
-  if (auto ok = remove_from_replica(c, "journal"); !ok) return ok;
+  for (const auto* name : {"SYNCED", "journal"})
+    if (auto ok = remove_from_replica(c, name); !ok) return ok;
   auto from = open_log_database(c);
   if (!from) return tl::unexpected(from.error());
   if ((*from)->fresh()) return engine::failure(engine::error{engine::errc::damaged, c.path + "/log is empty"});
@@ -71,7 +72,9 @@ engine::result<void> copy_old_log(const store_config& c) {
 }
 
 log_result open_log(const store_config& c) {
-  return kept(c) ? storage::log::open_journal(c.path + "/journal", system_chance) : open_log_database(c);
+  if (!kept(c)) return open_log_database(c);
+  return storage::log::open_journal(c.path + "/journal", system_chance, storage::log::journal_file_bytes,
+                                    c.path + "/SYNCED");
 }
 
 /// What the state of a new group has to hold besides nothing. Members that join get it with the state: the log begins
