@@ -46,6 +46,20 @@ def test_a_single_node_recovers_from_the_loss_of_each_part(k):
             nodes.run("kubectl", "--kubeconfig", str(data / "kubeconfig"), "get", "configmap", "kept")
 
 
+def test_a_store_that_is_deleted_while_the_node_runs_can_still_be_saved(k):
+    with k.folder() as folder, Nodes(k.cluster.troupe, folder) as nodes:
+        data, backup = nodes.dir("a"), nodes.dir("backup")
+        nodes.start("a", "up")
+        shutil.rmtree(f"{data}/store")
+        expect(nodes.write(k, "a", "kept"), "the write failed")
+        wait_for("the problem", lambda: "StateLost" in nodes.call("status", "--data-dir", data).stdout)
+        nodes.run("store", "snapshot", "save", backup, "--data-dir", data)
+        nodes.kill("a")
+        nodes.run("store", "snapshot", "restore", backup, "--replace", "--data-dir", data)
+        nodes.start("a", "up")
+        nodes.run("kubectl", "--kubeconfig", f"{data}/kubeconfig", "get", "configmap", "kept")
+
+
 def test_a_member_that_has_lost_its_store_joins_again(k):
     with three(k) as nodes:
         data = pathlib.Path(nodes.dir("c"))
@@ -70,11 +84,13 @@ def test_an_old_copy_of_a_store_starts_only_after_a_recovery(k):
         nodes.kill("c")
         shutil.rmtree(store)
         shutil.move(nodes.dir("old"), store)
-        expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
+        # The node can become ready through the other members before the leader's first heartbeat stops it.
+        nodes.there.add("c")
+        nodes.call("node", "--detach", "--runtime", "hollow", "--api-port", "0", "--data-dir", nodes.dir("c"))
         wait_for("its exit", lambda: nodes.call("status", "--data-dir", nodes.dir("c")).returncode != 0)
         nodes.kill("a")
         nodes.kill("b")
-        failed_start(nodes, "c", "node", "store lacks writes")
+        expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
         nodes.run("store", "recover", "--yes", "--data-dir", nodes.dir("c"))
         nodes.again("c")
 

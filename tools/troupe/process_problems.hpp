@@ -10,6 +10,13 @@ namespace troupe::tools {
 inline constexpr actors::health::problem_kind disk_reserve_missing{
     "DiskReserveMissing", "Make the store's directory writable. Without the reserve, a full disk stops the store."};
 
+/// The grace period covers the renames that install a snapshot.
+inline constexpr actors::health::problem_kind state_lost{
+    "StateLost",
+    "This node cannot start again. Run 'troupe store snapshot save FILE' before you stop it. Then put the files back, "
+    "join the node again, or restore that snapshot.",
+    std::chrono::seconds(1)};
+
 void report_disk_level(const actors::health::reporter& problems, storage::engine::disk_level level);
 
 /// Call this regularly with what keeps the node from applying its placement and its new keys. Each may be empty.

@@ -140,12 +140,19 @@ struct restart_triggers {
   placement_watch placement;
   key_watch keys;
   roster_check roster;
+  state_monitor state;
   restarter process;
+
+  bool can_start_again(const actors::health::reporter& problems) {
+    const auto lost = state.lost_part();
+    state_lost.set(problems, {}, lost);
+    return roster.passes(problems) && lost.empty();
+  }
 
   /// If a restart is due, this returns only after a failure, with the exit status.
   std::optional<int> restart_if_due(cluster_process& cluster, bool serving, int ready_fd) {
     report_obstacles(cluster.problems(), placement.obstacle(), keys.obstacle());
-    if (serving && !roster.passes(cluster.problems())) return std::nullopt; // The node would not start again.
+    if (serving && !can_start_again(cluster.problems())) return std::nullopt;
     if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
     else if (keys.restart_due(serving)) spdlog::info("troupe: restarting why=\"the cluster's keys changed\"");
     else if (serving && network.came()) spdlog::info("troupe: network_came");
@@ -366,7 +373,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   if (!context) return fail(s, context.error());
   keep_admin_access_valid(**cluster, s, *keys);
   restart_triggers triggers{late_network(s, config), placement_watch(running), key_watch(running, keys->version),
-                            roster_check(running.data_dir), process};
+                            roster_check(running.data_dir), state_monitor(running), process};
   const auto warnings = wait_until_ready(**cluster, ready, signals, triggers, s, manager);
   if (!warnings) return warnings.error();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;

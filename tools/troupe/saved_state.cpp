@@ -41,14 +41,14 @@ template <class Parser> std::string saved_file_problem(const fs::path& file, con
 }
 
 /// Certificates that the node issues to itself are not state: `open_pki` replaces them, with a warning.
+std::vector<std::string> required_pki_files(const cluster_config& config) {
+  if (config.components().has(component::apiserver)) return {"ca.crt", "ca.key", "sa.key"};
+  return {"ca.crt", "node.crt", "node.key"};
+}
+
 std::string pki_problem(const cluster_config& config) {
   const auto directory = fs::path(config.data_dir) / "pki";
-  std::vector<std::string> names{"ca.crt"};
-  if (config.components().has(component::apiserver))
-    names.insert(names.end(), {"ca.key", "sa.key"});
-  else
-    names.insert(names.end(), {"node.crt", "node.key"});
-  for (const auto& name : names) {
+  for (const auto& name : required_pki_files(config)) {
     auto problem = name.ends_with(".crt") ? saved_file_problem(directory / name, certificates::inspect)
                                           : saved_file_problem(directory / name, certificates::key::from_pem);
     if (problem.empty()) continue;
@@ -180,6 +180,38 @@ tl::expected<void, std::string> check_store_is_current(const cluster_config& con
   return tl::make_unexpected(lost_state_text(config, missing_part_of_replica(store)));
 } catch (const std::runtime_error& error) {
   return tl::make_unexpected(error.what());
+}
+
+std::string state_monitor::lost_replica() {
+  if (!config_.components().has(component::store)) return {};
+  const auto store = config_.data_dir + "/store";
+  if (auto missing = missing_part_of_replica(store); !missing.empty()) return missing;
+  // The record also lists shards that have moved to other nodes.
+  for (const auto shard : actors::store::recorded_replicas(store).value_or(std::set<std::uint32_t>())) {
+    const auto path = fmt::format("{}-{}", store, shard);
+    auto missing = missing_part_of_replica(path);
+    if (missing.empty())
+      replicas_.insert(path);
+    else if (replicas_.contains(path))
+      return missing;
+  }
+  return {};
+}
+
+std::string state_monitor::lost_part() try {
+  if (auto lost = lost_replica(); !lost.empty()) return lost;
+  std::error_code error; // A failure gives a different time, so the checks below run and name the cause.
+  const auto instance = config_.data_dir + "/cluster.json";
+  std::vector modified{fs::last_write_time(instance, error)};
+  for (const auto& name : required_pki_files(config_))
+    modified.push_back(fs::last_write_time(config_.data_dir + "/pki/" + name, error));
+  if (modified == intact_at_) return {};
+  auto problem = saved_file_problem(instance, [&](const auto&) { return load_instance(config_.data_dir); });
+  if (problem.empty()) problem = pki_problem(config_);
+  if (problem.empty()) intact_at_ = std::move(modified);
+  return problem;
+} catch (const std::runtime_error& error) {
+  return error.what();
 }
 
 actors::store::store_config store_settings_of(const cluster_config& config) {

@@ -1,8 +1,11 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/store/member/shard_files.hpp"
+#include <filesystem>
+#include <set>
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 /// A node creates state only while it is initializing: at its first start, or when it is given the store. At any
 /// other start, missing state was lost. The errors of these functions say what is missing and how to recover.
@@ -24,6 +27,22 @@ void end_initialization(const std::string& data_dir);
 
 /// Fails if the leader has found that this node's replica of shard 0 is an old copy.
 [[nodiscard]] tl::expected<void, std::string> check_store_is_current(const actors::cluster::cluster_config& config);
+
+/// Detects the loss of state while the node runs. Its open files keep working, so nothing else fails until a restart.
+class state_monitor {
+public:
+  explicit state_monitor(actors::cluster::cluster_config config) : config_(std::move(config)) {}
+
+  /// Describes the first lost part, or returns an empty string. Intact files are parsed again only after a change.
+  [[nodiscard]] std::string lost_part();
+
+private:
+  [[nodiscard]] std::string lost_replica();
+
+  actors::cluster::cluster_config config_;
+  std::vector<std::filesystem::file_time_type> intact_at_;
+  std::set<std::string> replicas_; ///< The directories that this process has seen complete.
+};
 
 [[nodiscard]] actors::store::store_config store_settings_of(const actors::cluster::cluster_config& config);
 

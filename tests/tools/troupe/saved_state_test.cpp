@@ -70,6 +70,18 @@ TEST_F(saved_state_test, the_first_node_needs_every_part_after_its_first_start) 
     expect_required(name);
 }
 
+TEST_F(saved_state_test, a_running_node_notices_the_loss_of_each_part) {
+  first_start();
+  state_monitor monitor(config);
+  for (const auto* name : {"store", "store/journal", "store/state", "cluster.json", "pki/ca.key"}) {
+    const auto path = config.data_dir + "/" + name, aside = config.data_dir + "/aside";
+    EXPECT_EQ(monitor.lost_part(), "");
+    fs::rename(path, aside);
+    EXPECT_THAT(monitor.lost_part(), HasSubstr(path + " is missing"));
+    fs::rename(aside, path);
+  }
+}
+
 TEST_F(saved_state_test, an_api_server_host_reissues_its_own_certificates) {
   first_start();
   for (const auto* name : {"node.crt", "admin.key", "apiserver.crt"}) {
