@@ -4,6 +4,7 @@
 #include "actors/framework/health/problem_kind.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/framework/controller/loop_guard.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
@@ -19,6 +20,10 @@ namespace {
 
 constexpr health::problem_kind pod_status_rejected{
     "PodStatusRejected", "Check the API server and its admission webhooks.", std::chrono::seconds(30)};
+
+constexpr health::problem_kind pod_status_conflict{policies::controllers::write_conflict_reason,
+                                                   "Stop the other writer. Look in the pod's managedFields.",
+                                                   std::chrono::seconds(0), true};
 
 constexpr api::duration first_backoff = std::chrono::milliseconds(500), backoff_max = std::chrono::seconds(10);
 
@@ -60,6 +65,8 @@ void pod_status_manager::report() {
   if (settling_) return;
   const auto document = node::pod_status(*context_.pod, context_.record, context_.now());
   auto patch = difference(context_.pod->status(), document);
+  const auto content = patch.empty() ? 0 : policies::controllers::write_fingerprint(document);
+  if (wait_for_other_writer(!patch.empty() && content == written_ && !context_.record.ending)) return;
   if (patch.empty()) return report_rejection("");
   const corev1::pod_status before = context_.view().status(), after(document);
   if (ended && !resource_claims_.ensure_released()) return;
@@ -67,7 +74,20 @@ void pod_status_manager::report() {
     context_.ctx->env->note({"", "pods"}, context_.pod->key(), policies::inspection::stage::ready, "kubelet");
   if (after.phase() == "Running" && before.phase() == "Pending")
     context_.ctx->pod_starts->observe(std::chrono::duration<double>(context_.now() - first_seen_).count());
-  write(std::move(patch));
+  write(std::move(patch), content);
+}
+
+/// Delays a write that only restores what another client keeps changing. A new status is never delayed.
+bool pod_status_manager::wait_for_other_writer(bool is_repeat) {
+  const auto now = context_.self->clock().now();
+  const bool is_looping = repeats_.is_looping(now);
+  if (std::exchange(has_conflict_, is_looping) != is_looping)
+    pod_status_conflict.set(*context_.self, context_.subject(),
+                            is_looping ? "another client or admission keeps changing the status; backing off" : "");
+  if (!is_looping) return false;
+  const bool waits = is_repeat && now < repeats_.due();
+  context_.wake_in(std::chrono::ceil<api::duration>((waits ? repeats_.due() : repeats_.expiry()) - now));
+  return waits;
 }
 
 /// A new pod is expected to run in a moment, so one write is enough. The same applies to a container with a new image:
@@ -90,7 +110,7 @@ bool pod_status_manager::on_settle_timer() {
   return settling_;
 }
 
-void pod_status_manager::write(api::json::object patch) {
+void pod_status_manager::write(api::json::object patch, std::uint64_t content) {
   writing_ = true;
   // Other components keep conditions in the same list, and this write must not undo their changes.
   constexpr std::size_t own_conditions = 5;
@@ -104,7 +124,7 @@ void pod_status_manager::write(api::json::object patch) {
       .call_api(
           apiserver::merge_patch(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), document, "status"))
       .then(
-          [this, timer](const shared<apiserver::reply>& reply) {
+          [this, timer, content](const shared<apiserver::reply>& reply) {
             timer.finish(reply->code);
             // The informer will report that the Pod was deleted, or that another one has its name.
             const bool missing =
@@ -117,6 +137,7 @@ void pod_status_manager::write(api::json::object patch) {
             writing_ = false;
             if (missing) return on_written_(false);
             backoff_ = {};
+            if (std::exchange(written_, content) == content) repeats_.repeat(context_.self->clock().now());
             checkpoint_status();
             if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
             on_written_(true);

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
+#include "policies/framework/queueing/loop_backoff.hpp"
 #include <functional>
 
 namespace troupe::actors::kubelet {
@@ -22,7 +23,8 @@ public:
 
 private:
   [[nodiscard]] bool wait_to_settle(std::string_view phase);
-  void write(api::json::object patch);
+  [[nodiscard]] bool wait_for_other_writer(bool is_repeat);
+  void write(api::json::object patch, std::uint64_t content);
   void back_off();
   void report_rejection(std::string_view cause) const;
   void checkpoint_status();
@@ -32,6 +34,9 @@ private:
   std::function<void(bool)> on_written_;
   api::time_point first_seen_{};
   api::duration backoff_{};
+  std::uint64_t written_ = 0; ///< The fingerprint of the last status that the API accepted.
+  policies::queueing::loop_backoff repeats_;
+  bool has_conflict_ = false;
   bool writing_ = false;
   bool settling_ = false, settle_timer_set_ = false;
 };

@@ -91,7 +91,9 @@ void check_status(findings& out) {
   if (generation > api::int_at(object, {"status", "observedGeneration"}, generation))
     out.add("NotObserved", "its controller has not observed its latest spec yet");
   // A warning outlives its cause, so a condition that reports success takes precedence.
-  if (out.count() > 0 || conditions_of(object).empty()) out.add_warning();
+  // A write conflict is a health problem for as long as it lasts.
+  static constexpr std::array<std::string_view, 1> checked{"WriteConflict"};
+  if (out.count() > 0 || conditions_of(object).empty()) out.add_warning(checked);
 }
 
 } // namespace troupe::policies::inspection

@@ -57,13 +57,32 @@ std::uint64_t content_hash(const json::value& value, std::uint64_t seed) {
   return (seed ^ scalar) * 0x9e3779b97f4a7c15U;
 }
 
-std::uint64_t content_of(const step& write) {
+std::uint64_t annotations_hash(const json::object& body, const std::function<bool(std::string_view)>& includes) {
+  std::uint64_t sum = 0;
+  for (const auto& [key, value] : api::object_view(body).annotations())
+    if (includes(key)) sum += schema::fingerprint(value, schema::fingerprint(key));
+  return sum;
+}
+
+/// Controllers set well-known annotations and copy those of the owner. An update only carries the others along.
+std::uint64_t content_of(const api::object& owner, const step& write) {
   std::uint64_t sum = 1;
   if (creates_revision(write)) return sum;
   // A write changes either the status or the rest.
-  for (const auto& member : write.body)
-    if ((member.key() == "status") == (write.subresource == "status"))
+  for (const auto& member : write.body) {
+    if ((member.key() == "status") != (write.subresource == "status")) continue;
+    if (member.key() != "metadata" || !member.value().is_object()) {
       sum += content_hash(member.value(), schema::fingerprint(member.key()));
+      continue;
+    }
+    for (const auto& field : member.value().get_object())
+      if (field.key() != "annotations" && !is_bookkeeping(field.key()))
+        sum += content_hash(field.value(), schema::fingerprint(field.key()));
+    sum += annotations_hash(write.body, [&](std::string_view key) {
+      return key.find("kubernetes.io/") != std::string_view::npos || key.find("troupe") != std::string_view::npos ||
+             api::object_view(owner).annotations().contains(key);
+    });
+  }
   return sum;
 }
 
@@ -79,8 +98,10 @@ std::string early_failure(const api::object& before, const api::object* after, a
     return api::is_pod_ready(before) ? "" : fmt::format("pod {} was deleted before it became ready", before.name());
   const auto status = corev1::pod(*after).status();
   if (status.phase() != "Failed") return {};
-  return std::string(text::first_bytes(
-      fmt::format("pod {} failed: {}: {}", before.name(), status.reason(), status.message()), message_bytes_max));
+  auto failure = fmt::format("pod {} failed", before.name());
+  for (const std::string_view detail : {status.reason(), status.message()})
+    if (!detail.empty()) failure.append(": ").append(detail);
+  return std::string(text::first_bytes(failure, message_bytes_max));
 }
 
 api::duration time_until(queueing::instant then, queueing::instant now) {
@@ -89,11 +110,17 @@ api::duration time_until(queueing::instant then, queueing::instant now) {
 
 } // namespace
 
+std::uint64_t write_fingerprint(const json::object& content) { return content_hash(content, 1); }
+
 loop_guard::history& loop_guard::history_of(const api::object& owner) {
   if (const auto known = by_uid_.find(owner.uid()); known != by_uid_.end()) {
     recent_.splice(recent_.begin(), recent_, known->second);
-    if (recent_.front().generation != owner.generation()) recent_.front() = {known->first, owner.generation()};
-    return recent_.front();
+    auto& found = recent_.front();
+    if (std::exchange(found.generation, owner.generation()) == owner.generation()) return found;
+    // The annotations of a Deployment change its generation too, and the conflict may be about one of them.
+    if (const auto spec = content_hash(owner.spec(), 1); spec != found.spec)
+      found = {known->first, owner.generation(), spec};
+    return found;
   }
   if (recent_.size() == owners_max) {
     by_uid_.erase(recent_.back().uid);
@@ -111,7 +138,7 @@ void loop_guard::written(const api::object& owner, const step& write, queueing::
   if (writes.size() == targets_max && !writes.contains(target))
     writes.erase(std::ranges::min_element(writes, {}, [](const auto& each) { return each.second.backoff.due(); }));
   auto& last = writes[std::move(target)];
-  if (const auto content = content_of(write); content == last.content)
+  if (const auto content = content_of(owner, write); content == last.content)
     last.backoff.repeat(now);
   else
     last = {content, {}};
@@ -128,10 +155,11 @@ void loop_guard::pod_changed(const api::object& owner, const api::object& before
   known.has_new_failure = true;
 }
 
-queueing::instant loop_guard::history::due(const step& write) const {
+queueing::instant loop_guard::history::due(const api::object& owner, const step& write) const {
   if (creates_pod(write)) return replacements.due();
   const auto last = writes.find(target_of(write));
-  const bool is_repeat = can_conflict(write) && last != writes.end() && last->second.content == content_of(write);
+  const bool is_repeat =
+      can_conflict(write) && last != writes.end() && last->second.content == content_of(owner, write);
   return is_repeat ? last->second.backoff.due() : queueing::instant::min();
 }
 
@@ -158,7 +186,7 @@ std::optional<health::problem> loop_guard::throttle(const api::object& owner, pl
     if (is_delayed)
       std::erase_if(steps, [&](const step& s) { return s.subresource != "status" || s.key != owner.key(); });
     std::erase_if(steps, [&](const step& write) {
-      const auto due = found ? known.due(write) : now;
+      const auto due = found ? known.due(owner, write) : now;
       if (due <= now) return false;
       next.look_again_after(time_until(due, now));
       is_delayed = true;

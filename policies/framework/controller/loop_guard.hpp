@@ -10,6 +10,9 @@ namespace troupe::policies::controllers {
 inline constexpr const char* write_conflict_reason = "WriteConflict";
 inline constexpr const char* failing_pods_reason = "PodsKeepFailing";
 
+/// Two writes of the same content have the same fingerprint, whatever their versions and transition times are.
+[[nodiscard]] std::uint64_t write_fingerprint(const json::object& content);
+
 /// Detects two loops in which every request succeeds, and slows them down:
 /// - Another client keeps undoing a write, so that the controller repeats it with the same content.
 /// - New pods fail, are deleted or are released at once, so that the controller keeps replacing them.
@@ -40,6 +43,7 @@ private:
   struct history {
     std::string uid;
     std::int64_t generation = 0;
+    std::uint64_t spec = 0;                     ///< A hash, computed only when the generation changes.
     std::map<std::string, last_write> writes{}; ///< By target.
     queueing::loop_backoff replacements{};
     std::string pod_failure{};
@@ -47,7 +51,7 @@ private:
     /// Pods up to `counted_revision` existed before the last repeat, so their failures belong to that one.
     std::int64_t seen_revision = -1, counted_revision = -1;
 
-    [[nodiscard]] queueing::instant due(const step& write) const;
+    [[nodiscard]] queueing::instant due(const api::object& owner, const step& write) const;
   };
 
   history& history_of(const api::object& owner);

@@ -410,6 +410,20 @@ TEST_F(pod_life, lasting_api_failures_are_health_problems_until_they_end) {
   EXPECT_FALSE(problem_reasons().contains("NodeLeaseNotRenewed"));
 }
 
+TEST_F(pod_life, a_status_that_another_client_keeps_changing_is_restored_with_a_backoff) {
+  start();
+  create_pod();
+  for (int i = 0; i < 100; ++i) {
+    change_pod("web", [](api::json::object& body) { api::set_at(body, {"status", "podIP"}, "192.0.2.9"); });
+    advance(100ms);
+  }
+  EXPECT_LT(cluster.count(apiserver::verb::patch, "pods", "status"), 25);
+  EXPECT_TRUE(problem_reasons().contains("WriteConflict"));
+  advance(90s);
+  EXPECT_NE(api::string_at(pod()->status(), {"podIP"}), "192.0.2.9");
+  EXPECT_TRUE(problem_reasons().empty());
+}
+
 TEST_F(pod_life, failed_cleanups_are_reported_and_retried) {
   pod_directories = {"u-orphan", "u-kept"};
   removal_fails = true;

@@ -65,7 +65,10 @@ TEST_F(loop_guard_test, pods_that_fail_or_vanish_at_once_are_replaced_slowly_unt
     EXPECT_LT(created, 20U);
     EXPECT_EQ(found.value().reason, failing_pods_reason);
     EXPECT_EQ(reconcile({new_pod, status_write(0)}), 1U) << "the status stays current";
-    owner = owner_at(static_cast<int>(owner->generation()) + 1);
+    EXPECT_FALSE(found.value().cause.ends_with(": "));
+    auto scaled = editable(*owner_at(static_cast<int>(owner->generation()) + 1));
+    api::set_at(scaled, {"spec", "replicas"}, owner->generation());
+    owner = api::object::make(scaled);
     EXPECT_EQ(reconcile({new_pod}), 1U);
     EXPECT_FALSE(found);
   }
@@ -100,6 +103,20 @@ TEST_F(loop_guard_test, a_new_name_or_status_does_not_hide_a_repeat) {
       reconcile({writes[kind]});
     }
     EXPECT_TRUE(found) << kind;
+  }
+}
+
+TEST_F(loop_guard_test, annotations_of_the_other_writer_do_not_hide_a_repeat) {
+  for (const bool is_copied : {false, true}) {
+    guard = {};
+    for (int i = 0; i < 20; ++i) {
+      auto next = editable(*owner_at(i));
+      const json::object annotations{{"tick", std::to_string(i)}};
+      if (is_copied) api::set_at(next, {"metadata", "annotations"}, annotations);
+      owner = api::object::make(next);
+      reconcile({update({"apps", "replicasets"}, {{"metadata", {{"name", "r"}, {"annotations", annotations}}}})});
+    }
+    EXPECT_EQ(found.has_value(), !is_copied);
   }
 }
 
