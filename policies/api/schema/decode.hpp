@@ -15,7 +15,7 @@ namespace json = boost::json;
 /// Bounds of one request body. The defaults are those of kube-apiserver where it has them.
 struct decode_limits {
   std::size_t bytes_max = 3 * 1024 * 1024;
-  int depth_max = 100;
+  int depth_max = 128; ///< Equals the limit for stored objects, so that a client can send back what it has read.
   /// Members and items in all, after aliases of YAML are expanded.
   std::size_t values_max = 1'000'000;
 };
