@@ -41,8 +41,9 @@ std::optional<problem> problem_table::raise(const owner& actor, problem found, s
   ++known->value.count;
   known->last = now;
   if (known->listed || now - known->first < grace) return std::nullopt;
+  const bool is_duplicate = actor.id != 0 && is_ongoing(known->value);
   known->listed = true;
-  return known->value;
+  return is_duplicate ? std::nullopt : std::optional<problem>(known->value);
 }
 
 std::optional<problem> problem_table::record(const owner& actor, problem found, queueing::instant now) {
@@ -61,7 +62,14 @@ std::vector<problem> problem_table::clear(std::uint64_t actor, std::optional<std
       return matches;
     });
   }
+  std::erase_if(cleared, [this](const problem& each) { return is_ongoing(each); });
   return cleared;
+}
+
+bool problem_table::is_ongoing(const problem& found) const {
+  return std::ranges::any_of(by_reason_.at(found.reason), [&](const entry& each) {
+    return each.listed && each.value.ongoing && each.value.subject == found.subject;
+  });
 }
 
 bool problem_table::has_raised(std::uint64_t actor) const {

@@ -25,7 +25,7 @@ public:
   /// These return the entry if it is new in the list.
   std::optional<problem> raise(const owner& actor, problem found, std::chrono::seconds grace, queueing::instant now);
   std::optional<problem> record(const owner& actor, problem found, queueing::instant now);
-  /// Removes the actor's problems, and returns those that were listed. An unset filter matches everything.
+  /// Removes the actor's problems, and returns those that leave the list. An unset filter matches everything.
   std::vector<problem> clear(std::uint64_t actor, std::optional<std::string_view> reason = {},
                              std::optional<std::string_view> subject = {});
 
@@ -42,6 +42,7 @@ private:
     bool listed = false;
   };
   static bool is_expired(const entry& each, queueing::instant now);
+  [[nodiscard]] bool is_ongoing(const problem& found) const;
 
   std::map<std::string, std::vector<entry>, std::less<>> by_reason_;
 };

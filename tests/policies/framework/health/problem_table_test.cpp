@@ -16,15 +16,15 @@ struct problem_table_test : testing::Test {
 TEST_F(problem_table_test, a_problem_is_listed_once_until_all_its_actors_have_cleared_it) {
   EXPECT_TRUE(table.raise(first, full, {}, start));
   EXPECT_FALSE(table.raise(first, full, {}, start + 1s));
-  table.raise(second, full, {}, start + 2s);
+  EXPECT_FALSE(table.raise(second, full, {}, start + 2s));
   const auto listed = table.list(start + 48h);
   ASSERT_EQ(listed.size(), 1U);
   EXPECT_EQ(listed[0].count, 3U);
   EXPECT_EQ(listed[0].age, 48h);
   EXPECT_TRUE(table.clear(first.id, "DiskFull", "/other").empty());
-  EXPECT_EQ(table.clear(first.id, "DiskFull", "/data").size(), 1U);
+  EXPECT_TRUE(table.clear(first.id, "DiskFull", "/data").empty());
   EXPECT_EQ(table.list(start).size(), 1U);
-  table.clear(second.id);
+  EXPECT_EQ(table.clear(second.id).size(), 1U);
   EXPECT_TRUE(table.list(start).empty());
 }
 

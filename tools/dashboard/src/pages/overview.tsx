@@ -60,15 +60,15 @@ function Count({ of: { type, kind, table, unwell } }: { of: Watched }) {
   if (!kind || table.state.value === "refused") return null;
   const all = table.items.value.length;
   const well = all - unwell.length;
-  const loading = table.state.value === "loading";
+  const live = table.state.value === "live";
   return (
     <Card
       title={plural(kind)}
       to={link(["list", type])}
-      figure={loading ? "…" : String(all)}
-      text={loading ? t("loading") : t("ready", well, all)}
-      share={all && well / all}
-      tone={!all ? "" : unwell.length ? "busy" : "good"}
+      figure={live ? String(all) : "…"}
+      text={live ? t("ready", well, all) : t(table.state.value === "loading" ? "loading" : "unknownHealth")}
+      share={live ? all && well / all : 0}
+      tone={!live || !all ? "" : unwell.length ? "busy" : "good"}
     />
   );
 }
