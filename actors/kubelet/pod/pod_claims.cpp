@@ -27,7 +27,8 @@ constexpr std::chrono::minutes attach_limit_grace{2};
 
 bool pod_claims::all_published() const {
   if (!context_.config().directories) return true;
-  return std::ranges::all_of(context_.view().spec().volumes(), [&](corev1::volume volume) {
+  const auto pod = context_.pod_with_used_volumes();
+  return std::ranges::all_of(corev1::pod(*pod).spec().volumes(), [&](corev1::volume volume) {
     return !node::needs_plugin(*context_.pod, volume) || published_.contains(volume.name());
   });
 }
@@ -54,7 +55,7 @@ volume_plugin_actor pod_claims::plugin_of(const volume_use& use) const {
 task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
   // This repeats if another container has called `recheck_remote_volumes` in the meantime.
   while (!all_published()) {
-    auto volumes = node::claimed_volumes(*context_.pod, source_of(found));
+    auto volumes = node::claimed_volumes(*context_.pod_with_used_volumes(), source_of(found));
     if (!volumes) throw volume_error(volumes.error());
     std::vector<shared<volume_use>> missing;
     for (auto& volume : *volumes)
@@ -117,7 +118,7 @@ task<> pod_claims::run_adoption(shared<found_objects> found) {
 
 void pod_claims::expand(const shared<found_objects>& found) {
   if (!uses_drivers()) return;
-  auto volumes = node::claimed_volumes(*context_.pod, source_of(found));
+  auto volumes = node::claimed_volumes(*context_.pod_with_used_volumes(), source_of(found));
   if (!volumes) return;
   for (auto& volume : *volumes)
     if (published_.contains(volume.name)) expand_if_due(std::move(volume));

@@ -5,6 +5,7 @@
 #include "actors/framework/events/recorder.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -52,6 +53,8 @@ bool pod_context::any_container_busy() const {
 }
 
 std::string pod_context::directory() const { return node::pod_directory(config().pods_dir, *pod); }
+
+api::object_ptr pod_context::pod_with_used_volumes() const { return node::without_unused_volumes(pod.pointer()); }
 
 apiserver::user pod_context::node_user() const { return apiserver::node(config().facts.name); }
 

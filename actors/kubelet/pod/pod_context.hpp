@@ -26,6 +26,7 @@ public:
   [[nodiscard]] bool any_container_busy() const;
   [[nodiscard]] policies::node::pod_facts facts() const { return {record.ips, record.host_ips, ctx->allocatable}; }
   [[nodiscard]] std::string directory() const;
+  [[nodiscard]] api::object_ptr pod_with_used_volumes() const;
   /// Names the pod in a health problem.
   [[nodiscard]] std::string subject() const { return "pods/" + pod->key().text(); }
 

@@ -23,6 +23,9 @@ using policies::node::volume_kind;
 
 namespace {
 
+/// With fsGroup, the kubelet adds these permissions to the files of a read-only volume.
+constexpr std::uint32_t group_readable = 0440;
+
 [[noreturn]] void fail(std::string_view what, std::string_view path) {
   throw std::runtime_error(fmt::format("{} {}: {}", what, path, std::strerror(errno)));
 }
@@ -85,8 +88,7 @@ void write_new(const fs::path& path, const volume_file& file, std::int64_t group
   }
   if (::fchown(out.number(), static_cast<uid_t>(file.owner), static_cast<gid_t>(group)) != 0 && errno != EPERM)
     fail("chown", path.string());
-  // The group may read the file if its owner may.
-  ::fchmod(out.number(), group >= 0 ? file.mode | (file.mode & 0400) >> 3 : file.mode);
+  if (::fchmod(out.number(), group >= 0 ? file.mode | group_readable : file.mode) != 0) fail("chmod", path.string());
 }
 
 void make_host_path(const policies::node::volume_place& place) {
@@ -132,7 +134,7 @@ void write_content(const std::string& root_path, const volume_files& files, std:
   auto present = present_files(root);
   auto wanted = files;
   for (auto& [path, file] : wanted) { // Compare bytes and modes as they will be on disk.
-    if (group >= 0) file.mode |= (file.mode & 0400) >> 3;
+    if (group >= 0) file.mode |= group_readable;
     file.owner = -1;
   }
   auto plan = policies::node::plan_atomic_write(present.value_or(volume_files{}), wanted, !present, now);

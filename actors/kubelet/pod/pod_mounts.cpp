@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -82,6 +83,17 @@ bool is_mount_point(const std::string& path) {
          directory.st_dev != parent.st_dev;
 }
 
+void create_mount_point(const std::string& volume, const fs::path& path, const policies::oci::mount_point& inner) {
+  const auto target = volume / path;
+  if (fs::exists(target)) return;
+  const bool is_directory = inner.host_path.empty() || fs::is_directory(inner.host_path);
+  // An extra file among the volume's own would cause a rewrite, which would detach the mount.
+  if (!is_directory && fs::is_symlink(volume / *path.begin())) return;
+  if (const auto made = net::owned::make_directories(is_directory ? target : target.parent_path(), 0755); !made)
+    throw std::runtime_error(made.error());
+  if (!is_directory) write_file(target, "", 0644);
+}
+
 } // namespace
 
 void mount_tmpfs(const std::string& path, std::int64_t size_limit, const std::string& root) {
@@ -118,6 +130,9 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     const bool pinned = !pins.empty() && bind(target.number(), pins, name);
     out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
   }
+  for (const auto& nested : policies::node::nested_mounts(mounts))
+    if (mounts[nested.outer].sub_path.empty())
+      create_mount_point(out[nested.outer].host_path, nested.path, out[nested.inner]);
   return out;
 }
 

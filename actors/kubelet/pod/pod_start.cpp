@@ -83,8 +83,11 @@ private:
     const auto devices = co_await devices_of(context_, name_);
     if (!config_.disk) co_return;
     co_await services_.claims.publish(sources);
+    // An ephemeral container can be the first to use a volume.
+    const bool is_ephemeral = node::container_named(*context_.pod, name_).kind == node::container_kind::ephemeral;
+    if (is_ephemeral && !spec().volume_mounts().empty()) co_await services_.volumes.mount();
     const auto claims = services_.claims.published();
-    const auto places = checked(node::volume_places(*context_.pod, context_.directory(), claims));
+    const auto places = checked(node::volume_places(*context_.pod_with_used_volumes(), context_.directory(), claims));
     co_await resolve_environment(sources, places);
     inputs_.devices = checked(node::volume_devices(spec(), claims));
     co_await resolve_mounts(places);
@@ -280,6 +283,8 @@ task<> start_container(pod_context& context, const start_services& services, nod
     failure = attempt.failed(config_error, user_text(error.cause()));
   } catch (const volume_error& error) {
     failure = attempt.failed(config_error, error.what());
+  } catch (const sandbox_failure& error) {
+    failure = attempt.failed(config_error, error.message);
   } catch (const container_failure& thrown) {
     failure = thrown;
   }

@@ -82,7 +82,7 @@ task<> pod_volumes::update() {
   try {
     const auto found = co_await sources_.read();
     co_await publish_claims(found);
-    for (auto needs = node::tokens_needed(*context_.pod); !needs.empty(); needs.pop_back())
+    for (auto needs = node::tokens_needed(*context_.pod_with_used_volumes()); !needs.empty(); needs.pop_back())
       co_await fetch_token(needs.back());
     require_trust_bundles();
     const auto order = share(files_to_write(found));
@@ -156,7 +156,7 @@ bool pod_volumes::use_saved_token(const node::token_need& need) {
 
 pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const {
   const auto& pod = *context_.pod;
-  const auto places = node::volume_places(pod, context_.directory(), claims_.published());
+  const auto places = node::volume_places(*context_.pod_with_used_volumes(), context_.directory(), claims_.published());
   if (!places) throw volume_error(places.error());
   node::token_table tokens;
   for (const auto& [need, each] : tokens_)

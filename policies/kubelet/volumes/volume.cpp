@@ -1,6 +1,7 @@
 #include "policies/kubelet/volumes/volume.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -57,7 +58,7 @@ struct collector {
     if (size > bytes_left)
       return tl::unexpected(fmt::format("the files in the volumes of the pod exceed {} bytes", volume_content_max));
     bytes_left -= size;
-    out[std::string(path)] = {std::move(bytes), mode};
+    out[clean_path(path)] = {std::move(bytes), mode};
     return {};
   }
 
@@ -119,7 +120,7 @@ struct collector {
   void add_credential(std::string_view path, std::string bytes, std::uint32_t mode) {
     const auto user = common_user(pod);
     const bool is_private = user >= 0 || pod.spec().security_context().fs_group().value_or(-1) >= 0;
-    out[std::string(path)] = {std::move(bytes), is_private ? token_mode : mode, user};
+    out[clean_path(path)] = {std::move(bytes), is_private ? token_mode : mode, user};
   }
 
   or_text<void> projected(corev1::projected_volume_source from) {

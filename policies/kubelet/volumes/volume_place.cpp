@@ -110,6 +110,7 @@ or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, c
     if (!out_mount.mount.container_path.starts_with('/')) out_mount.mount.container_path.insert(0, "/");
     // Content that the kubelet writes is not for the containers to change.
     out_mount.mount.read_only = m.read_only() || place->read_only || place->kind == volume_kind::content;
+    out_mount.has_content = place->kind == volume_kind::content;
     auto spread = m.mount_propagation().value_or("");
     out_mount.mount.spread = spread == "Bidirectional"     ? oci::propagation::bidirectional
                              : spread == "HostToContainer" ? oci::propagation::host_to_container

@@ -55,6 +55,7 @@ using claimed_places = std::map<std::string, claimed_place, std::less<>>;
 struct planned_mount {
   oci::mount_point mount;
   std::string sub_path;
+  bool has_content = false; ///< The kubelet writes the volume's files.
 };
 /// The volume mounts of a container; `lookup` expands subPathExpr.
 [[nodiscard]] or_text<std::vector<planned_mount>>
