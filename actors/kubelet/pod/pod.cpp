@@ -251,6 +251,7 @@ caf::behavior pod_state::handlers() {
       [this](status_atom) {
         if (status_.on_settle_timer()) sync();
       },
+      [this](tick_atom) { volumes_.on_token_timer(); },
       [this](retry_atom) { volumes_.refresh(); },
       [this](stats_atom) { eviction_.measure_disk_usage(); },
       [this](write_atom) {

@@ -21,6 +21,8 @@ constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
 /// A PVC that was bound just before its pod may reach the node this much later than the pod.
 constexpr api::duration claims_grace = std::chrono::seconds(2);
 constexpr api::duration trust_bundles_grace = std::chrono::seconds(2);
+/// Timers use the monotonic clock, and tokens expire by the wall clock, which can jump.
+constexpr api::duration token_check_interval = std::chrono::seconds(30);
 constexpr api::duration saved_token_retry = std::chrono::seconds(10);
 
 volume_error set_up_failed(std::string_view volume, std::string_view reason) {
@@ -93,7 +95,7 @@ task<> pod_volumes::update() {
     throw back_off(error.what());
   }
   backoff_ = {};
-  schedule_token_refresh();
+  schedule_token_check();
 }
 
 task<> pod_volumes::publish_claims(shared<found_objects> found) {
@@ -120,7 +122,7 @@ void pod_volumes::require_trust_bundles() const {
 
 task<> pod_volumes::fetch_token(node::token_need need) {
   const auto requested = context_.now();
-  if (const auto have = tokens_.find(need); have != tokens_.end() && have->second.refresh_at > requested) co_return;
+  if (const auto have = tokens_.find(need); have != tokens_.end() && !have->second.is_due(requested)) co_return;
   const auto& pod = context_.pod;
   const auto account = node::service_account_of(*pod);
   const auto call =
@@ -140,6 +142,7 @@ task<> pod_volumes::fetch_token(node::token_need need) {
       status.expiration_timestamp().value_or(requested + std::chrono::seconds(need.expiration_seconds));
   auto& fresh = tokens_[need];
   fresh.value = status.token();
+  fresh.issued_at = requested;
   fresh.refresh_at = node::token_refresh_time(requested, expires);
   if (!context_.saves_checkpoints()) co_return;
   context_.checkpoint.tokens[need] = fresh.value;
@@ -150,7 +153,7 @@ task<> pod_volumes::fetch_token(node::token_need need) {
 bool pod_volumes::use_saved_token(const node::token_need& need) {
   const auto saved = context_.checkpoint.tokens.find(need);
   if (saved == context_.checkpoint.tokens.end()) return false;
-  tokens_[need] = {saved->second, context_.now() + saved_token_retry};
+  tokens_[need] = {saved->second, context_.now(), context_.now() + saved_token_retry};
   return true;
 }
 
@@ -186,13 +189,19 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const 
   return order;
 }
 
-void pod_volumes::schedule_token_refresh() const {
-  if (tokens_.empty()) return;
+void pod_volumes::on_token_timer() {
+  token_timer_set_ = false;
+  const auto is_due = [now = context_.now()](const auto& each) { return each.second.is_due(now); };
+  std::ranges::any_of(tokens_, is_due) ? refresh() : schedule_token_check();
+}
+
+void pod_volumes::schedule_token_check() {
+  if (tokens_.empty() || std::exchange(token_timer_set_, true)) return;
   auto next = api::time_point::max();
   for (const auto& each : tokens_)
     next = std::min(next, each.second.refresh_at);
-  const auto delay = std::max<api::duration>(next - context_.now(), std::chrono::seconds(1));
-  context_.set_timer(delay, retry_atom::value);
+  const auto delay = std::clamp<api::duration>(next - context_.now(), std::chrono::seconds(1), token_check_interval);
+  context_.set_timer(delay, tick_atom::value);
 }
 
 sandbox_failure pod_volumes::back_off(const std::string& message) {

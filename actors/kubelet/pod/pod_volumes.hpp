@@ -29,6 +29,7 @@ public:
   task<> mount();
   /// Rewrites the files in the background.
   void refresh();
+  void on_token_timer();
   /// Interrupts the first `mount`, so that a deleted pod does not wait for its volumes.
   void abort_mount() const {
     if (!mounted_) claims_.abort_publishing();
@@ -39,7 +40,9 @@ public:
 private:
   struct token {
     std::string value;
-    api::time_point refresh_at;
+    api::time_point issued_at, refresh_at;
+    /// A token from the future is not valid either.
+    [[nodiscard]] bool is_due(api::time_point now) const { return now < issued_at || now >= refresh_at; }
   };
 
   task<> run_refresh();
@@ -50,7 +53,7 @@ private:
   /// Returns false if the checkpoint has no such token.
   bool use_saved_token(const policies::node::token_need& need);
   [[nodiscard]] pod_order files_to_write(const shared<found_objects>& found) const;
-  void schedule_token_refresh() const;
+  void schedule_token_check();
   [[nodiscard]] sandbox_failure back_off(const std::string& message);
 
   pod_context& context_;
@@ -61,6 +64,7 @@ private:
   api::duration backoff_{};
   bool mounted_ = false;
   bool refreshing_ = false;
+  bool token_timer_set_ = false;
   bool refresh_again_ = false; ///< An object changed after the current update had read it.
 };
 

@@ -75,7 +75,9 @@ private:
     if (!starts.next && !starts.due)
       return tell(true, "InvalidSchedule", fmt::format("invalid schedule: {} : no date matches it", text));
     // Timers may be a little early.
-    if (starts.next) out_.look_again_after(*starts.next - now_ + milliseconds(100));
+    // Timers use the monotonic clock, so a long one would miss a jump of the wall clock.
+    constexpr api::duration wait_max = std::chrono::seconds(30);
+    if (starts.next) out_.look_again_after(std::min<api::duration>(*starts.next - now_ + milliseconds(100), wait_max));
     if (!starts.due) return;
     if (starts.many_missed)
       tell(true, "TooManyMissedTimes",

@@ -68,7 +68,7 @@ struct cron_job : testing::Test {
 
 TEST_F(cron_job, starts_jobs_when_their_time_has_come) {
   make("");
-  EXPECT_EQ(next().requeue_after, 10min + 100ms);
+  EXPECT_EQ(next().requeue_after, 30s) << "the wall clock may jump before the next start";
   pass(10min);
   EXPECT_EQ(jobs(), "10");
   auto job = w.table(started_jobs).find(w.keys(started_jobs).at(0));
