@@ -7,6 +7,8 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
+#include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
 #include <stdexcept>
@@ -20,23 +22,37 @@ namespace {
 
 constexpr health::problem_kind log_not_removed{"LogNotRemoved", "Check the node's disk, and remove the path."};
 
-caf::result<void> make_all(const pod_order& order) {
+bool is_host_path(const volume_order& volume) { return volume.place.kind == policies::node::volume_kind::host_path; }
+
+void make_volumes(const pod_order& order, bool host_paths) {
   for (auto& v : order.volumes) {
     try {
-      make_volume(v, order.group, order.now);
+      if (is_host_path(v) == host_paths) make_volume(v, order.group, order.now);
     } catch (const std::exception& e) {
-      return make_error(errc::runtime_failed,
-                        fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", v.place.name, e.what()));
+      throw std::runtime_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", v.place.name, e.what()));
     }
   }
-  return caf::unit;
 }
 
-shared<resolved_mounts> make_container(const container_order& order) {
-  if (!order.hosts_file.empty()) write_file(order.hosts_file, order.hosts_text, 0644);
-  if (!order.termination_file.empty()) write_file(order.termination_file, "", 0666);
-  return share(
-      resolve_mounts(order.mounts, order.termination_file.empty() ? "" : order.termination_file + ".subpaths"));
+/// The pod's own files are written in the actor, so that they cannot reappear after the pod's removal.
+caf::result<void> make_all(const volume_workers& workers, const shared<pod_order>& order) {
+  auto own = respond_with([&] { make_volumes(*order, false); });
+  if (own.err || std::ranges::none_of(order->volumes, is_host_path)) return own;
+  return workers.run(order->directory, [order] { make_volumes(*order, true); }, 4);
+}
+
+caf::result<shared<resolved_mounts>> make_container(const volume_workers& workers,
+                                                    const shared<container_order>& order) {
+  const auto written = respond_with([&] {
+    if (!order->hosts_file.empty()) write_file(order->hosts_file, order->hosts_text, 0644);
+    if (!order->termination_file.empty()) write_file(order->termination_file, "", 0666);
+  });
+  if (written.err) return written.err;
+  const auto pins = order->termination_file.empty() ? "" : order->termination_file + ".subpaths";
+  const auto resolve = [order, pins] { return share(resolve_mounts(order->mounts, pins)); };
+  const bool has_sub_path = std::ranges::any_of(order->mounts, [](auto& each) { return !each.sub_path.empty(); });
+  if (!has_sub_path && policies::node::nested_mounts(order->mounts).empty()) return respond_with(resolve);
+  return workers.run(pins, resolve, 1);
 }
 
 std::vector<std::string> large_logs(const log_order& order) {
@@ -82,15 +98,13 @@ void remove_pod_directory(const net::owned::directory& pods, std::string_view ui
 
 } // namespace
 
-disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, const std::string& pods_dir,
-                               const std::string& logs_dir) {
-  // It keeps nothing, but who is told so knows that no file holds it up.
-  tell_state(self, [] { return api::json::object{}; });
+disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, const environment_ptr& env,
+                                const std::string& pods_dir, const std::string& logs_dir) {
+  const volume_workers workers(self, env);
+  tell_state(self, [workers] { return workers.describe(); });
   return {
-      [](write_atom, const shared<pod_order>& order) { return make_all(*order); },
-      [](start_atom, const shared<container_order>& order) {
-        return respond_with([&] { return make_container(*order); });
-      },
+      [=](write_atom, const shared<pod_order>& order) { return make_all(workers, order); },
+      [=](start_atom, const shared<container_order>& order) { return make_container(workers, order); },
       [=](remove_atom, const std::string& directory, const std::string& logs) {
         return respond_with([&] {
           if (!directory.empty())
@@ -112,11 +126,8 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
         return respond_with([&] { return share(read_env_files(*places)); });
       },
       [](stats_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
-      [](stats_atom, const std::vector<std::string>& paths) {
-        file_systems out;
-        for (auto& path : paths)
-          out.push_back(file_system_of(path));
-        return out;
+      [=](stats_atom, const std::string& path) {
+        return workers.run(path, [path] { return file_system_of(path); }, 1);
       },
       [](logs_atom, const std::string& root,
          const std::string& path) -> caf::result<std::uint32_t, std::string, std::string> {
@@ -132,6 +143,7 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
           return out;
         });
       },
+      workers.on_done(),
   };
 }
 

@@ -3,6 +3,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/kubelet/volumes/volume_workers.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
@@ -45,8 +46,6 @@ using resolved_mounts = std::vector<policies::oci::mount_point>;
 /// A file that variables come from, and the directory of its volume.
 using env_file_places = std::vector<std::pair<policies::node::env_file, std::string>>;
 
-using file_systems = std::vector<policies::metrics::file_system>;
-
 /// Does the file work of pods, blocking. Errors are `runtime_failed` with a text for the user.
 using disk_actor = caf::typed_actor<
   /// Makes volumes that are not there and brings content volumes up to date, atomically.
@@ -61,24 +60,26 @@ using disk_actor = caf::typed_actor<
   /// The text of the first limit that is exceeded, as `du` counts; empty: none.
   caf::replies_to<stats_atom, shared<disk_limits>>::with<std::string>,
   caf::replies_to<read_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
-  /// How full the file systems of these paths are; of those that are not there nothing is known.
-  caf::replies_to<stats_atom, std::vector<std::string>>::with<file_systems>,
+  /// The usage of a path's file system, or zeros. Fails while an earlier request for the path hangs.
+  caf::replies_to<stats_atom, std::string>::with<policies::metrics::file_system>,
   /// Status code, content type and body for a path below a directory of logs. See `read_node_log`.
   caf::replies_to<logs_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
   /// Names in a directory; none if it is not there.
   caf::replies_to<list_atom, std::string>::with<std::vector<std::string>>>;
 
+using disk_inside = disk_actor::extend<volume_work_done>;
+
 struct disk_state {
   static inline const char* name = "kubelet_disk";
 };
 /// Spawn it with `spawn_blocking`. It rejects requests to delete anything that is not below these two directories.
-disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, const std::string& pods_dir,
-                               const std::string& logs_dir);
+disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, const environment_ptr& env,
+                                const std::string& pods_dir, const std::string& logs_dir);
 
 } // namespace troupe::actors::kubelet
 
 // Only sent inside of a process: each kubelet has its disk actor beside it.
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::file_systems)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::policies::metrics::file_system)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::env_file_places>)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::policies::node::env_file_texts>)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::pod_order)

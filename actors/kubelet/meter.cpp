@@ -1,6 +1,7 @@
 #include "actors/kubelet/meter.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/node_pages.hpp"
@@ -18,6 +19,9 @@ namespace {
 /// Rates of what has not been seen for so long are forgotten.
 constexpr std::int64_t remembered_us = 120'000'000;
 constexpr std::string_view node_id = "/";
+constexpr std::chrono::seconds volume_stats_timeout{2};
+constexpr health::problem_kind volume_unresponsive{"VolumeUnresponsive", "Check the volume's server and driver.",
+                                                   std::chrono::seconds(10), true};
 
 /// Where the machine itself is not measured: the sum of its pods.
 void add_up(measures::machine_usage& m, const measures::usage& u) {
@@ -63,8 +67,7 @@ task<> meter_state::collect() {
       co_await add_volumes(*result);
     }
   } catch (const request_error& error) {
-    // If only the volumes are missing, the rest of the result is valid.
-    if (!result) spdlog::warn("kubelet: not_measured node={} why=\"{}\"", config.node, error.what());
+    spdlog::warn("kubelet: not_measured node={} why=\"{}\"", config.node, error.what());
   }
   finish(wanted, result);
 }
@@ -86,20 +89,24 @@ task<> meter_state::add_images(measures::node_stats& result) {
 
 task<> meter_state::add_volumes(measures::node_stats& result) {
   if (!config.claims || !config.disk) co_return;
-  std::vector<std::pair<measures::pod_stats*, const claim_places::place*>> found;
-  std::vector<std::string> paths;
-  const auto places = config.claims->all();
-  for (auto& pod : result.pods)
-    if (const auto of_pod = places.find(pod.uid); of_pod != places.end())
-      for (const auto& each : of_pod->second) {
-        found.emplace_back(&pod, &each.second);
-        paths.push_back(each.second.path);
+  auto places = config.claims->all();
+  std::set<std::string> failed;
+  for (auto& pod : result.pods) {
+    for (const auto& each : places[pod.uid]) {
+      const auto& place = each.second;
+      try {
+        const auto usage = co_await self->request(config.disk, volume_stats_timeout, stats_atom::value, place.path);
+        if (usage.capacity_bytes > 0) pod.volumes.push_back({place.volume, place.claim, usage});
+      } catch (const request_error& error) {
+        const auto subject = fmt::format("pods/{}/{}", pod.ns, pod.name);
+        const auto cause = fmt::format("cannot measure volume {}: {}", place.volume, error.what());
+        volume_unresponsive.set(*self, subject, cause);
+        failed.insert(subject);
       }
-  if (paths.empty()) co_return;
-  const auto all = co_await self->request(config.disk, config.runtime_timeout, stats_atom::value, paths);
-  for (std::size_t i = 0; i < found.size() && i < all.size(); ++i)
-    if (all[i].capacity_bytes > 0)
-      found[i].first->volumes.push_back({found[i].second->volume, found[i].second->claim, all[i]});
+    }
+  }
+  for (const auto& subject : std::exchange(unresponsive, failed))
+    if (!failed.contains(subject)) volume_unresponsive.set(*self, subject, "");
 }
 
 /// Questions that came meanwhile and want more are asked next.
@@ -258,7 +265,7 @@ meter_actor::behavior_type meter(meter_state::self_pointer self, environment_ptr
       [=](stats_atom) { return self->state.objects(); },
       [=](tick_atom) {
         self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.measure(detail::cpu, [](auto&) {});
+        self->state.measure(self->state.unresponsive.empty() ? detail::cpu : detail::all, [](auto&) {});
       },
   };
 }

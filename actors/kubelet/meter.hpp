@@ -10,6 +10,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,7 @@ struct meter_state {
   self_pointer self;
   environment_ptr env;
   meter_config config;
+  std::set<std::string> unresponsive; ///< The subjects of pods with a volume that could not be measured.
   policies::metrics::cpu_rates rates; ///< by the steady clock
   policies::metrics::wall_clock wall;
   std::vector<question> waiting;

@@ -236,12 +236,11 @@ child_spec real_node(const cluster_config& c, const node_parts& p) {
                     return caf::actor_cast<caf::actor>(helpers->prober = kubelet::spawn_socket_prober(system, *env));
                   }),
                   helper("disk", [=, env = p.env](caf::actor_system& system) {
-                    helpers->disk = spawn_blocking(system, *env, kubelet::disk, pods_dir_of(c), logs_dir_of(c));
+                    helpers->disk = spawn_blocking(system, *env, kubelet::disk, env, pods_dir_of(c), logs_dir_of(c));
                     return caf::actor_cast<caf::actor>(helpers->disk);
                   }),
                   helper("volumes", [=, env = p.env](caf::actor_system& system) {
-                    helpers->directories =
-                        spawn_blocking(system, *env, kubelet::directory_volumes, c.data_dir + "/volumes");
+                    helpers->directories = system.spawn(kubelet::directory_volumes, env, c.data_dir + "/volumes");
                     return caf::actor_cast<caf::actor>(helpers->directories);
                   }),
                   // Before the drivers of volumes, which find its drivers too and must do so again when it is new.

@@ -45,6 +45,21 @@ worker_pool::worker_pool(caf::local_actor* owner, const environment& env, std::u
   }
 }
 
+worker_pool::worker_pool(caf::local_actor* owner, environment_ptr env)
+    : spawn_([owner, env = std::move(env)] { return spawn_blocking(*owner, *env, worker, owner->address()); }) {}
+
+bool worker_pool::add_worker() {
+  if (!spawn_ || workers_.size() == on_demand_max) return false;
+  workers_.push_back(spawn_());
+  idle_.push_back(static_cast<std::uint32_t>(workers_.size() - 1));
+  return true;
+}
+
+std::size_t worker_pool::jobs_in(const std::string& lane) const {
+  const auto found = lanes_.find(lane);
+  return found == lanes_.end() ? 0 : found->second.jobs.size() + (found->second.busy ? 1 : 0);
+}
+
 void worker_pool::submit(const std::string& lane, job j) {
   auto& l = lanes_[lane];
   l.jobs.push_back(std::move(j));
@@ -53,7 +68,7 @@ void worker_pool::submit(const std::string& lane, job j) {
 }
 
 void worker_pool::pump() {
-  while (!idle_.empty() && !ready_.empty()) {
+  while (!ready_.empty() && (!idle_.empty() || add_worker())) {
     auto lane = std::move(ready_.front());
     ready_.pop_front();
     auto& l = lanes_[lane];

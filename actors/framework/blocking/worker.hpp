@@ -33,10 +33,16 @@ public:
   using job = std::function<std::function<std::function<void()>()>()>;
 
   worker_pool(caf::local_actor* owner, const environment& env, std::uint32_t size);
+  /// Starts workers only when they are needed. For work that can hang, so that it holds up only its own lane.
+  worker_pool(caf::local_actor* owner, environment_ptr env);
+  static constexpr std::size_t on_demand_max = 256;
+
   void submit(const std::string& lane, job j);
   void done(std::uint32_t worker, const std::string& lane, const continuation& then);
   /// Jobs that wait for a worker or for their lane.
   [[nodiscard]] std::size_t waiting() const;
+  /// The running and waiting jobs of one lane.
+  [[nodiscard]] std::size_t jobs_in(const std::string& lane) const;
   /// For the owner's state: which lanes are at work, and what waits in them.
   [[nodiscard]] api::json::object describe() const;
   /// Lets the workers end when they have done what they do.
@@ -48,6 +54,8 @@ private:
     bool busy = false;
   };
   void pump();
+  bool add_worker();
+  std::function<caf::actor()> spawn_; ///< Null if the size is fixed.
   std::vector<caf::actor> workers_;
   std::vector<std::uint32_t> idle_;
   std::map<std::string, line> lanes_;

@@ -21,8 +21,6 @@ namespace {
 constexpr health::problem_kind volume_record_unreadable{
     "VolumeRecordUnreadable", "Check whether the volume is still staged or attached on the node."};
 
-/// So many volumes are worked on at a time.
-constexpr std::uint32_t workers = 4;
 constexpr std::int64_t grpc_resource_exhausted = 8;
 constexpr std::chrono::milliseconds first_look{100}, longest_look{1000};
 
@@ -279,7 +277,7 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
-  s.pool = std::make_unique<runtime::worker_pool>(self, *s.env, workers);
+  s.pool = std::make_unique<runtime::worker_pool>(self, s.env);
   for (auto& name : held_here(s.config.home))
     s.in_use.insert(name);
   // The manifests of drivers mount these as hostPath volumes that must already exist. Pods with a user namespace

@@ -199,7 +199,7 @@ outcome<std::string> publish(const mount_order& o) {
     if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
     if (!volumes::is_block(*o.use->what.volume) && !group_by_driver(o) &&
         volumes::takes_group(o.rules, *o.use->what.volume))
-      kubelet::give_to_group(target, o.use->group, o.use->change);
+      kubelet::give_to_group(target, *o.use);
     return target;
   });
 }

@@ -17,7 +17,6 @@ namespace volumes = policies::volumes;
 
 namespace {
 
-constexpr std::uint32_t workers = 2;
 constexpr std::chrono::milliseconds first_pause{2}, longest_pause{100};
 
 } // namespace
@@ -153,7 +152,7 @@ void mounter_state::give_to_pod(const job_ptr& j) {
   pool->submit(j->at, [=, this] {
     return [=, this]() -> std::function<void()> {
       try {
-        kubelet::give_to_group(j->at, j->use->group, j->use->change);
+        kubelet::give_to_group(j->at, *j->use);
         return [=, this] { finish(j, j->at); };
       } catch (const std::exception& e) {
         return [=, this, why = std::string(e.what())] { fail(j, why); };
@@ -183,7 +182,7 @@ mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environme
   s.config = std::move(config);
   if (!s.config.mounted) s.config.mounted = [] { return kubelet::text_of_file("/proc/self/mountinfo"); };
   s.programs = std::make_unique<tools>(s.config.path, [self] { return self->clock().now(); });
-  s.pool = std::make_unique<runtime::worker_pool>(self, *s.env, workers);
+  s.pool = std::make_unique<runtime::worker_pool>(self, s.env);
   dependencies(self, std::move(dir)).bind("apiserver", s.api);
   tell_state(self, [self] {
     auto& state = self->state;

@@ -110,23 +110,28 @@ void use_directory(const std::string& path, const volume_use& use) {
   std::error_code ignored;
   if (!fs::exists(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" does not exist", path));
   if (!fs::is_directory(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" is not a directory", path));
-  give_to_group(path, use.group, use.change);
+  give_to_group(path, use);
 }
 
-directory_volumes_actor::behavior_type
-directory_volumes(stateful<directory_volumes_state, directory_volumes_actor::base>* self, std::string home) {
+directory_volumes_inside::behavior_type
+directory_volumes(stateful<directory_volumes_state, directory_volumes_inside::base>* self, const environment_ptr& env,
+                  std::string home) {
+  const volume_workers workers(self, env);
   tell_state(self, [home] { return api::json::object{{"directory", home}}; });
   return {
       [](prepare_atom, const shared<volume_use>&) {},
-      [home](publish_atom, const shared<volume_use>& use) { return respond_with([&] { return publish(home, *use); }); },
+      [=](publish_atom, const shared<volume_use>& use) {
+        return workers.run(std::string(use->what.volume->name()), [=] { return publish(home, *use); });
+      },
       [](unpublish_atom, const std::string&) {},
       [](grow_atom, const shared<volume_use>&) {}, // Its provisioner has done it.
-      [home](make_atom, const std::string& volume, std::int64_t bytes) {
-        return respond_with([&] { create_directory_volume(home, volume, bytes); });
+      [=](make_atom, const std::string& volume, std::int64_t bytes) {
+        return workers.run(volume, [=] { create_directory_volume(home, volume, bytes); });
       },
-      [home](remove_atom, const std::string& volume) {
-        return respond_with([&] { delete_directory_volume(home, volume); });
+      [=](remove_atom, const std::string& volume) {
+        return workers.run(volume, [=] { delete_directory_volume(home, volume); });
       },
+      workers.on_done(),
   };
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/volumes/volume_plugin.hpp"
+#include "actors/kubelet/volumes/volume_workers.hpp"
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::actors::kubelet {
@@ -23,8 +24,10 @@ void delete_directory_volume(const std::string& home, const std::string& volume)
 /// Gives the pod's group its part of a directory that is there; throws why it cannot be used.
 void use_directory(const std::string& path, const volume_use& use);
 
-/// `spawn_blocking(system, *env, directory_volumes, "<data dir>/volumes")`.
-directory_volumes_actor::behavior_type
-directory_volumes(stateful<directory_volumes_state, directory_volumes_actor::base>* self, std::string home);
+using directory_volumes_inside = directory_volumes_actor::extend<volume_work_done>;
+/// `system.spawn(directory_volumes, env, "<data dir>/volumes")`.
+directory_volumes_inside::behavior_type
+directory_volumes(stateful<directory_volumes_state, directory_volumes_inside::base>* self, const environment_ptr& env,
+                  std::string home);
 
 } // namespace troupe::actors::kubelet

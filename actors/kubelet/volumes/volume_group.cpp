@@ -1,5 +1,8 @@
 #include "actors/kubelet/volumes/volume_group.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
+#include <filesystem>
+#include <spdlog/spdlog.h>
 #include <stdexcept>
 
 namespace troupe::actors::kubelet {
@@ -7,12 +10,11 @@ namespace troupe::actors::kubelet {
 namespace {
 
 /// The group gets read and write access, and new files in a directory inherit the group.
-void give(const net::owned::file& file, std::int64_t group) {
+net::owned::outcome give(const net::owned::file& file, std::int64_t group) {
   const auto mode = file.status().st_mode;
-  if (S_ISLNK(mode)) return;
-  auto done = file.set_owner(-1, group);
-  if (done) done = file.set_mode((mode | 0660U | (S_ISDIR(mode) ? 02110U : 0U)) & 07777U);
-  if (!done) throw std::runtime_error(done.error());
+  const auto owned = file.set_owner(-1, group);
+  const auto opened = file.set_mode((mode | 0660U | (S_ISDIR(mode) ? 02110U : 0U)) & 07777U);
+  return owned ? opened : owned;
 }
 
 } // namespace
@@ -27,12 +29,29 @@ void give_to_group(const std::string& root, std::int64_t group, policies::node::
   if (change == group_change::on_root_mismatch && top->status().st_gid == static_cast<gid_t>(group) &&
       (top->status().st_mode & needed) == needed)
     return;
+  std::size_t failures = 0;
+  std::string first_error;
+  const auto apply = [&](const net::owned::file& file) {
+    if (const auto done = give(file, group); !done && failures++ == 0) first_error = done.error();
+  };
   const auto walked = volume.walk([&](const net::owned::entry& e) {
-    give(e.self, group);
+    apply(e.self);
     return true;
   });
   if (!walked) throw std::runtime_error(walked.error());
-  give(*top, group); // The root changes last, because its state says that the rest is done.
+  apply(*top); // The root changes last, because its state says that the rest is done.
+  // A share such as NFS with root_squash rejects the change, and can still be usable.
+  if (failures > 0)
+    spdlog::warn("kubelet: fs_group_not_applied volume={} files={} error={:?}", root, failures, first_error);
+}
+
+void give_to_group(const std::string& root, const volume_use& use, std::chrono::seconds slow) {
+  if (use.change == policies::node::group_change::none) return;
+  const auto record = fmt::format("{}/fs-group/{}", use.directory, use.what.name);
+  if (std::filesystem::exists(record)) return;
+  const auto started = std::chrono::steady_clock::now();
+  give_to_group(root, use.group, use.change);
+  if (std::chrono::steady_clock::now() - started >= slow) write_file(record, "", 0600);
 }
 
 } // namespace troupe::actors::kubelet

@@ -85,7 +85,7 @@ TEST_F(meter_test, looks_how_full_the_volumes_of_claims_are) {
   auto claims = std::make_shared<claim_places>();
   claims->put("u", {"data", "shelf", "/"});
   claims->put("u", {"lost", "gone", "/no/such/place"});
-  auto files = own(sys.spawn(disk, std::string(), std::string()));
+  auto files = own(sys.spawn(disk, host, std::string(), std::string()));
   subject = own(sys.spawn(meter, host, meter_config{.node = "n", .runtime = hollow, .disk = files, .claims = claims}));
   start_container();
   std::string text;

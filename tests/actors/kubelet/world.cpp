@@ -70,7 +70,7 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
             if (w->full.contains(directory.substr(directory.rfind('/') + 1))) return limit.exceeded;
         return std::string();
       },
-      [](stats_atom, const std::vector<std::string>& paths) { return file_systems(paths.size()); },
+      [](stats_atom, const std::string&) { return policies::metrics::file_system(); },
       [](logs_atom, const std::string&, const std::string&) -> caf::result<std::uint32_t, std::string, std::string> {
         return {std::uint32_t{404}, std::string(), std::string()};
       },
