@@ -86,6 +86,7 @@ void kubelet_state::pods_changed(const informer::update& all) {
   if (ctx->offline->uses_saved_pods.exchange(all.restored()) && adopted) adopted = counting = false;
   auto rest = take_mirrors(all);
   auto& u = rest ? *rest : all;
+  if (finished.forget_changed(u) && ctx->config.disk) has_orphan_files = true;
   const auto fresh = forward_changes(u);
   if (!adopted) {
     informer::apply(desired, u);
@@ -163,7 +164,6 @@ void kubelet_state::settle() {
 
 void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime::inventory>& existing) {
   const std::string uid(object->uid());
-  // A pod that ended and that left nothing on this node is history; it needs nobody.
   std::vector<runtime::sandbox_status> sandboxes;
   std::vector<runtime::container_status> runs;
   if (existing) {
@@ -176,7 +176,7 @@ void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime:
       if (std::any_of(sandboxes.begin(), sandboxes.end(), [&](auto& s) { return s.id == c.sandbox; }))
         runs.push_back(c);
   }
-  if (api::is_terminal(*object) && sandboxes.empty() && !object->deleting()) return;
+  if (api::is_terminal(*object) && sandboxes.empty() && !object->deleting()) return finished.add(object);
   auto& added = pods[uid] = {{}, object};
   if (!sandboxes.empty()) start_pod_actor(added, {}, {std::move(sandboxes), std::move(runs)});
 }

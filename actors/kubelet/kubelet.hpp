@@ -6,6 +6,7 @@
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/kubelet/context.hpp"
+#include "actors/kubelet/finished_pods.hpp"
 #include "actors/kubelet/pod_list.hpp"
 #include "policies/api/object_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -156,6 +157,7 @@ struct kubelet_state {
   caf::actor trust_bundles;               ///< Null until a pod mounts a ClusterTrustBundle
   apiserver::apiserver_actor api;         ///< null while there is no API server
   std::map<std::string, entry> pods;      ///< by uid
+  finished_pods finished;
   static_entries statics;                 ///< by name
   bool manifests_read = true;             ///< false: static pods may be to come
   bool manifests_complete = true;         ///< If false, a static pod may be missing from `statics`.

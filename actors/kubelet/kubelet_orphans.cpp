@@ -37,7 +37,8 @@ task<std::string> remove_orphan_directories(kubelet_state& k, bool logs) {
   if (root.empty()) co_return failure;
   const auto names = co_await k.self->request(config.disk, config.runtime_timeout, list_atom::value, root);
   for (const auto& name : names) {
-    if (!is_orphan(k, logs ? name.substr(name.rfind('_') + 1) : name)) continue;
+    const auto uid = logs ? name.substr(name.rfind('_') + 1) : name;
+    if (!is_orphan(k, uid) || (logs && k.finished.contains(uid))) continue;
     const auto path = fmt::format("{}/{}", root, name);
     try {
       if (logs) {

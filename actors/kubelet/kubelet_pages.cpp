@@ -3,8 +3,10 @@
 #include "actors/framework/metrics/process.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
+#include "actors/kubelet/pod/pod_session.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/framework/metrics/health_slis.hpp"
+#include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/volume_counts.hpp"
 #include <algorithm>
@@ -168,6 +170,11 @@ caf::result<caf::actor> kubelet_state::open(const shared<streams::request>& requ
     return object->ns() == request->ns && object->name() == request->pod && !p.second.gone &&
            (request->uid.empty() || request->uid == p.first || is_own(p.first)); // The API knows the mirror's uid.
   });
+  if (const auto ended = found == pods.end() ? finished.find(*request) : object_handle()) {
+    auto session = session_for(*request, *ended, policies::node::record_of(*ended), ctx->config.logs_dir);
+    if (!session) return session.error();
+    return self->delegate(ctx->config.runtime.sessions, open_atom::value, share(std::move(*session)), client);
+  }
   if (found == pods.end()) return make_error(errc::not_found, fmt::format("pod \"{}\" not found", request->pod));
   if (!found->second.actor)
     return make_error(errc::invalid_argument, fmt::format("pod \"{}\" is waiting to start", request->pod));

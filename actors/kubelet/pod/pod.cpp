@@ -2,11 +2,11 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/gradual_start.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/kubelet/pod/pod_session.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/kubelet/pod/restart_all.hpp"
-#include "policies/kubelet/pod/stream_target.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -177,35 +177,12 @@ void pod_state::on_runtime_event(const runtime::container_event& event) {
 }
 
 caf::result<caf::actor> pod_state::open(const shared<streams::request>& request, const caf::actor& client) {
-  auto refuse = [](const node::stream_refusal& why) {
-    using kind = node::stream_refusal::kind;
-    auto code = why.what == kind::bad_request ? errc::invalid_argument
-                : why.what == kind::not_found ? errc::not_found
-                                              : errc::runtime_failed;
-    return make_error(code, why.message);
-  };
-  auto ask = runtime::session_request{*request, context_.record.sandbox_id, {}, {}};
-  if (request->what == streams::kind::port_forward) {
-    if (!context_.record.sandbox_ready)
-      return make_error(
-          errc::invalid_argument,
-          fmt::format("unable to forward port because pod is not running. Current status={}",
-                      context_.view().status().phase().empty() ? "Pending" : context_.view().status().phase()));
-  } else {
-    auto chosen = node::choose_container(*context_.pod, request->container);
-    if (!chosen) return refuse(chosen.error());
-    bool logs = request->what == streams::kind::logs;
-    auto run = logs ? node::run_for_logs(*context_.pod, context_.record, *chosen, request->previous)
-                    : node::run_for_exec(*context_.pod, context_.record, *chosen);
-    if (!run) return refuse(run.error());
-    ask.what.container = *chosen;
-    ask.container = run->id;
-    if (logs) ask.log_files = {node::log_file(context_.config().logs_dir, *context_.pod, *chosen, run->attempt)};
-  }
+  auto session = session_for(*request, *context_.pod, context_.record, context_.config().logs_dir);
+  if (!session) return session.error();
   auto promise = context_.self->make_promise<caf::actor>();
   context_
       .request(context_.config().runtime.sessions, context_.config().call_timeout, open_atom::value,
-               share(std::move(ask)), client)
+               share(std::move(*session)), client)
       .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
             [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
   return promise;
