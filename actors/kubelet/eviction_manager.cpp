@@ -47,19 +47,47 @@ void eviction_manager_state::look() {
   if (!now_short.empty()) return start_task(relieve(evict_for(now_short.front())));
   if (capacity > 0 && used > capacity * static_cast<std::uint64_t>(config.images_high))
     start_task(relieve(collect_images(used - capacity * static_cast<std::uint64_t>(config.images_low))));
+  else if (!tracking)
+    start_task(track_images_in_background());
 }
 
-task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
+/// The age and the last use of an image must be known before the disk is full.
+task<> eviction_manager_state::track_images_in_background() {
+  tracking = true;
+  try {
+    const std::set<std::string> none;
+    co_await track_images(none);
+  } catch (const request_error& error) {
+    spdlog::debug("kubelet: images_not_listed why=\"{}\"", error.what()); // The node's status reports the runtime.
+  }
+  tracking = false;
+}
+
+task<> eviction_manager_state::track_images(std::set<std::string> pinned) {
   const auto all = co_await self->request(config.runtime.images, config.timeout, list_atom::value);
   const auto inventory = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
   std::set<std::string> used;
   for (const auto& c : inventory->containers)
     used.insert(c.image_id);
   std::vector<node::image_gc::image> present;
-  for (const auto& i : *all)
+  const auto is_pinned = [&](const std::string& image) { return pinned.contains(image); };
+  for (const auto& i : *all) {
     present.push_back({i.id, i.size_bytes});
+    if (i.pinned || is_pinned(i.id) || std::ranges::any_of(i.tags, is_pinned) ||
+        std::ranges::any_of(i.digests, is_pinned))
+      used.insert(i.id);
+  }
   images.see(present, used, env->now());
-  const auto unused = images.choose(bytes, env->now());
+}
+
+task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
+  const auto pinned = config.pinned_images ? config.pinned_images() : std::set<std::string>();
+  if (!pinned) {
+    pressure_not_relieved.record(*self, "", pinned.error());
+    co_return;
+  }
+  co_await track_images(*pinned);
+  const auto unused = images.choose(bytes, env->now(), cleared);
   for (const auto& i : unused) {
     try {
       co_await self->request(config.runtime.images, config.timeout, remove_atom::value, i.id);
@@ -145,6 +173,7 @@ eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::s
   s.env = std::move(env);
   s.kubelet = std::move(kubelet);
   s.config = std::move(config);
+  start_task(s.track_images_in_background());
   self->delayed_send(self, s.config.interval, tick_atom::value);
   tell_state(self, [self] {
     auto& now = self->state;

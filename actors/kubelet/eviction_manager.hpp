@@ -22,6 +22,8 @@ struct eviction_config {
   std::function<policies::metrics::machine_usage()> machine;
   std::vector<policies::node::eviction_threshold> thresholds;
   std::int64_t images_high = 85, images_low = 80; ///< percent of the disk: images go above the one, down to the other
+  /// The names of images that cannot be pulled again. May be null.
+  std::function<tl::expected<std::set<std::string>, std::string>()> pinned_images;
   runtime::handles runtime;
   disk_actor disk;
   std::string pods_dir;
@@ -37,6 +39,8 @@ struct eviction_manager_state {
   void look();
   /// Runs `steps`, during which the manager is busy.
   task<> relieve(task<> steps);
+  task<> track_images(std::set<std::string> pinned);
+  task<> track_images_in_background();
   task<> collect_images(std::uint64_t bytes);
   task<> evict_for(policies::node::shortage s);
   self_pointer self;
@@ -45,7 +49,7 @@ struct eviction_manager_state {
   eviction_config config;
   policies::node::node_pressure pressure;
   policies::node::image_gc images;
-  bool busy = false;
+  bool busy = false, tracking = false;
   bool cleared = false; ///< unused images were removed since the disk became short
   std::uint64_t images_removed = 0, pods_evicted = 0;
 };

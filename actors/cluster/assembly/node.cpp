@@ -8,6 +8,7 @@
 #include "actors/kubelet/csi/drivers.hpp"
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/kubelet/devices/devices.hpp"
+#include "actors/kubelet/images/imported_images.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
@@ -195,6 +196,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.eviction.machine = k.machine;
   k.eviction.thresholds =
       policies::node::parse_thresholds(c.eviction_hard).value_or(std::vector<policies::node::eviction_threshold>{});
+  k.eviction.pinned_images = [data = c.data_dir] { return kubelet::imported_images(data); };
   k.eviction.images_high = c.image_gc_high;
   k.eviction.images_low = std::min(c.image_gc_low, c.image_gc_high);
   k.shutdown = shutdown_of(c);

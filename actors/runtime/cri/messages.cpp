@@ -229,6 +229,7 @@ v1::ContainerConfig container_message(const runtime::container_config& c, const 
 runtime::image_info image_of(const v1::Image& image) {
   runtime::image_info out;
   out.id = image.id();
+  out.pinned = image.pinned();
   out.tags.assign(image.repo_tags().begin(), image.repo_tags().end());
   out.digests.assign(image.repo_digests().begin(), image.repo_digests().end());
   out.size_bytes = image.size();

@@ -107,6 +107,7 @@ struct image_info {
   std::int64_t user = -1;               ///< the image's numeric user; -1: none or a name
   std::string user_name;                ///< the image's user where it is a name
   std::int32_t opened_by = -1;          ///< of a pull: which of its secrets the registry wanted; -1: none
+  bool pinned = false;                  ///< The runtime needs the image, so it must not be collected.
 };
 
 struct credentials {

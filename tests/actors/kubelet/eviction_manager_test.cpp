@@ -54,6 +54,17 @@ TEST_F(eviction_manager_test, without_memory_the_greediest_pod_goes_and_no_more_
   EXPECT_EQ(phase("later"), "Running");
 }
 
+TEST_F(eviction_manager_test, a_disk_that_fills_at_once_loses_old_images_but_not_pinned_or_new_ones) {
+  config.eviction.pinned_images = [] { return std::set<std::string>{"imported"}; };
+  start();
+  rt.images = {"imported", "old"};
+  advance(3min);
+  rt.images.insert("new");
+  machine.disk.available_bytes = 50 * mebi;
+  advance(10s);
+  EXPECT_EQ(rt.images, (std::set<std::string>{"imported", "new"}));
+}
+
 TEST_F(eviction_manager_test, a_full_disk_costs_unused_images_before_pods) {
   rt.images = {"busybox", "unused"};
   start();
