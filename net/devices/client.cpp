@@ -49,7 +49,7 @@ using plugin_stub = v1beta1::DevicePlugin::Stub;
 struct client::stub {
   explicit stub(const std::string& socket) : calls(open(socket)) {}
   plugin_stub calls;
-  grpc::ClientContext watching;
+  grpc::ClientContext watching, reading_options;
 
   template <class Request, class Response>
   answer<Response> ask(grpc::Status (plugin_stub::*verb)(grpc::ClientContext*, const Request&, Response*),
@@ -66,7 +66,12 @@ client::client(const std::string& socket) : stub_(std::make_unique<stub>(socket)
 client::~client() = default;
 
 answer<v1beta1::DevicePluginOptions> client::options() {
-  return stub_->ask(&plugin_stub::GetDevicePluginOptions, v1beta1::Empty{});
+  auto& context = stub_->reading_options;
+  context.set_deadline(std::chrono::system_clock::now() + limit);
+  v1beta1::DevicePluginOptions out;
+  if (auto done = stub_->calls.GetDevicePluginOptions(&context, {}, &out); !done.ok())
+    return tl::unexpected(text_of(done));
+  return out;
 }
 answer<v1beta1::PreferredAllocationResponse> client::call(const v1beta1::PreferredAllocationRequest& r) {
   return stub_->ask(&plugin_stub::GetPreferredAllocation, r);
@@ -88,7 +93,10 @@ std::string client::watch(const std::function<void(const v1beta1::ListAndWatchRe
   return text_of(stream->Finish());
 }
 
-void client::stop() { stub_->watching.TryCancel(); }
+void client::stop() {
+  stub_->reading_options.TryCancel();
+  stub_->watching.TryCancel();
+}
 
 answer<dra::PrepareResponse> dra_client::prepare(const dra::Request& r) const {
   return ask_driver<dra::PrepareResponse>(*this, "NodePrepareResources", r);

@@ -21,6 +21,7 @@ public:
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
+  /// Call this at most once. `stop` cancels it.
   answer<v1beta1::DevicePluginOptions> options();
   answer<v1beta1::PreferredAllocationResponse> call(const v1beta1::PreferredAllocationRequest& r);
   answer<v1beta1::AllocateResponse> call(const v1beta1::AllocateRequest& r);

@@ -1,4 +1,5 @@
 #include "policies/runtime/cdi.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>
@@ -15,6 +16,19 @@ json::array& array_in(json::object& in, std::string_view name) {
   auto& value = in[name];
   if (!value.is_array()) value.emplace_array();
   return value.get_array();
+}
+
+template <class Key> void replace_or_add(json::array& list, json::value entry, Key key_of) {
+  const auto same = std::find_if(list.begin(), list.end(), [&](auto& each) { return key_of(each) == key_of(entry); });
+  if (same == list.end())
+    list.push_back(std::move(entry));
+  else
+    *same = std::move(entry);
+}
+
+std::string_view variable_name(const json::value& assignment) {
+  const auto whole = assignment.is_string() ? std::string_view(assignment.get_string()) : std::string_view();
+  return whole.substr(0, whole.find('='));
 }
 
 /// A description, and the device of it.
@@ -47,9 +61,13 @@ tl::expected<void, std::string> add_node(json::object& spec, const json::value& 
                      {"major", found->major},
                      {"minor", found->minor},
                      {"fileMode", api::int_at(node, {"fileMode"}, found->mode)}};
-  for (auto* owner : {"uid", "gid"})
-    if (auto* id = api::find(node, {owner})) entry[owner] = *id;
-  array_in(part, "devices").push_back(std::move(entry));
+  for (auto* owner : {"uid", "gid"}) {
+    if (auto* id = api::find(node, {owner}))
+      entry[owner] = *id;
+    else if (const auto user = api::int_at(spec, {"process", "user", owner}); user > 0)
+      entry[owner] = user;
+  }
+  replace_or_add(array_in(part, "devices"), std::move(entry), [](auto& e) { return api::string_at(e, {"path"}); });
   array_in(object_in(part, "resources"), "devices")
       .push_back(json::object{{"allow", true},
                               {"type", std::string(1, found->type)},
@@ -67,7 +85,7 @@ tl::expected<void, std::string> add_edits(json::object& spec, const json::value*
         act(entry);
   };
   auto process = [&]() -> json::object& { return object_in(spec, "process"); }; // Other members come meanwhile.
-  each("env", [&](auto& variable) { array_in(process(), "env").push_back(variable); });
+  each("env", [&](auto& variable) { replace_or_add(array_in(process(), "env"), variable, variable_name); });
   tl::expected<void, std::string> out;
   each("deviceNodes", [&](auto& node) {
     if (out) out = add_node(spec, node, find);
@@ -86,8 +104,9 @@ tl::expected<void, std::string> add_edits(json::object& spec, const json::value*
       if (auto* value = api::find(hook, {member})) entry[member] = *value;
     array_in(object_in(spec, "hooks"), api::string_at(hook, {"hookName"})).push_back(std::move(entry));
   });
-  each("additionalGids",
-       [&](auto& group) { array_in(object_in(process(), "user"), "additionalGids").push_back(group); });
+  each("additionalGids", [&](auto& group) {
+    if (group != 0) array_in(object_in(process(), "user"), "additionalGids").push_back(group);
+  });
   return out;
 }
 

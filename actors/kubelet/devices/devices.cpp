@@ -176,21 +176,35 @@ void manager_state::open(const arrival& a) {
   auto& p = plugins[a.resource];
   end(p);
   p = {.number = ++numbers, .options = a.options, .client = std::make_shared<net::devices::client>(a.socket)};
-  spdlog::info("devices: registered resource={}", a.resource);
+  spdlog::info("devices: registered resource={} plugin={}", a.resource, p.number);
   p.listener = std::thread([client = p.client, number = p.number, me = caf::actor_cast<caf::actor_addr>(self)] {
     auto send = [&](auto... content) {
       if (auto to = caf::actor_cast<caf::actor>(me)) actors::notify(to, std::move(content)...);
     };
     net::guarded("devices", [&] {
-      (void)client->watch([&](const auto& list) { send(changed_atom::value, number, share(list_of(list))); });
+      bool is_first = true;
+      const auto end = client->watch([&](const auto& response) {
+        auto list = list_of(response);
+        if (std::exchange(is_first, false)) {
+          if (auto options = client->options())
+            list.options = std::move(*options);
+          else
+            spdlog::warn("devices: options_unknown plugin={} error=\"{}\"", number, options.error());
+        }
+        send(changed_atom::value, number, share(std::move(list)));
+      });
+      spdlog::info("devices: watch_ended plugin={} status=\"{}\"", number, end);
     });
     net::guarded("devices", [&] { send(close_atom::value, number); });
   });
 }
 
 void manager_state::changed(std::uint64_t number, const device_list& list) {
-  for (auto& [resource, p] : plugins)
-    if (p.number == number) ledger.list(resource, list.healthy, list.broken);
+  for (auto& [resource, p] : plugins) {
+    if (p.number != number) continue;
+    p.options.MergeFrom(list.options);
+    ledger.list(resource, list.healthy, list.broken);
+  }
   save(); // So that the next process knows whose resources these are.
   tell();
 }

@@ -23,6 +23,7 @@ struct arrival {
 };
 struct device_list {
   policies::devices::id_set healthy, broken;
+  ::v1beta1::DevicePluginOptions options{}; ///< Only the first list has them.
 };
 
 /// Device plugins of the node. Blocks while a plugin answers.
