@@ -153,6 +153,7 @@ std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inven
     if (u.id.empty()) {
       p.cpu = rates.of(u.sandbox);
       p.whole = u.now;
+      p.cgroup = u.cgroup;
       p.interfaces = u.interfaces;
       if (u.has_listeners) p.listeners = u.listeners;
       continue;
@@ -171,7 +172,8 @@ std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inven
                             .cpu_period_us = limits.cpu_period_us,
                             .cpu_shares = limits.cpu_shares,
                             .now = u.now,
-                            .cpu = rates.of(c.id)});
+                            .cpu = rates.of(c.id),
+                            .cgroup = u.cgroup});
   }
   for (auto& [id, p] : pods) {
     std::ranges::sort(p.containers, {}, &measures::container_stats::name);

@@ -166,7 +166,7 @@ v1::PodSandboxConfig sandbox_message(const runtime::sandbox_config& c, const std
   if (!c.host_network) {
     // As runtimes do where they are told to: ports below 1024 and ping without a capability, in the pod's own network.
     (*linux_part.mutable_sysctls())["net.ipv4.ip_unprivileged_port_start"] = "0";
-    (*linux_part.mutable_sysctls())["net.ipv4.ping_group_range"] = "0 2147483647";
+    (*linux_part.mutable_sysctls())["net.ipv4.ping_group_range"] = c.first_user != 0 ? "0 65535" : "0 2147483647";
   }
   add_all(c.sysctls, *linux_part.mutable_sysctls());
   return out;

@@ -31,6 +31,7 @@ std::vector<container_usage> usage_of(const cgroups& groups, const environment& 
     auto at = env.now().time_since_epoch().count();
     out.push_back({id, sandbox, groups.read(group, what), {}});
     out.back().now.sampled_us = at;
+    out.back().cgroup = group;
   };
   std::map<std::string, std::uint32_t> members; ///< by sandbox: a process in its network
   for (auto& c : containers) {

@@ -88,6 +88,7 @@ struct container_usage {
   std::int64_t ran_us = 0; ///< since its start, by a clock that nobody sets; 0: nobody knows
   bool has_listeners = false; ///< Whether `listeners` was read
   std::vector<std::string> listeners = {};
+  std::string cgroup = {}; ///< Empty on a hollow node
 };
 
 /// A session on a container or sandbox. `what.container` and `what.pod` are for texts only.

@@ -96,6 +96,8 @@ const std::vector<family>& families() {
   return all;
 }
 
+template <class Stats> std::string_view id_label(const Stats& of) { return of.cgroup.empty() ? of.id : of.cgroup; }
+
 labels labels_of(std::string_view container, std::string_view id, std::string_view image, std::string_view name,
                  const pod_stats* p) {
   return {{"container", container},
@@ -135,7 +137,7 @@ void add_networks(exposition& out, const node_stats& n) {
       add(i, labels_of("", "/", "", "", nullptr));
     for (auto& p : n.pods)
       for (auto& i : p.interfaces)
-        add(i, labels_of("", p.id, "", "", &p));
+        add(i, labels_of("", id_label(p), "pause", p.id, &p)); // Dashboards select these series with image!="".
   }
 }
 
@@ -156,7 +158,7 @@ void add_devices(exposition& out, const node_stats& n) {
         for (auto& d : container.now.devices) {
           auto known = n.machine.devices.find(d.device);
           const auto name = known == n.machine.devices.end() ? std::string() : "/dev/" + known->second;
-          auto by = labels_of(container.name, container.id, container.image, container.id, &p);
+          auto by = labels_of(container.name, id_label(container), container.image, container.id, &p);
           by.emplace_back("device", name);
           out.add(by, whole(d.*c.value), container.now.sampled_us);
         }
@@ -170,7 +172,7 @@ void add_limits(exposition& out, const node_stats& n) {
     for (auto& p : n.pods)
       for (auto& c : p.containers)
         if (auto given = value(c); given > 0)
-          out.add(labels_of(c.name, c.id, c.image, c.id, &p), static_cast<double>(given));
+          out.add(labels_of(c.name, id_label(c), c.image, c.id, &p), static_cast<double>(given));
   };
   each("container_spec_cpu_period", "CPU period of the container.", [](auto& c) { return c.cpu_period_us; });
   each("container_spec_cpu_quota", "CPU quota of the container.", [](auto& c) { return c.cpu_quota_us; });
@@ -254,9 +256,9 @@ std::string cadvisor_page(const node_stats& n) {
     };
     add(n.machine.now, labels_of("", "/", "", "", nullptr));
     for (auto& p : n.pods) {
-      if (p.whole) add(*p.whole, labels_of("", p.id, "", "", &p));
+      if (p.whole) add(*p.whole, labels_of("", id_label(p), "", "", &p));
       for (auto& c : p.containers)
-        add(c.now, labels_of(c.name, c.id, c.image, c.id, &p));
+        add(c.now, labels_of(c.name, id_label(c), c.image, c.id, &p));
     }
   }
   add_networks(out, n);

@@ -15,6 +15,7 @@ struct container_stats {
   std::int64_t cpu_quota_us = 0, cpu_period_us = 0, cpu_shares = 0;
   usage now;
   std::optional<cpu_rates::rate> cpu; ///< none yet for one that has just started
+  std::string cgroup = {};
 };
 
 /// The volume of a claim: how full its file system is.
@@ -32,6 +33,7 @@ struct pod_stats {
   std::vector<interface_usage> interfaces; ///< none with the node's network
   std::optional<std::vector<std::string>> listeners = {};
   std::vector<volume_stats> volumes; ///< of claims, if they were asked for
+  std::string cgroup = {};
 };
 
 /// Everything that one node measured at one time.

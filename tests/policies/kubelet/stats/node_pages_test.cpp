@@ -26,7 +26,8 @@ TEST(cadvisor_page, tells_of_the_machine_pods_and_containers) {
   auto text = cadvisor_page(sample());
   EXPECT_THAT(text, HasSubstr("container_cpu_usage_seconds_total{container=\"nginx\",id=\"c1\",image=\"nginx:1\","
                               "name=\"c1\",namespace=\"shop\",pod=\"web\",cpu=\"total\"} 1.5 "));
-  EXPECT_THAT(text, HasSubstr("container_network_receive_bytes_total{container=\"\",id=\"s1\",image=\"\",name=\"\","
+  EXPECT_THAT(text, HasSubstr("container_network_receive_bytes_total{container=\"\",id=\"s1\",image=\"pause\","
+                              "name=\"s1\","
                               "namespace=\"shop\",pod=\"web\",interface=\"eth0\"} 77 "));
   EXPECT_THAT(text, HasSubstr("machine_cpu_cores 4\n"));
   EXPECT_THAT(text, Not(HasSubstr("container_spec_cpu_quota"))) << "it has no quota";
