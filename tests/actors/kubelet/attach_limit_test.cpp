@@ -27,7 +27,7 @@ struct attach_limit : world {
     actors.push_back(caf::actor_cast<caf::actor>(config.directories));
     actors.push_back(caf::actor_cast<caf::actor>(config.drivers));
     start();
-    create_pod(R"({"volumes":[{"name":"v","csi":{"driver":"d"}}]})");
+    create_pod_with_mounts(R"({"volumes":[{"name":"v","csi":{"driver":"d"}}]})");
   }
 };
 

@@ -17,7 +17,7 @@ struct directory_volumes_test : ::testing::Test {
   fs::path home = fs::temp_directory_path() / ("troupe-volumes-" + std::to_string(::getpid()));
   caf::actor_system_config config;
   caf::actor_system sys{config};
-  directory_volumes_actor plugin = sys.spawn(directory_volumes, (home / "volumes").string());
+  directory_volumes_actor plugin = sys.spawn(directory_volumes, environment::production(), (home / "volumes").string());
   ~directory_volumes_test() override {
     caf::anon_send_exit(plugin, caf::exit_reason::kill);
     fs::remove_all(home);

@@ -34,7 +34,7 @@ struct pod_files : ::testing::Test {
     caf::actor_system_config config;
     caf::actor_system system{config};
     caf::scoped_actor self{system};
-    const auto files = system.spawn(disk, pods_dir.string(), logs_dir.string());
+    const auto files = system.spawn(disk, environment::production(), pods_dir.string(), logs_dir.string());
     bool done = false;
     self->request(files, std::chrono::seconds(60), remove_atom::value, pod.string(), logs.string())
         .receive([&] { done = true; }, [](caf::error&) {});
@@ -103,6 +103,16 @@ TEST_F(pod_files, the_group_of_a_pod_gets_its_volume_and_nothing_behind_a_link) 
   EXPECT_EQ(mode(root / "v/d") & 02770, 02770u);
   EXPECT_EQ(mode(root / "outside/file"), 0400u);
   EXPECT_EQ(mode(root / "outside") & 02000, 0u);
+}
+
+TEST_F(pod_files, only_a_slow_change_of_the_group_is_not_repeated) {
+  volume_use use{.what = {.name = "v"}, .directory = root / "pod", .group = ::getegid()};
+  use.change = policies::node::group_change::always;
+  for (const auto& [slow, expected] : {std::pair{600, 0660U}, {0, 0660U}, {0, 0600U}}) {
+    write_file(root / "v/file", "", 0600);
+    give_to_group(root / "v", use, std::chrono::seconds(slow));
+    EXPECT_EQ(mode(root / "v/file"), expected);
+  }
 }
 
 TEST_F(pod_files, an_empty_dir_is_open_to_all_users) {

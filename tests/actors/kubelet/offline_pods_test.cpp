@@ -149,7 +149,8 @@ TEST_F(offline_pods_test, a_pod_starts_with_its_saved_token_runtime_class_and_im
   config.offline_autonomy = true;
   cluster.put("runtimeclasses", {{"metadata", {{"name", "strict"}}}, {"handler", "runsc"}});
   start();
-  create_pod(R"({"runtimeClassName":"strict","containers":[{"name":"app","image":"busybox","imagePullPolicy":"Always"}],
+  create_pod_with_mounts(
+      R"({"runtimeClassName":"strict","containers":[{"name":"app","image":"busybox","imagePullPolicy":"Always"}],
       "volumes":[{"name":"api","projected":{"sources":[{"serviceAccountToken":{"path":"token"}}]}}]})");
   disconnect();
   rt.pull_errors["busybox"] = "the registry is unreachable";

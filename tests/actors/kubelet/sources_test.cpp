@@ -50,7 +50,7 @@ TEST_F(pod_objects, a_change_while_the_volumes_are_first_written_is_not_lost) {
   cluster.at_token = [this] {
     cluster.put("configmaps", {{"metadata", {{"name", "cm"}, {"namespace", "default"}}}, {"data", {{"k", "1"}}}});
   };
-  create_pod(with_optional_volume);
+  create_pod_with_mounts(with_optional_volume);
   EXPECT_TRUE(volumes["v"].back().contains("k"));
 }
 
@@ -58,14 +58,14 @@ TEST_F(pod_objects, an_optional_object_that_the_informer_does_not_show_yet_is_th
   start();
   cluster.objects["configmaps/default/cm"] =
       api::object::parse(R"({"metadata":{"name":"cm","namespace":"default"},"data":{"k":"1"}})");
-  create_pod(with_optional_volume);
+  create_pod_with_mounts(with_optional_volume);
   EXPECT_TRUE(volumes["v"].front().contains("k"));
 }
 
 TEST_F(pod_objects, an_optional_volume_keeps_its_files_while_its_object_is_unreadable) {
   start();
   config_map("cm", "1");
-  create_pod(with_optional_volume);
+  create_pod_with_mounts(with_optional_volume);
   cluster.fail_next = 1000;
   cluster.remove("configmaps", {"default", "cm"});
   run();
@@ -90,7 +90,7 @@ TEST_F(pod_objects, an_environment_that_is_missing_is_a_config_error_until_it_ap
 
 TEST_F(pod_objects, a_token_is_fetched_for_the_pods_account_and_again_at_80_percent_of_its_life) {
   start();
-  create_pod(with_token);
+  create_pod_with_mounts(with_token);
   EXPECT_EQ(phase(), "Running");
   auto& asked =
       *std::find_if(cluster.calls.begin(), cluster.calls.end(), [](auto& c) { return c.subresource == "token"; });
@@ -104,6 +104,20 @@ TEST_F(pod_objects, a_token_is_fetched_for_the_pods_account_and_again_at_80_perc
   run();
   EXPECT_EQ(cluster.tokens, 2);
   EXPECT_EQ(volumes["t"].back().at("token").bytes, "token-2");
+}
+
+TEST_F(pod_objects, a_volume_is_set_up_only_once_a_container_uses_it) {
+  start();
+  create_pod(R"({"volumes":[{"name":"v","configMap":{"name":"cm"}}]})");
+  EXPECT_EQ(phase(), "Running");
+  config_map("cm", "1");
+  EXPECT_TRUE(volumes["v"].empty());
+  change_pod("web", [](api::json::object& body) {
+    api::set_at(body, {"spec", "ephemeralContainers"},
+                api::json::parse(R"([{"name":"debug","image":"busybox","volumeMounts":[{"name":"v","mountPath":"/v"}]}])"));
+  });
+  EXPECT_TRUE(rt.find("debug"));
+  EXPECT_EQ(volumes["v"].at(0).at("k").bytes, "1");
 }
 
 TEST_F(pod_objects, services_are_in_the_environment) {

@@ -163,6 +163,16 @@ void world::create_pod(std::string_view spec, std::string pod_name) {
   run();
 }
 
+void world::create_pod_with_mounts(std::string_view spec) {
+  auto fields = api::json::parse(spec).as_object();
+  api::json::array mounts;
+  for (const auto volume : corev1::pod_spec(fields).volumes())
+    mounts.push_back({{"name", volume.name()}, {"mountPath", volume.name()}});
+  fields.emplace("containers", api::json::parse(R"([{"name":"app","image":"busybox","imagePullPolicy":"IfNotPresent"}])"));
+  fields["containers"].at(0).as_object()["volumeMounts"] = mounts;
+  create_pod(api::json::serialize(fields));
+}
+
 void world::change_pod(const std::string& pod_name, const std::function<void(api::json::object&)>& change) {
   auto body = pod(pod_name)->body();
   change(body);

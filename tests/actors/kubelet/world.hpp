@@ -47,6 +47,8 @@ struct world : ::testing::Test {
   void advance(std::chrono::milliseconds d);
   /// Binds a pod with one container "app" of image busybox to the node; `spec` overrides members.
   void create_pod(std::string_view spec = "{}", std::string name = "web");
+  /// The same, but the first container also mounts every volume.
+  void create_pod_with_mounts(std::string_view spec);
   void change_pod(const std::string& name, const std::function<void(api::json::object&)>& change);
   void delete_pod(const std::string& name, std::int64_t grace = 30);
   [[nodiscard]] api::object_ptr pod(const std::string& name = "web") const;

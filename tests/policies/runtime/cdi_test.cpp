@@ -40,5 +40,17 @@ TEST(cdi, devices_that_are_not_there_are_named) {
   EXPECT_EQ(add_cdi(spec, {"example.com/gpu=bad"}, descriptions, find).error(), "no such device");
 }
 
+TEST(cdi, a_device_belongs_to_the_containers_user_and_replaces_earlier_entries) {
+  auto spec = json::parse(R"({"process":{"user":{"uid":7,"gid":8},"env":["GPU=none"]},
+      "linux":{"devices":[{"path":"/dev/gpu0"}]}})")
+                  .as_object();
+  ASSERT_TRUE(add_cdi(spec, {"example.com/gpu=0"}, descriptions, find));
+  EXPECT_EQ(json::serialize(spec["process"].at("env")), R"(["GPU=0","ALL=1"])");
+  const auto& devices = spec["linux"].at("devices").as_array();
+  ASSERT_EQ(devices.size(), 1U);
+  EXPECT_EQ(devices[0].at("uid"), 7);
+  EXPECT_EQ(devices[0].at("gid"), 8);
+}
+
 } // namespace
 } // namespace troupe::policies::oci
