@@ -18,6 +18,7 @@
 #include "actors/kubelet/volumes/claim_places.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/runtime/interface/interface.hpp"
+#include "policies/framework/health/problem.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
@@ -40,6 +41,7 @@ struct kubelet_config {
   std::string node_logs_dir;           ///< Served as /logs; empty: nothing is served.
   std::string seccomp_dir;             ///< profiles of the type Localhost: "<data dir>/seccomp"
   std::string node_hosts;              ///< text of the node's /etc/hosts, for pods with host network
+  std::vector<policies::health::problem> host_problems; ///< Only a restart can end these.
 
   runtime::handles runtime;
   std::string runtime_name = "troupe"; ///< stands before the ids of containers

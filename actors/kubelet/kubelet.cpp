@@ -36,6 +36,7 @@ kubelet_state::~kubelet_state() {
 void kubelet_state::begin(directory::directory_actor dir, node_context_ptr context) {
   ctx = std::move(context);
   host_directory = dir;
+  for (const auto& problem : ctx->config.host_problems) problems.raise(problem);
   auto me = caf::actor_cast<caf::actor>(self);
   const dependencies needs(self, dir);
   needs.bind("apiserver", api, [this] {

@@ -3,6 +3,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/runtime/interface/messages.hpp"
+#include "policies/runtime/qos.hpp"
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -79,6 +80,9 @@ public:
   /// Puts the limits in the records into effect. `before`: those that the pod has now.
   virtual outcome resize(const sandbox_record& s, const policies::oci::resources& before,
                          const std::vector<container_record>& containers) = 0;
+
+  /// Updates the cgroups of the QoS classes and their root, given the limits of all running pods.
+  virtual outcome update_qos(const policies::oci::limits_by_cgroup& pods) = 0;
 
   virtual result<container_record> make_container(const sandbox_record& s, container_record wanted) = 0;
   virtual result<container_record> start_container(const container_record& c) = 0;

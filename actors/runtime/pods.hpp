@@ -83,6 +83,7 @@ struct pods_state {
   void look_at_ports();
 
   // Steps of the verbs.
+  void update_qos();
   void signal(const std::string& id, int number);
   void kill_containers(const std::string& sandbox);
   void advance_stop(const std::string& sandbox);

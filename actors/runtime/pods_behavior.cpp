@@ -120,6 +120,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
     std::erase_if(all, [&](auto& a) { return a.address() == down.source; });
   });
   s.recover(found);
+  s.update_qos();
   s.machine->watch([handle = self->address()](std::string id) {
     if (auto to = caf::actor_cast<caf::actor>(handle))
       actors::notify(to, exited_atom::value, container_id{std::move(id)});

@@ -1,5 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/blocking/answer.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/pods.hpp"
 #include <algorithm>
 #include <csignal>
@@ -20,6 +21,7 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
         if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
         sandboxes[made->status.id].record = *made;
         answer.deliver(share(made->status));
+        update_qos();
         watch_ports();
         // What it tells of its end may have come before this.
         if (made->pause_pid != 0) sandbox_broke(made->status.id);
@@ -34,6 +36,23 @@ bool has_ports(const sandbox_record& s) {
   return s.status.ready && !s.pod_cidr.empty() && !s.status.config.ports.empty();
 }
 } // namespace
+
+void pods_state::update_qos() {
+  static constexpr health::problem_kind qos_not_applied{
+      "QoSNotApplied", "Check the node's cgroups. Its pods may use more memory than --system-reserved leaves them."};
+  const std::string lane = "qos";
+  if (pool->jobs_in(lane) > 1) return; // The waiting job will see this change too.
+  pool->submit(lane, [this, m = machine]() -> job_work {
+    policies::oci::limits_by_cgroup limits;
+    for (const auto& [id, entry] : sandboxes)
+      if (entry.record.status.ready) limits[entry.record.cgroup] = entry.record.status.config.limits;
+    return [m, limits = std::move(limits)]() -> then {
+      const auto done = m->update_qos(limits);
+      qos_not_applied.set(m->problems, {}, done ? "" : done.error());
+      return {};
+    };
+  });
+}
 
 void pods_state::watch_ports() {
   constexpr std::chrono::seconds pause{5};
@@ -117,6 +136,7 @@ void pods_state::advance_stop(const std::string& id) {
         auto entry = sandboxes.find(id);
         if (entry == sandboxes.end()) return;
         entry->second.stopped = done.has_value();
+        update_qos();
         for (auto& p : std::exchange(entry->second.stopping, {})) fulfil(p, done);
         m->report(done, "stop the sandbox", id);
         if (entry->second.removing) finish_remove(id);
@@ -197,6 +217,7 @@ caf::result<void> pods_state::resize(const shared<pod_limits>& wanted) {
         for (auto& c : those)
           if (auto at = containers.find(c.status.id); done && at != containers.end())
             at->second.record.status.config.limits = c.status.config.limits;
+        update_qos();
         fulfil(answer, done);
       };
     };

@@ -1,6 +1,7 @@
 #include "actors/cluster/assembly/node.hpp"
 #include "actors/cluster/assembly/cloud_parts.hpp"
 #include "actors/cluster/assembly/machine_shutdown.hpp"
+#include "actors/cluster/assembly/node_resources.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/cluster/assembly/traffic.hpp"
 #include "actors/framework/base/send.hpp"
@@ -8,7 +9,6 @@
 #include "actors/kubelet/csi/drivers.hpp"
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/kubelet/devices/devices.hpp"
-#include "actors/kubelet/images/imported_images.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
@@ -193,12 +193,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.node_hosts = kubelet::text_of_file("/etc/hosts");
   k.machine = [data = c.data_dir] { return kubelet::machine_usage(data); };
   k.stats_interval = seconds(15);
-  k.eviction.machine = k.machine;
-  k.eviction.thresholds =
-      policies::node::parse_thresholds(c.eviction_hard).value_or(std::vector<policies::node::eviction_threshold>{});
-  k.eviction.pinned_images = [data = c.data_dir] { return kubelet::imported_images(data); };
-  k.eviction.images_high = c.image_gc_high;
-  k.eviction.images_low = std::min(c.image_gc_low, c.image_gc_high);
+  protect_node(c, k);
   k.shutdown = shutdown_of(c);
   k.pulls.registries = {c.data_dir, c.credential_providers_file, c.credential_providers_dir};
   k.pulls.pulls_max = c.image_pulls_max;

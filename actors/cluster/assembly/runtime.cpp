@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/runtime.hpp"
+#include "actors/cluster/assembly/node_resources.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/wireguard/device_actor.hpp"
 #include "actors/runtime/cri/cri.hpp"
@@ -94,10 +95,12 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
   if (c.runtime == runtime_kind::cri) {
     auto config = cri_of(c, c.runtime_endpoint);
     config.node.mtu = mtu;
+    config.node.all_pods = limits_of_all_pods(c);
     return cri::spawn_cri(system, std::move(env), std::move(config));
   }
   auto config = embedded_of(c);
   config.mtu = mtu;
+  config.all_pods = limits_of_all_pods(c);
   return runtime::spawn_embedded(system, std::move(env), std::move(config));
 }
 

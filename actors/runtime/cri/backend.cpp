@@ -245,6 +245,13 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
   return net::owned::directory(where_.sandboxes()).remove(s.status.id);
 }
 
+runtime::backend::outcome cri_backend::update_qos(const oci::limits_by_cgroup& pods) {
+  outcome out;
+  for (const auto& [path, limits] : oci::qos_limits(pods, config_.node.all_pods))
+    if (auto done = apply_pod_cgroup(cgroups_, path, limits); !done) out = done;
+  return out;
+}
+
 void cri_backend::release_cgroup(const sandbox_record& s) {
   if (!runtime::is_last_in_cgroup(where_.sandboxes(), s)) return;
   for (const auto& left : remove_pod_cgroup(cgroups_, {config_.node.instance, s.cgroup}))

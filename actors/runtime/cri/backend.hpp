@@ -48,6 +48,7 @@ public:
   recovered recover() override;
   std::vector<runtime::condition> conditions() override;
   outcome keep_ports(const sandbox_record&) override { return {}; } // The runtime's.
+  outcome update_qos(const policies::oci::limits_by_cgroup& pods) override;
   outcome set_pod_cidr(const std::string& cidr) override;
   result<sandbox_record> make_sandbox(sandbox_record wanted) override;
   outcome stop_sandbox(const sandbox_record& s) override;

@@ -6,6 +6,8 @@
 #include "net/process/user_namespace.hpp"
 #include "policies/runtime/interface/control_group.hpp"
 #include "policies/runtime/slice.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <fcntl.h>
@@ -78,9 +80,10 @@ std::string cgroups::file(std::string_view controller, const std::string& path, 
   return fmt::format("{}/{}{}/{}", mount_, controller, path, name);
 }
 
-bool cgroups::limits_huge_pages() const {
-  if (version_ == oci::cgroup_version::v1) return files::exists(mount_ + "/hugetlb");
-  return files::read(mount_ + "/cgroup.controllers").value_or("").find("hugetlb") != std::string::npos;
+bool cgroups::has_controller(const std::string& name) const {
+  if (version_ == oci::cgroup_version::v1) return files::exists(mount_ + "/" + name);
+  const auto available = files::read(mount_ + "/cgroup.controllers").value_or("");
+  return std::ranges::count(text::split(text::trim(available), ' '), name) > 0;
 }
 
 oci::resources cgroups::supported(oci::resources limits) const {

@@ -36,7 +36,8 @@ public:
   [[nodiscard]] policies::oci::cgroup_version version() const noexcept { return version_; }
   /// False in a user namespace to which no cgroup is delegated. `open_top`, `make` and `enter` then do nothing.
   [[nodiscard]] bool usable() const noexcept { return usable_; }
-  [[nodiscard]] bool limits_huge_pages() const;
+  [[nodiscard]] bool has_controller(const std::string& name) const;
+  [[nodiscard]] bool limits_huge_pages() const { return has_controller("hugetlb"); }
   /// Without the limits that this machine does not know.
   [[nodiscard]] policies::oci::resources supported(policies::oci::resources limits) const;
   /// Whether the machine's groups are of version 2 and account for memory.

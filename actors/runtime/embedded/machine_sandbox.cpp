@@ -49,6 +49,13 @@ std::string machine::network_namespace(const std::string& sandbox) const { retur
 
 backend::outcome machine::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
+backend::outcome machine::update_qos(const oci::limits_by_cgroup& pods) {
+  outcome out;
+  for (const auto& [path, limits] : oci::qos_limits(pods, config_.all_pods))
+    if (auto done = cgroups_.make(path, limits); !done) out = done;
+  return out;
+}
+
 backend::outcome machine::attach(sandbox_record& s) {
   if (config_.external_network) {
     auto ips = external_.attach(s, network_namespace(s.status.id));

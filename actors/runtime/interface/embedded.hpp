@@ -24,6 +24,7 @@ struct embedded_config {
   std::string cni_conf_dir = "/etc/cni/net.d";
   std::string cni_bin_dir = net::cni::external_places; ///< As `cni_path`, for the external network
   policies::oci::custom_handlers handlers{};
+  policies::oci::resources all_pods{}; ///< The limits of the cgroup that contains all pods
 };
 
 /// Returns why the external network cannot attach pods, or an empty string. Blocks.

@@ -128,9 +128,10 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
                          {"architecture", f.arch}};
   if (f.swap_bytes > 0) corev1::node_system_info_editor(info).swap().set_capacity(f.swap_bytes);
   auto capacity = amounts(f, f.milli_cpu, f.memory_bytes, f.storage_bytes);
+  const auto memory = f.memory_bytes - f.reserved_memory_bytes - f.eviction_memory_bytes - in_pages;
+  const auto storage = f.storage_bytes - f.reserved_storage_bytes - f.eviction_storage_bytes;
   auto allocatable = amounts(f, std::max<std::int64_t>(0, f.milli_cpu - f.reserved_milli_cpu),
-                             std::max<std::int64_t>(0, f.memory_bytes - f.reserved_memory_bytes - in_pages),
-                             std::max<std::int64_t>(0, f.storage_bytes - f.reserved_storage_bytes));
+                             std::max<std::int64_t>(0, memory), std::max<std::int64_t>(0, storage));
   for (auto& [resource, amount] : f.devices) {
     capacity[resource] = std::to_string(amount.capacity);
     allocatable[resource] = std::to_string(amount.allocatable);

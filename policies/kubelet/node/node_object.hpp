@@ -24,6 +24,7 @@ struct node_facts {
   std::vector<std::string> addresses;                  ///< InternalIP, one a family
   std::int64_t milli_cpu = 0, memory_bytes = 0, storage_bytes = 0, pods_max = 110;
   std::int64_t reserved_milli_cpu = 0, reserved_memory_bytes = 0, reserved_storage_bytes = 0; ///< not for pods
+  std::int64_t eviction_memory_bytes = 0, eviction_storage_bytes = 0; ///< Hard thresholds are not allocatable either.
   std::map<std::int64_t, std::int64_t> huge_pages; ///< bytes in them by the size of one
   device_amounts devices;
   std::vector<oci::runtime_handler> handlers;

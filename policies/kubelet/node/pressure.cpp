@@ -36,8 +36,12 @@ supply supply_of(signal s, const metrics::machine_usage& m) {
   };
   auto rest = [&](std::uint64_t used, std::uint64_t all) { return of(all > used ? all - used : 0, all); };
   switch (s) {
-  case signal::memory:
-    return rest(m.now.working_set_bytes, m.memory_capacity);
+  case signal::memory: {
+    auto out = rest(m.now.working_set_bytes, m.memory_capacity);
+    if (m.pods_memory_limit > 0)
+      out.available = std::min(out.available, rest(m.pods_working_set, m.pods_memory_limit).available);
+    return out;
+  }
   case signal::disk:
     return of(m.disk.available_bytes, m.disk.capacity_bytes);
   case signal::inodes:

@@ -23,9 +23,10 @@ struct machine_usage {
   std::uint64_t memory_capacity = 0, swap_capacity = 0;
   std::int64_t boot_us = 0; ///< UTC
   std::uint64_t processes_max = 0;
-  std::vector<interface_usage> interfaces;                 ///< the one of the default route goes first
-  std::map<std::string, std::string, std::less<>> devices; ///< names of block devices by number: "254:0" is "vda"
-  file_system disk;                                        ///< where the node keeps its data
+  std::vector<interface_usage> interfaces;                   ///< the one of the default route goes first
+  std::map<std::string, std::string, std::less<>> devices;   ///< names of block devices by number: "254:0" is "vda"
+  file_system disk;                                          ///< where the node keeps its data
+  std::uint64_t pods_working_set = 0, pods_memory_limit = 0; ///< Of all pods together. Zero is no limit.
 };
 
 /// What the machine uses. `ticks`: clock ticks of the kernel a second, the unit of /proc/stat.

@@ -65,6 +65,16 @@ TEST_F(eviction_manager_test, a_disk_that_fills_at_once_loses_old_images_but_not
   EXPECT_EQ(rt.images, (std::set<std::string>{"imported", "new"}));
 }
 
+TEST_F(eviction_manager_test, pods_near_their_common_limit_cause_memory_pressure) {
+  machine.pods_memory_limit = 500 * mebi;
+  start();
+  advance(10s);
+  EXPECT_EQ(node_condition("MemoryPressure"), "False");
+  machine.pods_working_set = 499 * mebi;
+  advance(10s);
+  EXPECT_EQ(node_condition("MemoryPressure"), "True");
+}
+
 TEST_F(eviction_manager_test, a_full_disk_costs_unused_images_before_pods) {
   rt.images = {"busybox", "unused"};
   start();

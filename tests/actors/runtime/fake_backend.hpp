@@ -25,6 +25,7 @@ struct fake_backend final : backend {
   }
   recovered recover() override { return before; }
   std::vector<condition> conditions() override { return {}; }
+  outcome update_qos(const policies::oci::limits_by_cgroup&) override { return {}; }
   outcome set_pod_cidr(const std::string& cidr) override { return verb("cidr", cidr); }
   result<sandbox_record> make_sandbox(sandbox_record s) override {
     if (auto done = verb("make_sandbox", s.status.config.name); !done) return tl::unexpected(done.error());
