@@ -37,6 +37,7 @@ struct kubelet_config {
   std::function<policies::oci::dns_config()> host_dns; ///< `dns.host` as it is now; null: it stays
   policies::node::node_abilities abilities;
   std::string pods_dir;                ///< "<data dir>/pods"
+  std::string private_directory_notice; ///< Says why the node does not use /var/lib/kubelet. Empty if it does.
   std::string logs_dir;                ///< "<data dir>/logs/pods", as /var/log/pods; empty: no logs
   std::string node_logs_dir;           ///< Served as /logs; empty: nothing is served.
   std::string seccomp_dir;             ///< profiles of the type Localhost: "<data dir>/seccomp"

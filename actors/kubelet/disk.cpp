@@ -5,6 +5,7 @@
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/node_logs.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
@@ -91,9 +92,12 @@ std::string_view path_below(const std::string& root, std::string_view path) {
   return path.substr(root.size() + 1);
 }
 
-void remove_pod_directory(const net::owned::directory& pods, std::string_view uid) {
-  if (auto done = pods.unmount(uid).and_then([&] { return pods.remove(uid); }); !done)
-    throw std::runtime_error(done.error());
+void remove_pod_directory(const fs::path& pods_dir, std::string_view uid) {
+  const net::owned::directory pods(pods_dir);
+  const auto done = pods.unmount(uid)
+                        .and_then([&] { return standard_directory(pods_dir.parent_path()).unmount_pod(uid); })
+                        .and_then([&] { return pods.remove(uid); });
+  if (!done) throw std::runtime_error(done.error());
 }
 
 } // namespace
@@ -107,8 +111,7 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
       [=](start_atom, const shared<container_order>& order) { return make_container(workers, order); },
       [=](remove_atom, const std::string& directory, const std::string& logs) {
         return respond_with([&] {
-          if (!directory.empty())
-            remove_pod_directory(net::owned::directory(pods_dir), path_below(pods_dir, directory));
+          if (!directory.empty()) remove_pod_directory(pods_dir, path_below(pods_dir, directory));
           if (logs.empty()) return;
           // Leftover logs must not keep the pod from being deleted.
           if (const auto done = runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs)); !done)

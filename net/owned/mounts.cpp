@@ -44,6 +44,19 @@ std::vector<std::string> mount_points(const std::string& path) {
   return out;
 }
 
+bool is_on_shared_mount(const std::string& path) {
+  bool shared = false;
+  std::size_t longest = 0;
+  std::ifstream table("/proc/thread-self/mountinfo");
+  for (std::string line; std::getline(table, line);) {
+    const auto point = mount_point_in(line);
+    if (point.size() < longest || (point != "/" && point != path && !is_inside(path, point))) continue;
+    longest = point.size();
+    shared = line.find(" shared:") < line.find(" - ");
+  }
+  return shared;
+}
+
 outcome directory::detach(std::string_view path, bool has_submounts) const {
   const auto parent = parent_of(path);
   if (!parent.handle_) return parent.not_open();

@@ -8,4 +8,7 @@ namespace troupe::net::owned {
 /// once for each mount that is stacked on it.
 [[nodiscard]] std::vector<std::string> mount_points(const std::string& path);
 
+/// Whether the mount that contains a canonical path exchanges mount events with its bind mounts.
+[[nodiscard]] bool is_on_shared_mount(const std::string& path);
+
 } // namespace troupe::net::owned

@@ -59,6 +59,17 @@ node::node(const cluster_spec& spec, std::int64_t number) : spec_(spec), number_
   host_ = unwrap(chaos::live::first_process::boot(network, spec.node_name(number), directory));
   if (const auto bound = host_.run({.argv = {"mount", "--bind", directory + "/var-log", "/var/log"}}); !bound.ok())
     throw command_error("cannot mount the node's /var/log: " + error_of(bound));
+  // An ordinary user cannot create the mount point, but can cover /var/lib unless the cluster's files are there.
+  constexpr const char* own_kubelet_directory = R"(set -e
+if mkdir -p /var/lib/kubelet 2>/dev/null; then mount -t tmpfs -o mode=755 tmpfs /var/lib/kubelet
+else
+  case "$(readlink -f "$0") $1" in /var/lib/* | *" /var/lib/"*) ;;
+  *) mount -t tmpfs -o mode=755 tmpfs /var/lib ;; esac
+fi
+mount --make-rshared /)";
+  const std::string binary = std::filesystem::read_symlink("/proc/self/exe");
+  if (const auto done = host_.run({.argv = {"sh", "-c", own_kubelet_directory, directory, binary}}); !done.ok())
+    throw command_error("cannot mount the node's /var/lib/kubelet: " + error_of(done));
 }
 
 node::~node() {

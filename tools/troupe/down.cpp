@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/runtime.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "actors/proxy/ingress/driver.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/network_policy/kernel.hpp"
@@ -206,6 +207,7 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
   if (!touches_kernel(config)) return {};
   auto left = actors::ingress::purge(config.run_dir);
   for (auto& more : actors::cluster::purge_runtime(config, purge)) left.push_back(std::move(more));
+  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
   // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
   // pods. What drivers have mounted for the node lies below the other.
   for (std::string_view name : {"pods", "plugins"}) {

@@ -12,6 +12,7 @@
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "actors/kubelet/volumes/volume_plugins.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/network/routes.hpp"
@@ -29,6 +30,7 @@
 #include <caf/send.hpp>
 #include <cstdlib>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
 
@@ -175,6 +177,11 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.dns.domain = c.domain;
   k.host_dns = [] { return policies::node::parse_resolv_conf(kubelet::host_resolv_conf()); };
   k.pods_dir = pods_dir_of(c);
+  if (const auto claimed = kubelet::standard_directory(c.data_dir).claim(); !claimed) {
+    k.private_directory_notice = fmt::format("This node keeps its kubelet files in {}, not in {}: {}", c.data_dir,
+                                             kubelet::standard_directory_path, claimed.error());
+    spdlog::info("kubelet: {}", k.private_directory_notice);
+  }
   k.logs_dir = logs_dir_of(c);
   k.node_logs_dir = "/var/log";
   k.seccomp_dir = c.data_dir + "/seccomp";

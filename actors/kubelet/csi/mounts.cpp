@@ -1,6 +1,7 @@
 #include "actors/kubelet/csi/mounts.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
@@ -27,6 +28,10 @@ std::string stage_of(const std::string& place) { return place + "/globalmount"; 
 std::string holders_of(const std::string& place) { return place + "/pods"; }
 
 std::string target_of(const std::string& directory) { return directory + "/mount"; }
+
+std::string for_driver(const mount_order& o, const std::string& path) {
+  return kubelet::path_for_plugin(path, o.home, o.by->endpoint);
+}
 
 std::string handle_in(const mount_order& o) { return std::string(volumes::handle_of(*o.use->what.volume)); }
 
@@ -123,7 +128,8 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
         fmt::format("driver {} does not support version 1 of the Container Storage Interface", info->name()));
   driver out;
   out.about.name = info->name();
-  out.client = std::make_shared<net::csi::client>(info->endpoint());
+  out.endpoint = info->endpoint().empty() ? socket : info->endpoint();
+  out.client = std::make_shared<net::csi::client>(out.endpoint);
   auto node = out.client->call(v1::NodeGetInfoRequest{});
   if (!node) return tl::unexpected(std::move(node.error()));
   out.about.node_id = node->node_id();
@@ -170,7 +176,7 @@ outcome<void> stage(const mount_order& o) {
     fs::create_directories(stage_of(place));
     v1::NodeStageVolumeRequest r;
     r.set_volume_id(handle);
-    r.set_staging_target_path(stage_of(place));
+    r.set_staging_target_path(for_driver(o, stage_of(place)));
     describe(*r.mutable_volume_capability(), o);
     fill(*r.mutable_publish_context(), o.attached);
     fill(*r.mutable_secrets(), o.secrets);
@@ -186,9 +192,9 @@ outcome<std::string> publish(const mount_order& o) {
     auto target = target_of(directory_of(*o.use));
     v1::NodePublishVolumeRequest r;
     r.set_volume_id(handle);
-    r.set_target_path(target);
+    r.set_target_path(for_driver(o, target));
     if (o.by->stages && o.use->what.claim)
-      r.set_staging_target_path(stage_of(place_of(o.home, o.by->about.name, handle)));
+      r.set_staging_target_path(for_driver(o, stage_of(place_of(o.home, o.by->about.name, handle))));
     describe(*r.mutable_volume_capability(), o);
     r.set_readonly(o.use->what.read_only);
     fill(*r.mutable_publish_context(), o.attached);
@@ -209,9 +215,9 @@ outcome<void> grow(const mount_order& o) {
   auto handle = handle_in(o);
   v1::NodeExpandVolumeRequest r;
   r.set_volume_id(handle);
-  r.set_volume_path(target_of(directory_of(*o.use)));
+  r.set_volume_path(for_driver(o, target_of(directory_of(*o.use))));
   r.mutable_capacity_range()->set_required_bytes(volumes::capacity_of(*o.use->what.volume).value());
-  if (o.by->stages) r.set_staging_target_path(stage_of(place_of(o.home, o.by->about.name, handle)));
+  if (o.by->stages) r.set_staging_target_path(for_driver(o, stage_of(place_of(o.home, o.by->about.name, handle))));
   describe(*r.mutable_volume_capability(), o);
   fill(*r.mutable_secrets(), o.secrets);
   if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
@@ -237,7 +243,7 @@ outcome<bool> release(const std::string& home, const held_volume& volume, const 
   return guarded<bool>([&]() -> outcome<bool> {
     v1::NodeUnpublishVolumeRequest r;
     r.set_volume_id(volume.handle);
-    r.set_target_path(target_of(volume.directory));
+    r.set_target_path(kubelet::path_for_plugin(target_of(volume.directory), home, by.endpoint));
     if (auto done = by.client->call(r); !done) return tl::unexpected(std::move(done.error()));
     remove_empty(target_of(volume.directory));
     auto place = place_of(home, volume.driver, volume.handle);
@@ -249,7 +255,7 @@ outcome<bool> release(const std::string& home, const held_volume& volume, const 
     if (last && by.stages) {
       v1::NodeUnstageVolumeRequest u;
       u.set_volume_id(volume.handle);
-      u.set_staging_target_path(stage_of(place));
+      u.set_staging_target_path(kubelet::path_for_plugin(stage_of(place), home, by.endpoint));
       if (auto done = by.client->call(u); !done) return tl::unexpected(std::move(done.error()));
       remove_empty(stage_of(place));
     }

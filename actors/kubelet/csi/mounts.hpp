@@ -25,6 +25,7 @@ struct driver {
   bool expands = false;        ///< it grows file systems
   bool mounts_group = false;   ///< it sees to the fsGroup itself
   bool counts_writers = false; ///< it tells one pod from one node
+  std::string endpoint = {};
 };
 /// Why a volume waits whose driver has not.
 [[nodiscard]] std::string unregistered(std::string_view driver_name);

@@ -66,6 +66,7 @@ void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle ob
       state.stale = state.current.has_value();
   }
   admit(misfit);
+  volumes_.check_kubelet_directory();
   sources_.watch();
   if (volumes_.mounted()) volumes_.refresh();
   sync();

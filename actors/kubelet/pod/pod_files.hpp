@@ -33,6 +33,8 @@ void write_content(const std::string& root, const policies::node::volume_files& 
 /// A tmpfs of at most `size_limit` bytes (0: half of the memory) at an existing directory; nothing if one is there. The
 /// kernel does not swap it out, where it can be told so. `root` has the mount options for the root's mode and group.
 void mount_tmpfs(const std::string& path, std::int64_t size_limit, const std::string& root = "mode=0777");
+/// Creates the target. Does nothing if it already shows the source.
+void bind_directory(const std::string& source, const std::string& target);
 /// A file system of huge pages of that size ("2Mi") at an existing directory, likewise.
 void mount_huge_pages(const std::string& path, const std::string& page_size, std::int64_t size_limit);
 /// Bytes that the files below a directory take on the disk. Stops when it has found more than `enough`; does not cross

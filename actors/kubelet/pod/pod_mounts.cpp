@@ -105,6 +105,12 @@ void mount_tmpfs(const std::string& path, std::int64_t size_limit, const std::st
   throw std::runtime_error(fmt::format("mount of tmpfs at {}: {}", path, std::strerror(errno)));
 }
 
+void bind_directory(const std::string& source, const std::string& target) {
+  fs::create_directories(target);
+  if (fs::equivalent(source, target) || ::mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) == 0) return;
+  throw std::runtime_error(fmt::format("bind {}: {}", target, std::strerror(errno)));
+}
+
 void mount_huge_pages(const std::string& path, const std::string& page_size, std::int64_t size_limit) {
   if (is_mount_point(path)) return;
   auto options = "mode=0777,pagesize=" + page_size.substr(0, page_size.size() - 1); // The kernel says "2M".

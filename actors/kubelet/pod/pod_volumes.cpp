@@ -1,7 +1,9 @@
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/memory_volume.hpp"
@@ -36,6 +38,19 @@ volume_error token_failed(corev1::pod pod, std::string_view reason) {
 }
 
 } // namespace
+
+/// A plugin would otherwise wait in that directory without any error.
+void pod_volumes::check_kubelet_directory() const {
+  constexpr health::problem_kind unavailable{"KubeletDirectoryUnavailable", "Remove the cause, and restart the node.",
+                                             std::chrono::seconds(0), true};
+  const auto& notice = context_.config().private_directory_notice;
+  const auto needs_it = [](corev1::volume volume) {
+    return fmt::format("{}/", volume.host_path().path()).starts_with(fmt::format("{}/", standard_directory_path));
+  };
+  if (notice.empty() || std::ranges::none_of(context_.view().spec().volumes(), needs_it)) return;
+  context_.event(true, unavailable.reason, notice);
+  unavailable.set(*context_.self, context_.subject(), notice);
+}
 
 task<> pod_volumes::mount() {
   if (!mounted_) refresh_again_ = false;

@@ -25,6 +25,8 @@ public:
   void assume_mounted() { mounted_ = true; }
   void set_trust_bundles(const std::optional<api::object_table>& all) { trust_bundles_ = all; }
 
+  /// Warns if the pod mounts /var/lib/kubelet, and the node does not use that directory.
+  void check_kubelet_directory() const;
   /// Runs before each sandbox. Throws `sandbox_failure`.
   task<> mount();
   /// Rewrites the files in the background.

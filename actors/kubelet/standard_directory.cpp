@@ -1,0 +1,109 @@
+#include "actors/kubelet/standard_directory.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/owned/mounts.hpp"
+#include <array>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/mount.h>
+
+namespace troupe::actors::kubelet {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr std::array standard_entries{"pods", "plugins", "plugins_registry", "device-plugins"};
+
+/// Kubernetes' kubelet or kubeadm creates these, also on a node without pods.
+constexpr std::array other_kubelet_files{"config.yaml", "cpu_manager_state"};
+
+bool is_mounted_at(const fs::path& path) {
+  const auto whole = fs::weakly_canonical(path.parent_path()) / path.filename();
+  const auto points = net::owned::mount_points(whole);
+  return !points.empty() && points.front() == whole;
+}
+
+} // namespace
+
+bool standard_directory::owns(const std::string& name) const {
+  std::error_code missing;
+  return fs::equivalent(fs::path(path_) / name, fs::path(data_dir_) / name, missing);
+}
+
+net::owned::outcome standard_directory::check_unused(const std::string& name) const {
+  const auto target = fs::path(path_) / name;
+  // A node whose data directory was deleted has left its mount behind.
+  if (struct stat status{}; ::lstat(target.c_str(), &status) == 0 && status.st_nlink == 0)
+    if (auto done = net::owned::directory(path_).unmount(name); !done) return done;
+  if (fs::is_symlink(target) || !net::owned::mount_points(fs::weakly_canonical(target)).empty())
+    return tl::unexpected(target.string() + " is in use by another node or kubelet");
+  if (!fs::exists(target)) return {};
+  for (const auto& entry : fs::recursive_directory_iterator(target))
+    if (!entry.is_directory() && !entry.is_socket())
+      return tl::unexpected(fmt::format("{} belongs to another program; move it away", entry.path().string()));
+  return {};
+}
+
+net::owned::outcome standard_directory::bind(const std::string& name) const {
+  const auto source = fs::path(data_dir_) / name, target = fs::path(path_) / name;
+  for (const auto& path : {source, target})
+    if (auto made = net::owned::make_directories(path, name == "device-plugins" ? 0750 : 0755); !made) return made;
+  // Existing pods may have created these directories as hostPath volumes, and need them at their next restart.
+  for (const auto& entry : fs::recursive_directory_iterator(target))
+    if (entry.is_directory())
+      if (auto made = net::owned::make_directories(source / entry.path().lexically_relative(target), 0755); !made)
+        return made;
+  if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
+    return runtime::files::failure("mount " + target.string());
+  return {};
+}
+
+net::owned::outcome standard_directory::claim() const try {
+  std::vector<std::string> missing;
+  for (const auto* name : standard_entries)
+    if (!owns(name)) missing.emplace_back(name);
+  std::error_code absent;
+  if (missing.empty() || fs::equivalent(path_, data_dir_, absent)) return {};
+  if (!net::owned::is_on_shared_mount(fs::weakly_canonical(data_dir_ + "/pods")))
+    return tl::unexpected(data_dir_ + " is not on a shared mount; run 'mount --make-rshared /' before the node starts");
+  if (auto made = net::owned::make_directories(path_, 0755); !made) return made;
+  for (const auto* name : other_kubelet_files)
+    if (fs::exists(fs::path(path_) / name))
+      return tl::unexpected(fmt::format("{}/{} belongs to another kubelet", path_, name));
+  // Two nodes of one host can start at the same time.
+  const net::process::fd lock(::open((path_ + "/.troupe-lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock || ::flock(lock.number(), LOCK_EX) != 0) return runtime::files::failure("lock " + path_);
+  for (const auto& name : missing)
+    if (auto unused = check_unused(name); !unused) return unused;
+  for (const auto& name : missing)
+    if (auto bound = bind(name); !bound) return bound;
+  return {};
+} catch (const fs::filesystem_error& error) {
+  return tl::unexpected<std::string>(error.what());
+}
+
+net::owned::outcome standard_directory::release() const try {
+  std::error_code absent;
+  if (fs::equivalent(path_, data_dir_, absent)) return {};
+  for (const auto* name : standard_entries)
+    if (owns(name) && is_mounted_at(fs::path(path_) / name))
+      if (auto done = net::owned::directory(path_).unmount(name); !done) return done;
+  return {};
+} catch (const fs::filesystem_error& error) {
+  return tl::unexpected<std::string>(error.what());
+}
+
+net::owned::outcome standard_directory::unmount_pod(std::string_view uid) const {
+  return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : net::owned::outcome();
+}
+
+std::string path_for_plugin(const std::string& path, const std::string& data_dir, std::string_view endpoint) {
+  if (endpoint.starts_with("unix://")) endpoint.remove_prefix(std::string_view("unix://").size());
+  const std::string standard(standard_directory_path);
+  const bool is_standard = endpoint.starts_with(standard + "/") && !endpoint.starts_with(data_dir + "/");
+  return is_standard && path.starts_with(data_dir + "/") ? standard + path.substr(data_dir.size()) : path;
+}
+
+} // namespace troupe::actors::kubelet

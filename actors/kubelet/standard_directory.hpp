@@ -1,0 +1,38 @@
+#pragma once
+#include "net/owned/directory.hpp"
+#include <string>
+#include <string_view>
+
+namespace troupe::actors::kubelet {
+
+inline constexpr std::string_view standard_directory_path = "/var/lib/kubelet";
+
+/// Makes the kubelet's parts of the data directory appear where add-ons look for them. They are bind mounts, so both
+/// paths stay valid, and running pods and earlier releases are not affected. The mounts themselves show who owns the
+/// directory. All calls block.
+class standard_directory {
+public:
+  explicit standard_directory(std::string data_dir, std::string path = std::string(standard_directory_path))
+      : data_dir_(std::move(data_dir)), path_(std::move(path)) {}
+
+  /// The error says why the node cannot use the directory. Files of other programs are never hidden.
+  [[nodiscard]] net::owned::outcome claim() const;
+  /// Does nothing to a directory that the node does not own.
+  [[nodiscard]] net::owned::outcome release() const;
+  /// A mount with submounts is detached without propagation, so its copy here must be detached too.
+  [[nodiscard]] net::owned::outcome unmount_pod(std::string_view uid) const;
+
+private:
+  [[nodiscard]] bool owns(const std::string& name) const;
+  [[nodiscard]] net::owned::outcome check_unused(const std::string& name) const;
+  [[nodiscard]] net::owned::outcome bind(const std::string& name) const;
+
+  std::string data_dir_, path_;
+};
+
+/// Returns a path below the data directory in the form that a plugin knows. Its container mounts either the standard
+/// directory or the data directory, and the path of its socket tells which.
+[[nodiscard]] std::string path_for_plugin(const std::string& path, const std::string& data_dir,
+                                          std::string_view endpoint);
+
+} // namespace troupe::actors::kubelet
