@@ -164,6 +164,7 @@ tl::expected<running_server, std::string> start_server(const dns_config& config,
   service_config how{.address = *address, .port = 0, .own_address = false};
   how.node_address = policies::services::parse_address(config.node_ip).value_or(text::ip_address());
   how.cluster_port = policies::services::cluster_dns_port;
+  how.external_network = config.external_network;
   how.on_lookup_failure = [problems](const std::string& name) {
     problems.record(external_name_not_resolved.about(name, "the upstream DNS servers failed or did not respond"));
   };

@@ -34,6 +34,7 @@ struct dns_config {
   caf::timespan drain = std::chrono::seconds(6), linger = std::chrono::seconds(6);
   /// Removes `address` from the host, given the port of this server or 0. May be null.
   std::function<void(std::uint16_t)> release_address{};
+  bool external_network = false; ///< Pods may have addresses outside the cluster's CIDRs.
 };
 
 /// Takes each new index.

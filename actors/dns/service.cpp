@@ -1,4 +1,5 @@
 #include "actors/dns/service.hpp"
+#include "actors/dns/client_routes.hpp"
 #include "net/asio/address.hpp"
 #include "net/asio/guard.hpp"
 #include "net/netlink/address.hpp"
@@ -97,9 +98,11 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
                              .client_in_flight_max = 1000,
                              .client_connections_max = 128,
                              .free_bind = true};
-  shared.admits = [this](const text::ip_address& client) {
+  const auto routes = config.external_network ? std::make_shared<client_routes>(config.node_address) : nullptr;
+  shared.admits = [this, routes](const text::ip_address& client) {
     const auto clients = clients_.load();
-    return clients && clients->admits(client);
+    return clients && (clients->admits(client) ||
+                       (routes && clients->admits_by_route(client, routes->at(std::chrono::steady_clock::now()))));
   };
   auto remote = wire::server::listen(context_, shared, resolver);
   if (!remote) {

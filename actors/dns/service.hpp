@@ -39,6 +39,7 @@ struct service_config {
   text::ip_address node_address{}; ///< A second listener for other hosts, unless it is unspecified
   std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
   lookup_failure_handler on_lookup_failure{}; ///< May be null.
+  bool external_network = false; ///< Pods may have addresses outside the cluster's CIDRs.
 };
 
 /// The name servers of a resolv.conf's text, without `except`, which would be asked in a circle.

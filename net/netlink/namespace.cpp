@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <future>
 #include <linux/magic.h>
+#include <mutex>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -129,6 +130,18 @@ outcome make_namespaces(const namespace_request& request) {
     for (auto* path : {&request.net, &request.ipc, &request.uts, &request.user})
       if (!path->empty()) (void)unpin(*path);
   return out;
+}
+
+outcome pin_shared(const std::string& source, const std::string& path) {
+  static std::mutex mutex;
+  const std::scoped_lock lock(mutex);
+  const auto parent = path.substr(0, path.rfind('/'));
+  if (auto made = owned::make_directories(parent, 0755); !made) return made;
+  const auto share = [&] { return ::mount(nullptr, parent.c_str(), nullptr, MS_SHARED | MS_REC, nullptr) == 0; };
+  // Otherwise `ip netns add` would bind the directory later, and hide pins that could then never be removed.
+  if (!share() && (::mount(parent.c_str(), parent.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0 || !share()))
+    return failure("share " + parent);
+  return pin(source, path);
 }
 
 outcome unpin(const std::string& path) {

@@ -21,6 +21,9 @@ struct namespace_request {
 /// Makes the namespaces, with the loopback interface up, and pins each by a bind mount. On failure nothing is left.
 [[nodiscard]] tl::expected<void, std::string> make_namespaces(const namespace_request& request);
 
+/// Pins the namespace that `source` pins at a second path. As with `ip netns`, the directory becomes a shared mount.
+[[nodiscard]] tl::expected<void, std::string> pin_shared(const std::string& source, const std::string& path);
+
 /// Unmounts and removes a pinned file; fine if it is not there.
 [[nodiscard]] tl::expected<void, std::string> unpin(const std::string& path);
 

@@ -7,6 +7,12 @@
 
 namespace troupe::policies::services {
 
+struct client_route {
+  text::ip_range destination;
+  ip_address gateway;
+  bool is_uplink = false; ///< The device has the node's address or a default route.
+};
+
 /// The source addresses from which a host accepts DNS queries on its node address. Without this check, the server would
 /// be an open resolver for the LAN.
 struct dns_clients {
@@ -14,6 +20,9 @@ struct dns_clients {
   std::set<ip_address> hosts;
 
   [[nodiscard]] bool admits(const ip_address& address) const;
+  /// A network plugin can give pods addresses from its own pool, which the API does not know. Such an address is
+  /// private, and its most specific route leads to a host of the cluster or does not use an uplink.
+  [[nodiscard]] bool admits_by_route(const ip_address& address, const std::vector<client_route>& routes) const;
 };
 
 /// Admits the dual-stack lists of CIDRs, the members of the cluster, and the Nodes, which include those with another

@@ -75,6 +75,7 @@ child_spec dns_of(const cluster_config& c, const environment_ptr& env, const dir
   dns::dns_config config{.domain = c.domain, .address = c.dns_address};
   config.resolv_conf = [] { return kubelet::host_resolv_conf(); };
   config.node_ip = c.node_ip;
+  config.external_network = c.disables(component::network);
   config.client_cidrs = {c.cluster_cidr, c.service_cidr};
   config.host = {c.node_name, c.worker};
   config.placement = placement_in(c);

@@ -37,6 +37,9 @@ std::vector<cni::port> ports_of(const sandbox_config& config) {
   return out;
 }
 
+/// The daemons of CNI plugins mount this directory, and not the runtime's own.
+std::string netns_for_plugins(const std::string& sandbox) { return "/var/run/netns/cni-" + sandbox; }
+
 api::json::object previous_result(const sandbox_record& s) {
   boost::system::error_code ec;
   auto v = api::json::parse(s.network, ec);
@@ -58,7 +61,9 @@ backend::outcome machine::update_qos(const oci::limits_by_cgroup& pods) {
 
 backend::outcome machine::attach(sandbox_record& s) {
   if (config_.external_network) {
-    auto ips = external_.attach(s, network_namespace(s.status.id));
+    const auto netns = netns_for_plugins(s.status.id);
+    if (auto pinned = netlink::pin_shared(network_namespace(s.status.id), netns); !pinned) return pinned;
+    auto ips = external_.attach(s, netns);
     if (!ips) return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + ips.error());
     s.status.ips = std::move(*ips);
     return {};
@@ -260,7 +265,9 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
   if (!config.host_network) {
     auto path = network_namespace(s.status.id);
     cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
-    note(external_.detach(to.id, to.netns));
+    const auto netns = netns_for_plugins(to.id);
+    note(external_.detach(to.id, netlink::is_pinned(netns) ? netns : to.netns));
+    note(netlink::unpin(netns));
     if (!s.pod_cidr.empty())
       note(plugins_.remove(network_.description(s.pod_cidr), ports_of(config), to, previous_result(s)));
   }
