@@ -226,6 +226,7 @@ tl::expected<actors::join::renewal_config, std::string> renewal_of(const cluster
   if (!how) return tl::make_unexpected(how.error());
   actors::join::renewal_config out{.current = std::move(*how->own)};
   out.common_name = "troupe node";
+  out.addresses = kubelet_addresses(c);
   out.ask = [c](const std::string& signing_request) {
     auto request = request_of(c);
     request.signing_request = signing_request;

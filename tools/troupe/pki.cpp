@@ -1,4 +1,5 @@
 #include "tools/troupe/pki.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/trust_anchors.hpp"
@@ -135,6 +136,12 @@ certificates::certificate_request server_request(const cluster_config& config) {
           .server = true};
 }
 
+std::vector<std::string> kubelet_addresses(const cluster_config& config) {
+  const auto address = text::parse_strict_ip(config.node_ip);
+  if (!actors::cluster::runs_containers(config) || !address || address->loopback()) return {};
+  return {address->to_string()};
+}
+
 certificates::certificate_request admin_request() {
   return {.common_name = "kubernetes-admin", .organizations = {"system:masters"}, .client = true};
 }
@@ -159,7 +166,8 @@ tl::expected<pki, std::string> open_pki(const cluster_config& config) try {
   out.server = open_leaf(folder, "apiserver", out.authority, server_request(config), now);
   out.admin = open_leaf(folder, "admin", out.authority, admin_request(), now);
   out.node = open_leaf(folder, "node", out.authority,
-                       {node.common_name, node.organizations, node.dns_names, {}, true, true}, now);
+                       {node.common_name, node.organizations, node.dns_names, kubelet_addresses(config), true, true},
+                       now);
   return out;
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());

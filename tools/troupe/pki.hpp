@@ -51,6 +51,8 @@ struct front_proxy {
 /// What the certificate of this node's API server says: its names and addresses, also those inside of the cluster.
 [[nodiscard]] net::certificates::certificate_request server_request(const actors::cluster::cluster_config& config);
 [[nodiscard]] net::certificates::certificate_request admin_request();
+/// The IP addresses that the node's certificate needs, so that clients can verify the kubelet.
+[[nodiscard]] std::vector<std::string> kubelet_addresses(const actors::cluster::cluster_config& config);
 
 /// What every node of this cluster knows of it.
 [[nodiscard]] policies::joining::cluster_settings settings_of(const actors::cluster::cluster_config& config);

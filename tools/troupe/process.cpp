@@ -205,6 +205,7 @@ std::function<caf::actor(caf::event_based_actor*)> cluster_process::impl::regist
   c.service_account_key_pem = keys.files.service_account_key;
   c.key_version = keys.version;
   c.settings = settings_of(config);
+  c.api_addresses = server_request(config).ip_addresses;
   c.program = program_version();
   c.cipher = keys.cipher;
   c.removed = removed;

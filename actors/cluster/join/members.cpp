@@ -4,6 +4,7 @@
 #include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/serving_address.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -47,10 +48,12 @@ void registrar_state::authority(const job_ptr& j) {
   j->done({200, api::json::serialize(out)});
 }
 
-api::result<std::string> registrar_state::sign(const node_record& node, const certificates::key& holder) const {
+api::result<std::string> registrar_state::sign(const node_record& node, const registry& all,
+                                               const certificates::key& holder) const {
   auto subject = policies::cluster::subject_of({node.id, node.name, node.control_plane});
   // Links are opened from either side, so a node is server and client.
   certificates::certificate_request what{subject.common_name, subject.organizations, subject.dns_names, {}, true, true};
+  what.ip_addresses = joining::serving_addresses(node, all.records(), config.api_addresses);
   auto pem = certificates::issue_for(config.authority, holder, what, {env->now(), config.certificate_life}, random);
   if (!pem) return api::failure(api::internal_error(pem.error().message));
   return std::move(*pem);
@@ -118,7 +121,7 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
       "the version that the cluster runs")));
   const bool again = known && known->value == *node;
   if (node->keys && !again) node->keys->running = config.key_version;
-  auto certificate = sign(*node, *holder);
+  auto certificate = sign(*node, all, *holder);
   if (!certificate) return j->done(refusal(certificate.error()));
   joining::join_reply reply{*node, config.settings, *certificate, config.trusted_authorities, {},
                             {},    all.records()};
@@ -182,7 +185,7 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
     auto holder = certificates::verify_signing_request(r.signing_request);
     if (!holder)
       return j->done(refusal(api::bad_request("invalid certificate signing request: " + holder.error().message)));
-    auto certificate = sign(node, *holder);
+    auto certificate = sign(node, all, *holder);
     if (!certificate) return j->done(refusal(certificate.error()));
     reply.certificate = std::move(*certificate);
     note_key(txn, all, node.id, certificates::sha256(holder->public_der()));

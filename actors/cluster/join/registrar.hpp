@@ -27,6 +27,7 @@ struct registrar_config {
   std::string service_account_key_pem;         ///< for API server hosts
   policies::cluster::key_version key_version;  ///< Of these files
   policies::joining::cluster_settings settings;
+  std::vector<std::string> api_addresses;      ///< Those in the API server's certificate
   std::string program;                         ///< version
   shards::cipher_ptr cipher;                   ///< for values of the store; null: none are encrypted
   std::chrono::seconds certificate_life{std::chrono::hours(24 * 365)};
@@ -73,7 +74,7 @@ struct registrar_state {
   void judge_join(const job_ptr& j, const policies::joining::join_request& r, const registry& all);
   void renew(const job_ptr& j);
   void judge_renewal(const job_ptr& j, const policies::joining::renew_request& r, const registry& all);
-  [[nodiscard]] api::result<std::string> sign(const policies::cluster::node_record& node,
+  [[nodiscard]] api::result<std::string> sign(const policies::cluster::node_record& node, const registry& all,
                                               const net::certificates::key& holder) const;
 
   // tokens.cpp

@@ -65,7 +65,8 @@ void renewal_state::schedule() {
     return renew();
   }
   auto ahead = renewal_time(*facts) - env->now();
-  if (ahead <= api::duration{0}) return renew();
+  const bool lacks_address = !config.addresses.empty() && facts->ip_addresses != config.addresses;
+  if (ahead <= api::duration{0} || lacks_address) return renew();
   wait(std::chrono::ceil<std::chrono::seconds>(ahead));
 }
 
@@ -120,6 +121,7 @@ caf::behavior renewal(renewal_state::self_pointer self, environment_ptr env, ren
     [=](retry_atom) { self->state.schedule(); },
     [=](exited_atom, const outcome_ptr& o) {
       self->state.busy = false;
+      if (*o) self->state.config.addresses.clear();
       if (*o) self->state.succeeded(**o);
       else self->state.failed(o->error());
     },

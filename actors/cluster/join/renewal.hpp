@@ -31,6 +31,8 @@ struct renewal_config {
   /// The node was taken out of the cluster.
   std::function<void()> removed;
   std::chrono::seconds retry{std::chrono::minutes(5)};
+  /// A certificate without these IP addresses is renewed at the start. The cluster may still leave them out.
+  std::vector<std::string> addresses{};
 };
 
 struct renewal_state {
