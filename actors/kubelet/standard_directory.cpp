@@ -40,8 +40,9 @@ net::owned::outcome standard_directory::check_unused(const std::string& name) co
   if (fs::is_symlink(target) || !net::owned::mount_points(fs::weakly_canonical(target)).empty())
     return tl::unexpected(target.string() + " is in use by another node or kubelet");
   if (!fs::exists(target)) return {};
+  // A driver whose manifest was adapted only in part can be serving in plugins/. Other sockets have had no client.
   for (const auto& entry : fs::recursive_directory_iterator(target))
-    if (!entry.is_directory() && !entry.is_socket())
+    if (!entry.is_directory() && (!entry.is_socket() || name == "plugins"))
       return tl::unexpected(fmt::format("{} belongs to another program; move it away", entry.path().string()));
   return {};
 }
@@ -99,11 +100,10 @@ net::owned::outcome standard_directory::unmount_pod(std::string_view uid) const 
   return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : net::owned::outcome();
 }
 
-std::string path_for_plugin(const std::string& path, const std::string& data_dir, std::string_view endpoint) {
+std::string standard_directory::path_for_plugin(const std::string& path, std::string_view endpoint) const {
   if (endpoint.starts_with("unix://")) endpoint.remove_prefix(std::string_view("unix://").size());
-  const std::string standard(standard_directory_path);
-  const bool is_standard = endpoint.starts_with(standard + "/") && !endpoint.starts_with(data_dir + "/");
-  return is_standard && path.starts_with(data_dir + "/") ? standard + path.substr(data_dir.size()) : path;
+  const bool is_standard = endpoint.starts_with(path_ + "/") && !endpoint.starts_with(data_dir_ + "/") && owns("pods");
+  return is_standard && path.starts_with(data_dir_ + "/") ? path_ + path.substr(data_dir_.size()) : path;
 }
 
 } // namespace troupe::actors::kubelet

@@ -12,8 +12,7 @@ inline constexpr std::string_view standard_directory_path = "/var/lib/kubelet";
 /// directory. All calls block.
 class standard_directory {
 public:
-  explicit standard_directory(std::string data_dir, std::string path = std::string(standard_directory_path))
-      : data_dir_(std::move(data_dir)), path_(std::move(path)) {}
+  explicit standard_directory(std::string data_dir) : data_dir_(std::move(data_dir)) {}
 
   /// The error says why the node cannot use the directory. Files of other programs are never hidden.
   [[nodiscard]] net::owned::outcome claim() const;
@@ -21,18 +20,16 @@ public:
   [[nodiscard]] net::owned::outcome release() const;
   /// A mount with submounts is detached without propagation, so its copy here must be detached too.
   [[nodiscard]] net::owned::outcome unmount_pod(std::string_view uid) const;
+  /// Returns a path below the data directory in the form that a plugin knows. Its container mounts either this
+  /// directory or the data directory, and the path of its socket tells which.
+  [[nodiscard]] std::string path_for_plugin(const std::string& path, std::string_view endpoint) const;
 
 private:
   [[nodiscard]] bool owns(const std::string& name) const;
   [[nodiscard]] net::owned::outcome check_unused(const std::string& name) const;
   [[nodiscard]] net::owned::outcome bind(const std::string& name) const;
 
-  std::string data_dir_, path_;
+  std::string data_dir_, path_{standard_directory_path};
 };
-
-/// Returns a path below the data directory in the form that a plugin knows. Its container mounts either the standard
-/// directory or the data directory, and the path of its socket tells which.
-[[nodiscard]] std::string path_for_plugin(const std::string& path, const std::string& data_dir,
-                                          std::string_view endpoint);
 
 } // namespace troupe::actors::kubelet

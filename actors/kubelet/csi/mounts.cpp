@@ -30,7 +30,7 @@ std::string holders_of(const std::string& place) { return place + "/pods"; }
 std::string target_of(const std::string& directory) { return directory + "/mount"; }
 
 std::string for_driver(const mount_order& o, const std::string& path) {
-  return kubelet::path_for_plugin(path, o.home, o.by->endpoint);
+  return kubelet::standard_directory(o.home).path_for_plugin(path, o.by->endpoint);
 }
 
 std::string handle_in(const mount_order& o) { return std::string(volumes::handle_of(*o.use->what.volume)); }
@@ -243,7 +243,7 @@ outcome<bool> release(const std::string& home, const held_volume& volume, const 
   return guarded<bool>([&]() -> outcome<bool> {
     v1::NodeUnpublishVolumeRequest r;
     r.set_volume_id(volume.handle);
-    r.set_target_path(kubelet::path_for_plugin(target_of(volume.directory), home, by.endpoint));
+    r.set_target_path(kubelet::standard_directory(home).path_for_plugin(target_of(volume.directory), by.endpoint));
     if (auto done = by.client->call(r); !done) return tl::unexpected(std::move(done.error()));
     remove_empty(target_of(volume.directory));
     auto place = place_of(home, volume.driver, volume.handle);
@@ -255,7 +255,7 @@ outcome<bool> release(const std::string& home, const held_volume& volume, const 
     if (last && by.stages) {
       v1::NodeUnstageVolumeRequest u;
       u.set_volume_id(volume.handle);
-      u.set_staging_target_path(kubelet::path_for_plugin(stage_of(place), home, by.endpoint));
+      u.set_staging_target_path(kubelet::standard_directory(home).path_for_plugin(stage_of(place), by.endpoint));
       if (auto done = by.client->call(u); !done) return tl::unexpected(std::move(done.error()));
       remove_empty(stage_of(place));
     }

@@ -1,0 +1,149 @@
+"""A node has the layout and the protections that charts and node agents expect of a kubelet."""
+
+import contextlib
+import os
+import pathlib
+import sys
+
+from csi_test import DRIVER
+from fleet import Fleet
+from harness import Skipped, config_map, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
+from hosts import Hosts
+
+RUNS = "hosts"
+KUBELET = "/var/lib/kubelet"
+# Without a server, every access to this FUSE mount blocks until the process exits.
+STALLED_SHARE = """import ctypes, os, signal, sys
+options = f"fd={os.open('/dev/fuse', os.O_RDWR)},rootmode=40000,user_id=0,group_id=0"
+assert ctypes.CDLL(None).mount(b"share", sys.argv[1].encode(), b"fuse", 0, options.encode()) == 0
+print("mounted", flush=True)
+signal.pause()"""
+
+
+@contextlib.contextmanager
+def node(c, *flags, set_up=":", count=1):
+    with Hosts(count) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts, "embedded")
+        host.run("sh", "-ec", f"mount -t tmpfs tmpfs /var/lib; mount --make-rshared /; {set_up}")
+        fleet.up(host, *flags)
+        fleet.load_image(host)
+        yield fleet, host, fleet.kubectl(host)
+
+
+def bytes_of(quantity):
+    return int(quantity[:-2]) << {"Ki": 10, "Mi": 20, "Gi": 30}[quantity[-2:]]
+
+
+def mounting(name, source, **mount):
+    return pod(name, spec={"volumes": [{"name": "v", **source}]}, volumeMounts=[{"name": "v", "mountPath": "/v", **mount}])
+
+
+def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
+    with node(c) as (fleet, host, k):
+        claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+        k.apply(
+            {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": claim},
+            mounting("agent", {"hostPath": {"path": KUBELET, "type": "Directory"}}, mountPropagation="HostToContainer"),
+        )
+        k.ready("agent")
+        k.apply(mounting("app", {"persistentVolumeClaim": {"claimName": "data"}}))
+        k.ready("app")
+        k.run("exec", "app", "--", "sh", "-c", "echo kept >/v/file")
+        script = "test -S /v/device-plugins/kubelet.sock; test ! -e /v/pki; cat /v/pods/*/volumes/*/pvc-*/mount/file"
+        expect_equal(k.run("exec", "agent", "--", "sh", "-ec", script), "kept\n")
+        k.run("delete", "pod", "app", "--timeout=60s")
+        expect_equal(host.run("sh", "-c", f"cat {host.data}/volumes/*/file"), "kept\n")
+
+        host.run("sh", "-ec", "mkdir -p /run/tree/sub/disk; mount -t tmpfs tmpfs /run/tree/sub/disk; touch /run/tree/sub/disk/f")
+        k.apply(mounting("nested", {"hostPath": {"path": "/run/tree"}}, subPath="sub"))
+        k.ready("nested")
+        k.run("delete", "pod", "nested", "--timeout=60s")
+        host.run("test", "-e", "/run/tree/sub/disk/f")
+
+        home = f"{KUBELET}/plugins/test"
+        host.run("mkdir", home)
+        program = pathlib.Path(c.troupe).parent / "tests/support/csi/troupe_csi_driver"
+        # As in a container, the driver cannot see the data directory.
+        hide = f'mount --make-private $(stat -c %m {host.data}); mount -t tmpfs -r none {host.data}; exec "$@"'
+        driver = host.start("unshare", "-m", "--propagation=unchanged", "sh", "-c", hide, "sh", str(program), DRIVER, "n", home, f"{KUBELET}/plugins_registry")
+        inline = {"volumeLifecycleModes": ["Ephemeral"]}
+        k.apply({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": DRIVER}, "spec": inline})
+        k.apply(mounting("csi", {"csi": {"driver": DRIVER}}))
+        k.ready("csi")
+        k.run("exec", "csi", "--", "touch", "/v/written")
+        expect_in("written", host.run("find", home))
+        k.run("delete", "pod", "csi", "--timeout=60s")
+        driver.stop()
+
+        fleet.of(host, "down", "--force")
+        expect_not_in(KUBELET, host.run("cat", "/proc/self/mountinfo"))
+
+
+def test_the_directory_of_another_kubelet_is_left_alone(c):
+    with node(c, set_up=f"mkdir {KUBELET}; touch {KUBELET}/config.yaml") as (fleet, host, k):
+        k.apply(mounting("agent", {"hostPath": {"path": KUBELET}}))
+        wait_for("the warning", lambda: "belongs to another kubelet" in fleet.of(host, "status"))
+        expect_equal(host.run("ls", "-A", KUBELET), "config.yaml\n")
+
+
+def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):
+    with node(c) as (fleet, host, k):
+        volumes = [{"name": name, "configMap": {"name": name, "items": [{"key": "k", "path": "./k"}]}} for name in ("a", "b", "unused")]
+        mounts = [
+            {"name": "a", "mountPath": "/app"},
+            {"name": "b", "mountPath": "/app/deep/tls"},
+            {"name": "b", "mountPath": "/app/file", "subPath": "k"},
+        ]
+        k.apply(config_map("a", k="1"), config_map("b", k="2"), pod("app", spec={"volumes": volumes}, volumeMounts=mounts))
+        k.apply(pod("job", "echo ran; exit 3", spec={"restartPolicy": "Never"}))
+        k.ready("app")
+        k.apply(config_map("a", k="3"))
+        wait_for("the update", lambda: k.run("exec", "app", "--", "cat", "/app/k", "/app/deep/tls/k", "/app/file") == "322")
+        k.run("wait", "pod/job", "--for=jsonpath={.status.phase}=Failed")
+
+        fleet.of(host, "down", "--force")
+        fleet.again(host)
+        wait_for("the other pod", lambda: k.call("exec", "app", "--", "true").returncode == 0)
+        expect_equal(k.run("logs", "job"), "ran\n")
+        k.run("delete", "pod", "job")
+        wait_for("the removal of the logs", lambda: "_job_" not in host.run("ls", f"{host.data}/logs/pods"))
+
+
+def test_a_stalled_volume_holds_up_only_its_own_pods(c):
+    if not os.path.exists("/dev/fuse"):
+        raise Skipped("this kernel has no FUSE")
+    with node(c, set_up="mkdir /run/share") as (_, host, k):
+        share = host.start(sys.executable, "-c", STALLED_SHARE, "/run/share")
+        share.says("mounted", 30)
+        k.apply(*(mounting(f"stalled-{i}", {"hostPath": {"path": "/run/share/data"}}) for i in range(6)))
+        k.apply(mounting("other", {"hostPath": {"path": "/run/other"}}, subPath="sub"))
+        k.ready("other", seconds=60)
+        expect_equal(k.json("get", "pod", "stalled-0")["status"]["phase"], "Pending")
+        share.stop()
+
+
+def test_qos_cgroups_follow_the_requests_and_reservations(c):
+    with node(c, "--system-reserved=memory=200Mi") as (_, host, k):
+        k.apply(pod("none"), pod("half", resources={"requests": {"cpu": "500m"}}))
+        k.ready("none", "half")
+        status = k.json("get", "node", host.name)["status"]
+        capacity, allocatable = (bytes_of(status[each]["memory"]) for each in ("capacity", "allocatable"))
+        expect_equal(capacity - allocatable, 300 << 20)
+
+        uid = k.json("get", "pod", "half")["metadata"]["uid"]
+        top = pathlib.Path("/sys/fs/cgroup")
+        v2 = (top / "cgroup.controllers").exists()
+        root = next((top if v2 else top / "cpu").glob(f"*/burstable/pod{uid}")).parents[1]
+        weights = [root / name / ("cpu.weight" if v2 else "cpu.shares") for name in ("burstable", "besteffort")]
+        wait_for("the weights", lambda: [int(each.read_text()) for each in weights] == ([20, 1] if v2 else [512, 2]))
+        limit = root / "memory.max" if v2 else top / "memory" / root.name / "memory.limit_in_bytes"
+        expect_equal(int(limit.read_text()), capacity - (200 << 20))
+
+
+def test_clients_can_verify_each_kubelet_by_its_address(c):
+    with node(c, count=2) as (fleet, host, _):
+        fleet.join(fleet.hosts[1], roles="worker")
+        for each in host, fleet.hosts[1]:
+            url = f"https://{each.address}:10250/healthz"
+            done = host.call("curl", "-sS", "--noproxy", "*", "--cacert", f"{host.data}/pki/ca.crt", url)
+            expect(done.returncode == 0, done.stderr)
