@@ -65,7 +65,20 @@ def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
         program = pathlib.Path(c.troupe).parent / "tests/support/csi/troupe_csi_driver"
         # As in a container, the driver cannot see the data directory.
         hide = f'mount --make-private $(stat -c %m {host.data}); mount -t tmpfs -r none {host.data}; exec "$@"'
-        driver = host.start("unshare", "-m", "--propagation=unchanged", "sh", "-c", hide, "sh", str(program), DRIVER, "n", home, f"{KUBELET}/plugins_registry")
+        driver = host.start(
+            "unshare",
+            "-m",
+            "--propagation=unchanged",
+            "sh",
+            "-c",
+            hide,
+            "sh",
+            str(program),
+            DRIVER,
+            "n",
+            home,
+            f"{KUBELET}/plugins_registry",
+        )
         inline = {"volumeLifecycleModes": ["Ephemeral"]}
         k.apply({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": DRIVER}, "spec": inline})
         k.apply(mounting("csi", {"csi": {"driver": DRIVER}}))
@@ -88,7 +101,9 @@ def test_the_directory_of_another_kubelet_is_left_alone(c):
 
 def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):
     with node(c) as (fleet, host, k):
-        volumes = [{"name": name, "configMap": {"name": name, "items": [{"key": "k", "path": "./k"}]}} for name in ("a", "b", "unused")]
+        volumes = [
+            {"name": name, "configMap": {"name": name, "items": [{"key": "k", "path": "./k"}]}} for name in ("a", "b", "unused")
+        ]
         mounts = [
             {"name": "a", "mountPath": "/app"},
             {"name": "b", "mountPath": "/app/deep/tls"},
