@@ -30,6 +30,9 @@ void controller_state::report_exception(const std::string& subject, const std::e
 }
 
 void controller_state::throttle(const api::object_key& key, job& j) {
+  for (auto& steps : j.plan.batches)
+    for (auto& each : steps)
+      if (each.what == controllers::action::update) each.before = std::as_const(view).of(each.type).find(each.key);
   const auto found = j.owner ? loops.throttle(*j.owner, j.plan, j.begun) : std::nullopt;
   const auto known = looping.find(key);
   if (known != looping.end() && (!found || found->reason != known->second)) {

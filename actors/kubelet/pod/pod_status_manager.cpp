@@ -4,6 +4,7 @@
 #include "actors/framework/health/problem_kind.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/framework/controller/change_fingerprint.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
@@ -65,7 +66,7 @@ void pod_status_manager::report() {
   if (settling_) return;
   const auto document = node::pod_status(*context_.pod, context_.record, context_.now());
   auto patch = difference(context_.pod->status(), document);
-  const auto content = patch.empty() ? 0 : policies::controllers::write_fingerprint(document);
+  const auto content = patch.empty() ? 0 : policies::controllers::change_fingerprint(context_.pod->status(), document);
   if (wait_for_other_writer(!patch.empty() && content == written_ && !context_.record.ending)) return;
   if (patch.empty()) return report_rejection("");
   const corev1::pod_status before = context_.view().status(), after(document);

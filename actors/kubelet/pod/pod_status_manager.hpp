@@ -34,7 +34,7 @@ private:
   std::function<void(bool)> on_written_;
   api::time_point first_seen_{};
   api::duration backoff_{};
-  std::uint64_t written_ = 0; ///< The fingerprint of the last status that the API accepted.
+  std::uint64_t written_ = 0; ///< The fingerprint of the last change that the API accepted.
   policies::queueing::loop_backoff repeats_;
   bool has_conflict_ = false;
   bool writing_ = false;

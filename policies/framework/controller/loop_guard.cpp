@@ -1,6 +1,7 @@
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/schema/fingerprint.hpp"
+#include "policies/framework/controller/change_fingerprint.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 
@@ -17,9 +18,16 @@ bool creates_revision(const step& write) {
          (write.type.resource == "replicasets" || write.type.resource == "controllerrevisions");
 }
 
+/// Admission, eviction or the scheduler reserves something in this object for each pod, and a controller releases it.
+bool releases_reservation(const step& write) {
+  const auto& resource = write.type.resource;
+  return resource == "resourceclaims" ||
+         (write.subresource == "status" && (resource == "resourcequotas" || resource == "poddisruptionbudgets"));
+}
+
 /// Pods come and go for many good reasons, so only updates of them can be a conflict.
 bool can_conflict(const step& write) {
-  if (write.what == action::update) return true;
+  if (write.what == action::update) return !releases_reservation(write);
   return (write.what == action::create || write.what == action::remove) && !writes_pod(write);
 }
 
@@ -29,61 +37,18 @@ std::string target_of(const step& write) {
          write.key.text();
 }
 
-/// These fields differ between two writes of the same content.
-bool is_bookkeeping(std::string_view key) {
-  return key == "resourceVersion" || key == "managedFields" || key == "generation" || key == "lastTransitionTime" ||
-         key == "lastUpdateTime" || key == "timeAdded";
-}
-
-std::uint64_t content_hash(const json::value& value, std::uint64_t seed);
-
-std::uint64_t content_hash(const json::object& object, std::uint64_t seed) {
-  auto sum = seed; // The order of the members does not matter.
-  for (const auto& member : object)
-    if (!is_bookkeeping(member.key())) sum += content_hash(member.value(), schema::fingerprint(member.key(), seed));
-  return sum;
-}
-
-std::uint64_t content_hash(const json::value& value, std::uint64_t seed) {
-  if (const auto* object = value.if_object()) return content_hash(*object, seed);
-  if (const auto* items = value.if_array()) {
-    for (const auto& item : *items)
-      seed = content_hash(item, seed);
-    return seed;
-  }
-  // Without this mixing, small changes of two numbers could cancel out in the sum.
-  const auto scalar = value.is_string() ? std::hash<std::string_view>{}(value.get_string())
-                                        : std::hash<std::string>{}(json::serialize(value));
-  return (seed ^ scalar) * 0x9e3779b97f4a7c15U;
-}
-
-std::uint64_t annotations_hash(const json::object& body, const std::function<bool(std::string_view)>& includes) {
-  std::uint64_t sum = 0;
-  for (const auto& [key, value] : api::object_view(body).annotations())
-    if (includes(key)) sum += schema::fingerprint(value, schema::fingerprint(key));
-  return sum;
-}
-
-/// Controllers set well-known annotations and copy those of the owner. An update only carries the others along.
-std::uint64_t content_of(const api::object& owner, const step& write) {
-  std::uint64_t sum = 1;
-  if (creates_revision(write)) return sum;
-  // A write changes either the status or the rest.
-  for (const auto& member : write.body) {
-    if ((member.key() == "status") != (write.subresource == "status")) continue;
-    if (member.key() != "metadata" || !member.value().is_object()) {
-      sum += content_hash(member.value(), schema::fingerprint(member.key()));
-      continue;
-    }
-    for (const auto& field : member.value().get_object())
-      if (field.key() != "annotations" && !is_bookkeeping(field.key()))
-        sum += content_hash(field.value(), schema::fingerprint(field.key()));
-    sum += annotations_hash(write.body, [&](std::string_view key) {
-      return key.find("kubernetes.io/") != std::string_view::npos || key.find("troupe") != std::string_view::npos ||
-             api::object_view(owner).annotations().contains(key);
-    });
-  }
-  return sum;
+std::uint64_t content_of(const step& write) {
+  if (creates_revision(write)) return 1;
+  static const json::object unknown;
+  const bool is_status = write.subresource == "status";
+  const auto& before = write.before && (is_status || write.subresource.empty()) ? write.before->body() : unknown;
+  const auto identity = schema::fingerprint(api::object_view(before).uid());
+  if (!is_status) return identity + change_fingerprint(before, write.body, "status");
+  // The status write of a Deployment also restores its revision, and then has a new observedGeneration each time.
+  if (const auto* annotations = api::object_at(write.body, {"metadata", "annotations"}); annotations && write.before)
+    if (const auto change = change_fingerprint(write.before->annotations(), *annotations)) return identity + change;
+  const auto* status = api::object_at(write.body, {"status"});
+  return identity + change_fingerprint(write.before ? write.before->status() : unknown, status ? *status : unknown);
 }
 
 /// Describes the end of a pod that never did any work. Returns an empty string for all other changes.
@@ -93,6 +58,8 @@ std::string early_failure(const api::object& before, const api::object* after, a
   if ((after && api::is_active(*after) && !is_released) || !api::is_active(before)) return {};
   const auto created = api::parse_time(api::string_at(before.metadata(), {"creationTimestamp"}));
   if (!created || now - *created > queueing::loop_backoff::quiet_period) return {};
+  // A manager of warm pods takes a ready one by changing its labels.
+  if (is_released && api::is_pod_ready(before)) return {};
   if (is_released) return fmt::format("the labels of pod {} do not match the selector", before.name());
   if (!after || after->deleting())
     return api::is_pod_ready(before) ? "" : fmt::format("pod {} was deleted before it became ready", before.name());
@@ -110,15 +77,13 @@ api::duration time_until(queueing::instant then, queueing::instant now) {
 
 } // namespace
 
-std::uint64_t write_fingerprint(const json::object& content) { return content_hash(content, 1); }
-
 loop_guard::history& loop_guard::history_of(const api::object& owner) {
   if (const auto known = by_uid_.find(owner.uid()); known != by_uid_.end()) {
     recent_.splice(recent_.begin(), recent_, known->second);
     auto& found = recent_.front();
     if (std::exchange(found.generation, owner.generation()) == owner.generation()) return found;
     // The annotations of a Deployment change its generation too, and the conflict may be about one of them.
-    if (const auto spec = content_hash(owner.spec(), 1); spec != found.spec)
+    if (const auto spec = change_fingerprint({}, owner.spec()); spec != found.spec)
       found = {known->first, owner.generation(), spec};
     return found;
   }
@@ -138,7 +103,7 @@ void loop_guard::written(const api::object& owner, const step& write, queueing::
   if (writes.size() == targets_max && !writes.contains(target))
     writes.erase(std::ranges::min_element(writes, {}, [](const auto& each) { return each.second.backoff.due(); }));
   auto& last = writes[std::move(target)];
-  if (const auto content = content_of(owner, write); content == last.content)
+  if (const auto content = content_of(write); content == last.content)
     last.backoff.repeat(now);
   else
     last = {content, {}};
@@ -155,11 +120,10 @@ void loop_guard::pod_changed(const api::object& owner, const api::object& before
   known.has_new_failure = true;
 }
 
-queueing::instant loop_guard::history::due(const api::object& owner, const step& write) const {
+queueing::instant loop_guard::history::due(const step& write) const {
   if (creates_pod(write)) return replacements.due();
   const auto last = writes.find(target_of(write));
-  const bool is_repeat =
-      can_conflict(write) && last != writes.end() && last->second.content == content_of(owner, write);
+  const bool is_repeat = can_conflict(write) && last != writes.end() && last->second.content == content_of(write);
   return is_repeat ? last->second.backoff.due() : queueing::instant::min();
 }
 
@@ -186,7 +150,7 @@ std::optional<health::problem> loop_guard::throttle(const api::object& owner, pl
     if (is_delayed)
       std::erase_if(steps, [&](const step& s) { return s.subresource != "status" || s.key != owner.key(); });
     std::erase_if(steps, [&](const step& write) {
-      const auto due = found ? known.due(owner, write) : now;
+      const auto due = found ? known.due(write) : now;
       if (due <= now) return false;
       next.look_again_after(time_until(due, now));
       is_delayed = true;

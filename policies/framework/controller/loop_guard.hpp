@@ -10,9 +10,6 @@ namespace troupe::policies::controllers {
 inline constexpr const char* write_conflict_reason = "WriteConflict";
 inline constexpr const char* failing_pods_reason = "PodsKeepFailing";
 
-/// Two writes of the same content have the same fingerprint, whatever their versions and transition times are.
-[[nodiscard]] std::uint64_t write_fingerprint(const json::object& content);
-
 /// Detects two loops in which every request succeeds, and slows them down:
 /// - Another client keeps undoing a write, so that the controller repeats it with the same content.
 /// - New pods fail, are deleted or are released at once, so that the controller keeps replacing them.
@@ -51,7 +48,7 @@ private:
     /// Pods up to `counted_revision` existed before the last repeat, so their failures belong to that one.
     std::int64_t seen_revision = -1, counted_revision = -1;
 
-    [[nodiscard]] queueing::instant due(const api::object& owner, const step& write) const;
+    [[nodiscard]] queueing::instant due(const step& write) const;
   };
 
   history& history_of(const api::object& owner);

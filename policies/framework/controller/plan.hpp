@@ -55,6 +55,7 @@ struct step {
   std::string version = {};       ///< of a type that an API service has
   std::optional<event> on_success;
   std::optional<event> on_failure;
+  api::object_ptr before = {}; ///< The object that an update replaces. The controller sets it if it has the object.
 };
 
 /// Steps that may run at the same time.

@@ -106,18 +106,33 @@ TEST_F(loop_guard_test, a_new_name_or_status_does_not_hide_a_repeat) {
   }
 }
 
-TEST_F(loop_guard_test, annotations_of_the_other_writer_do_not_hide_a_repeat) {
-  for (const bool is_copied : {false, true}) {
+TEST_F(loop_guard_test, fields_that_a_write_only_carries_along_do_not_hide_a_repeat) {
+  for (const auto* subresource : {"", "status"}) {
     guard = {};
     for (int i = 0; i < 20; ++i) {
-      auto next = editable(*owner_at(i));
-      const json::object annotations{{"tick", std::to_string(i)}};
-      if (is_copied) api::set_at(next, {"metadata", "annotations"}, annotations);
-      owner = api::object::make(next);
-      reconcile({update({"apps", "replicasets"}, {{"metadata", {{"name", "r"}, {"annotations", annotations}}}})});
+      owner = owner_at(i);
+      auto body = editable(*owner);
+      api::set_at(body, {"metadata", "labels", "tick"}, json::value(std::to_string(i)));
+      const auto before = api::object::make(body);
+      api::set_at(body, {"metadata", "annotations", "revision"}, "1");
+      api::set_at(body, {"status", "observedGeneration"}, i);
+      auto write = update({"apps", "deployments"}, body, subresource);
+      write.before = before;
+      reconcile({write});
     }
-    EXPECT_EQ(found.has_value(), !is_copied);
+    EXPECT_TRUE(found) << subresource;
   }
+}
+
+TEST_F(loop_guard_test, releasing_quota_and_handing_over_ready_pods_are_not_loops) {
+  auto ready = editable(*pod_in("Running"));
+  api::set_at(ready, {"metadata", "ownerReferences"}, json::parse(R"([{"uid":"1","controller":true}])"));
+  api::set_at(ready, {"status", "conditions"}, json::parse(R"([{"type":"Ready","status":"True"}])"));
+  for (int i = 1; i <= 30; ++i) {
+    guard.pod_changed(*owner, *api::object::make(ready, i), pod_in("Running").get(), i, api::time_point(1s));
+    ASSERT_EQ(reconcile({new_pod, update_status({"", "resourcequotas"}, *owner, {{"used", 0}})}), 2U);
+  }
+  EXPECT_FALSE(found);
 }
 
 } // namespace
