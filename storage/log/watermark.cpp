@@ -33,9 +33,9 @@ engine::result<void> watermark::check(journal_position end) {
                                             "but it was synced up to offset {} of file {}",
                                             end.offset, end.file, synced.offset, synced.file)
                               : "the journal cannot be checked for lost writes, because its watermark is damaged";
-  return engine::failure(
-      engine::error{engine::errc::damaged,
-                    fmt::format("{} (if no other node has the store, delete {} to accept the loss)", cause, path_)});
+  return engine::failure(engine::error{
+      engine::errc::damaged,
+      fmt::format("{} (without a backup or another member, delete {} to skip this check)", cause, path_)});
 }
 
 engine::result<void> watermark::advance(journal_position end) {

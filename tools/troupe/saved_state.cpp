@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::tools {
@@ -182,20 +183,31 @@ tl::expected<void, std::string> check_store_is_current(const cluster_config& con
   return tl::make_unexpected(error.what());
 }
 
+std::string state_monitor::check_replica(const std::string& path) {
+  const auto file_id = [](const std::string& file) {
+    struct stat status{};
+    using id = std::pair<std::uint64_t, std::uint64_t>;
+    return ::stat(file.c_str(), &status) == 0 ? id(status.st_dev, status.st_ino) : id();
+  };
+  const auto missing = missing_part_of_replica(path);
+  const auto lock = file_id(path + "/lock");
+  if (missing.empty() && locks_.try_emplace(path, lock).first->second == lock) return {};
+  if (!locks_.contains(path)) return {};
+  for (const auto& descriptor : fs::directory_iterator("/proc/self/fd"))
+    if (file_id(descriptor.path()) == locks_.at(path))
+      return missing.empty() ? path + " was replaced, so new writes do not reach it" : missing;
+  locks_.erase(path); // The replica is closed, because its shard has moved to other nodes.
+  return {};
+}
+
 std::string state_monitor::lost_replica() {
   if (!config_.components().has(component::store)) return {};
   const auto store = config_.data_dir + "/store";
-  if (auto missing = missing_part_of_replica(store); !missing.empty()) return missing;
-  // The record also lists shards that have moved to other nodes.
-  for (const auto shard : actors::store::recorded_replicas(store).value_or(std::set<std::uint32_t>())) {
-    const auto path = fmt::format("{}-{}", store, shard);
-    auto missing = missing_part_of_replica(path);
-    if (missing.empty())
-      replicas_.insert(path);
-    else if (replicas_.contains(path))
-      return missing;
-  }
-  return {};
+  auto lost = check_replica(store);
+  if (lost.empty() && !locks_.contains(store)) lost = missing_part_of_replica(store);
+  for (const auto shard : actors::store::recorded_replicas(store).value_or(std::set<std::uint32_t>()))
+    if (lost.empty()) lost = check_replica(fmt::format("{}-{}", store, shard));
+  return lost;
 }
 
 std::string state_monitor::lost_part() try {

@@ -2,7 +2,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include <filesystem>
-#include <set>
+#include <map>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -38,10 +38,12 @@ public:
 
 private:
   [[nodiscard]] std::string lost_replica();
+  [[nodiscard]] std::string check_replica(const std::string& path);
 
   actors::cluster::cluster_config config_;
   std::vector<std::filesystem::file_time_type> intact_at_;
-  std::set<std::string> replicas_; ///< The directories that this process has seen complete.
+  /// The device and inode of the lock file of each replica that this process has seen complete.
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> locks_;
 };
 
 [[nodiscard]] actors::store::store_config store_settings_of(const actors::cluster::cluster_config& config);

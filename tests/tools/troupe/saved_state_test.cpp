@@ -82,6 +82,17 @@ TEST_F(saved_state_test, a_running_node_notices_the_loss_of_each_part) {
   }
 }
 
+TEST_F(saved_state_test, a_copy_does_not_replace_an_open_store) {
+  first_start();
+  const auto open = open_saved_store(config, store_settings_of(config));
+  state_monitor monitor(config);
+  EXPECT_EQ(monitor.lost_part(), "");
+  const auto path = config.data_dir + "/store", aside = config.data_dir + "/aside";
+  fs::rename(path, aside);
+  fs::copy(aside, path, fs::copy_options::recursive);
+  EXPECT_THAT(monitor.lost_part(), HasSubstr(path + " was replaced"));
+}
+
 TEST_F(saved_state_test, an_api_server_host_reissues_its_own_certificates) {
   first_start();
   for (const auto* name : {"node.crt", "admin.key", "apiserver.crt"}) {
