@@ -49,7 +49,9 @@ caf::result<shared<resolved_mounts>> make_container(const volume_workers& worker
     if (!order->termination_file.empty()) write_file(order->termination_file, "", 0666);
   });
   if (written.err) return written.err;
-  const auto pins = order->termination_file.empty() ? "" : order->termination_file + ".subpaths";
+  // Each run of a container replaces the mounts of the previous one.
+  const std::string pins =
+      order->termination_file.empty() ? fs::path() : fs::path(order->termination_file).replace_filename("subpaths");
   const auto resolve = [order, pins] { return share(resolve_mounts(order->mounts, pins)); };
   const bool has_sub_path = std::ranges::any_of(order->mounts, [](auto& each) { return !each.sub_path.empty(); });
   if (!has_sub_path && policies::node::nested_mounts(order->mounts).empty()) return respond_with(resolve);

@@ -16,13 +16,14 @@ namespace {
 
 constexpr std::array standard_entries{"pods", "plugins", "plugins_registry", "device-plugins"};
 
-/// Kubernetes' kubelet or kubeadm creates these, also on a node without pods.
-constexpr std::array other_kubelet_files{"config.yaml", "cpu_manager_state"};
+/// These exist even without pods, if Kubernetes' kubelet or a Troupe node keeps its data here.
+constexpr std::array other_kubelet_files{"config.yaml", "cpu_manager_state", "cluster.json"};
 
+/// The mount table would also list the hidden mounts that a node of a local cluster inherits from the machine.
 bool is_mounted_at(const fs::path& path) {
-  const auto whole = fs::weakly_canonical(path.parent_path()) / path.filename();
-  const auto points = net::owned::mount_points(whole);
-  return !points.empty() && points.front() == whole;
+  struct statx status{};
+  return ::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC, 0, &status) == 0 &&
+         (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
 } // namespace
@@ -37,12 +38,12 @@ net::owned::outcome standard_directory::check_unused(const std::string& name) co
   // A node whose data directory was deleted has left its mount behind.
   if (struct stat status{}; ::lstat(target.c_str(), &status) == 0 && status.st_nlink == 0)
     if (auto done = net::owned::directory(path_).unmount(name); !done) return done;
-  if (fs::is_symlink(target) || !net::owned::mount_points(fs::weakly_canonical(target)).empty())
+  if (fs::is_symlink(target) || is_mounted_at(target))
     return tl::unexpected(target.string() + " is in use by another node or kubelet");
   if (!fs::exists(target)) return {};
   // A driver whose manifest was adapted only in part can be serving in plugins/. Other sockets have had no client.
   for (const auto& entry : fs::recursive_directory_iterator(target))
-    if (!entry.is_directory() && (!entry.is_socket() || name == "plugins"))
+    if (is_mounted_at(entry) || (!entry.is_directory() && (!entry.is_socket() || name == "plugins")))
       return tl::unexpected(fmt::format("{} belongs to another program; move it away", entry.path().string()));
   return {};
 }
@@ -83,6 +84,12 @@ net::owned::outcome standard_directory::claim() const try {
   return {};
 } catch (const fs::filesystem_error& error) {
   return tl::unexpected<std::string>(error.what());
+}
+
+bool standard_directory::has_pods_of_another_node() const {
+  std::error_code absent;
+  return fs::equivalent(path_, data_dir_, absent) && fs::exists(path_ + "/.troupe-lock", absent) &&
+         is_mounted_at(path_ + "/pods");
 }
 
 net::owned::outcome standard_directory::release() const try {

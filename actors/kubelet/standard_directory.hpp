@@ -16,6 +16,8 @@ public:
 
   /// The error says why the node cannot use the directory. Files of other programs are never hidden.
   [[nodiscard]] net::owned::outcome claim() const;
+  /// Whether the data directory is this directory, which another node has claimed.
+  [[nodiscard]] bool has_pods_of_another_node() const;
   /// Does nothing to a directory that the node does not own.
   [[nodiscard]] net::owned::outcome release() const;
   /// A mount with submounts is detached without propagation, so its copy here must be detached too.

@@ -46,6 +46,7 @@ def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
             mounting("agent", {"hostPath": {"path": KUBELET, "type": "Directory"}}, mountPropagation="HostToContainer"),
         )
         k.ready("agent")
+        expect_in("another node uses", host.call(c.troupe, "up", "--detach", "--data-dir", KUBELET).stderr)
         k.apply(mounting("app", {"persistentVolumeClaim": {"claimName": "data"}}))
         k.ready("app")
         k.run("exec", "app", "--", "sh", "-c", "echo kept >/v/file")

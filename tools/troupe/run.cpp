@@ -1,6 +1,7 @@
 #include "tools/troupe/run.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
@@ -308,6 +309,8 @@ std::string start_error(const start_settings& s) {
   if (!c.credential_providers_dir.empty() && c.credential_providers_file.empty())
     return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
   if (auto error = path_flag_error(s); !error.empty()) return error;
+  if (actors::kubelet::standard_directory(c.data_dir).has_pods_of_another_node())
+    return fmt::format("--data-dir: another node uses {} as its kubelet directory; choose another path", c.data_dir);
   if (!needs_root(c)) return {};
   if (geteuid() != 0 && c.worker)
     return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";

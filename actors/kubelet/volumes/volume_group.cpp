@@ -49,9 +49,12 @@ void give_to_group(const std::string& root, const volume_use& use, std::chrono::
   if (use.change == policies::node::group_change::none) return;
   const auto record = fmt::format("{}/fs-group/{}", use.directory, use.what.name);
   if (std::filesystem::exists(record)) return;
+  if (!use.directory.empty()) std::filesystem::create_directories(use.directory);
   const auto started = std::chrono::steady_clock::now();
   give_to_group(root, use.group, use.change);
-  if (std::chrono::steady_clock::now() - started >= slow) write_file(record, "", 0600);
+  // The pod may have been deleted in the meantime.
+  if (std::chrono::steady_clock::now() - started >= slow && std::filesystem::exists(use.directory))
+    write_file(record, "", 0600);
 }
 
 } // namespace troupe::actors::kubelet
