@@ -3,6 +3,7 @@
 #include "actors/framework/base/gradual_start.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/pod/pod_session.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
@@ -68,7 +69,7 @@ void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle ob
   admit(misfit);
   volumes_.check_kubelet_directory();
   sources_.watch();
-  if (volumes_.mounted()) volumes_.refresh();
+  if (volumes_.mounted() && !api::is_terminal(*context_.pod)) volumes_.refresh();
   sync();
 }
 
@@ -116,6 +117,11 @@ void pod_state::sync() {
     containers_.stop(container, node::grace_seconds(*context_.pod), node::changed_text(container));
   }
   if (plan.kills.empty() && plan.finished && context_.record.sandbox_ready) sandbox_.stop();
+  // Until the API has the final phase, the pod may start again after a reboot. An eviction cannot wait for that.
+  const bool is_final = api::is_terminal(*context_.pod) || context_.record.reason == node::evicted_reason;
+  if (is_final && plan.finished && plan.kills.empty() && !context_.record.sandbox_ready &&
+      !context_.any_container_busy())
+    volumes_.release();
   if (plan.wake) context_.wake_in(*plan.wake - context_.steady_now());
   resizer_.sync();
   report();

@@ -70,12 +70,37 @@ task<> pod_volumes::mount() {
 }
 
 void pod_volumes::refresh() {
-  if (context_.record.ending || !context_.config().disk) return;
+  if (context_.record.ending || finished_ || !context_.config().disk) return;
   refresh_again_ = refreshing_ || !mounted_;
   if (refresh_again_) return;
   auto refreshing = run_refresh();
-  refreshing.cancel_if([this] { return context_.record.ending; });
+  refreshing.cancel_if([this] { return context_.record.ending || finished_; });
   start_task(std::move(refreshing));
+}
+
+void pod_volumes::release() {
+  if (!context_.config().disk || context_.view().spec().volumes().empty()) return;
+  finished_ = true;
+  if (next_release_ > context_.steady_now()) return;
+  next_release_ = api::time_point::max();
+  start_task(run_release());
+}
+
+task<> pod_volumes::run_release() {
+  static constexpr health::problem_kind not_released{"PodCleanupFailed", "Check the pod's volume drivers.",
+                                                     std::chrono::seconds(60)};
+  const auto& config = context_.config();
+  const std::string directory = context_.directory(), no_logs;
+  try {
+    co_await claims_.unpublish();
+    co_await context_.request(config.disk, config.runtime_timeout, remove_atom::value, directory, no_logs);
+    not_released.set(*context_.self, context_.subject(), "");
+  } catch (const request_error& error) {
+    not_released.set(*context_.self, context_.subject(), user_text(error.cause()));
+    const auto delay = back_off("").backoff;
+    next_release_ = context_.steady_now() + delay;
+    context_.set_timer(delay, changed_atom::value);
+  }
 }
 
 task<> pod_volumes::run_refresh() {

@@ -36,6 +36,8 @@ public:
   void abort_mount() const {
     if (!mounted_) claims_.abort_publishing();
   }
+  /// Frees the memory, disk space and attachments of a pod that has finished. Its logs remain.
+  void release();
   /// Throws `request_error`.
   task<> unpublish() { return claims_.unpublish(); }
 
@@ -48,6 +50,7 @@ private:
   };
 
   task<> run_refresh();
+  task<> run_release();
   task<> update();
   task<> publish_claims(shared<found_objects> found);
   void require_trust_bundles() const;
@@ -64,6 +67,8 @@ private:
   std::map<policies::node::token_need, token> tokens_;
   std::optional<api::object_table> trust_bundles_; ///< Empty until they are listed, or if the pod mounts none
   api::duration backoff_{};
+  api::time_point next_release_{}; ///< The maximum during a release and after a successful one.
+  bool finished_ = false;
   bool mounted_ = false;
   bool refreshing_ = false;
   bool token_timer_set_ = false;

@@ -272,6 +272,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
       note(plugins_.remove(network_.description(s.pod_cidr), ports_of(config), to, previous_result(s)));
   }
   for (auto* name : {"/net", "/ipc", "/uts", "/user"}) note(netlink::unpin(directory + name));
+  note(net::owned::directory(directory).unmount("shm")); // Its files would keep using memory.
   if (files::exists(directory)) {
     stopped.pause_pid = 0;
     if (out) stopped.pod_cidr.clear(), stopped.network.clear();

@@ -120,6 +120,22 @@ TEST_F(pod_objects, a_volume_is_set_up_only_once_a_container_uses_it) {
   EXPECT_EQ(volumes["v"].at(0).at("k").bytes, "1");
 }
 
+TEST_F(pod_objects, a_finished_pod_releases_its_volumes_for_good) {
+  start();
+  config_map("cm", "1");
+  create_pod_with_mounts(R"({"restartPolicy":"Never","volumes":[{"name":"v","configMap":{"name":"cm"}}]})");
+  removal_fails = true;
+  rt.end(*rt.find("app"), 0);
+  advance(70s);
+  EXPECT_TRUE(problem_reasons().contains("PodCleanupFailed"));
+  removal_fails = false;
+  advance(70s);
+  config_map("cm", "2");
+  EXPECT_EQ(rt.count("remove-files"), 1);
+  EXPECT_EQ(volumes["v"].back().at("k").bytes, "1");
+  EXPECT_TRUE(problem_reasons().empty());
+}
+
 TEST_F(pod_objects, services_are_in_the_environment) {
   cluster.put("services", {{"metadata", {{"name", "kubernetes"}, {"namespace", "default"}}},
                            {"spec", {{"clusterIP", "10.96.0.1"}, {"ports", api::json::array{{{"port", 443}}}}}}});
