@@ -114,7 +114,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
     s.machine->problems.record(each);
   s.env = env;
   s.random = env->random();
-  s.pool.emplace(self, *env, workers);
+  s.pool.emplace(self, env, workers);
   self->set_down_handler([=](caf::down_msg& down) {
     auto& all = self->state.subscribers;
     std::erase_if(all, [&](auto& a) { return a.address() == down.source; });
@@ -136,6 +136,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
       if (self->state.subscribers.insert(subscriber).second) self->monitor(subscriber);
     },
     [=](version_atom) -> shared<version> {
+      self->state.pool->grow_if_stalled(); // This is the kubelet's periodic check. A stalled volume blocks a worker.
       return share(version{"troupe-embedded", "1", self->state.machine->conditions()});
     },
     [=](write_atom, const std::string& cidr) { return self->state.set_pod_cidr(cidr); },

@@ -45,11 +45,18 @@ worker_pool::worker_pool(caf::local_actor* owner, const environment& env, std::u
   }
 }
 
-worker_pool::worker_pool(caf::local_actor* owner, environment_ptr env)
-    : spawn_([owner, env = std::move(env)] { return spawn_blocking(*owner, *env, worker, owner->address()); }) {}
+worker_pool::worker_pool(caf::local_actor* owner, environment_ptr env, std::size_t limit)
+    : spawn_([owner, env = std::move(env)] { return spawn_blocking(*owner, *env, worker, owner->address()); }),
+      limit_(limit) {}
+
+void worker_pool::grow_if_stalled() {
+  if (!std::exchange(was_stalled_, !ready_.empty()) || ready_.empty()) return;
+  limit_ = std::min(2 * limit_, on_demand_max);
+  pump();
+}
 
 bool worker_pool::add_worker() {
-  if (!spawn_ || workers_.size() == on_demand_max) return false;
+  if (workers_.size() >= limit_) return false;
   workers_.push_back(spawn_());
   idle_.push_back(static_cast<std::uint32_t>(workers_.size() - 1));
   return true;
@@ -95,6 +102,7 @@ void worker_pool::pump() {
 
 void worker_pool::done(std::uint32_t worker, const std::string& lane, const continuation& next) {
   idle_.push_back(worker);
+  was_stalled_ = false;
   // Before the lane goes on: its next job must see what this one has changed.
   if (next.call) next.call();
   auto& l = lanes_[lane];

@@ -34,8 +34,10 @@ public:
 
   worker_pool(caf::local_actor* owner, const environment& env, std::uint32_t size);
   /// Starts workers only when they are needed. For work that can hang, so that it holds up only its own lane.
-  worker_pool(caf::local_actor* owner, environment_ptr env);
+  worker_pool(caf::local_actor* owner, environment_ptr env, std::size_t limit = on_demand_max);
   static constexpr std::size_t on_demand_max = 256;
+  /// Call this periodically. It doubles the limit if lanes are waiting and no job has finished since the previous call.
+  void grow_if_stalled();
 
   void submit(const std::string& lane, job j);
   void done(std::uint32_t worker, const std::string& lane, const continuation& then);
@@ -56,6 +58,8 @@ private:
   void pump();
   bool add_worker();
   std::function<caf::actor()> spawn_; ///< Null if the size is fixed.
+  std::size_t limit_ = 0;
+  bool was_stalled_ = false;
   std::vector<caf::actor> workers_;
   std::vector<std::uint32_t> idle_;
   std::map<std::string, line> lanes_;
