@@ -7,8 +7,9 @@ import sys
 
 from csi_test import DRIVER
 from fleet import Fleet
-from harness import Skipped, config_map, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
+from harness import Skipped, config_map, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
+from real_images_test import shell
 
 RUNS = "hosts"
 KUBELET = "/var/lib/kubelet"
@@ -24,7 +25,7 @@ signal.pause()"""
 def node(c, *flags, set_up=":", count=1):
     with Hosts(count) as hosts:
         host, fleet = hosts[0], Fleet(c, hosts, "embedded")
-        host.run("sh", "-ec", f"mount -t tmpfs tmpfs /var/lib; mount --make-rshared /; {set_up}")
+        shell(host, f"mount -t tmpfs tmpfs /var/lib; mount --make-rshared /; {set_up}")
         fleet.up(host, *flags)
         fleet.load_image(host)
         yield fleet, host, fleet.kubectl(host)
@@ -39,65 +40,53 @@ def mounting(name, source, **mount):
 
 
 def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
-    with node(c) as (fleet, host, k):
+    with node(c) as (_, host, k):
         claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
         k.apply(
             {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": claim},
             mounting("agent", {"hostPath": {"path": KUBELET, "type": "Directory"}}, mountPropagation="HostToContainer"),
         )
         k.ready("agent")
-        expect_in("another node uses", host.call(c.troupe, "up", "--detach", "--data-dir", KUBELET).stderr)
+        expect_in("another node uses", shell(host, f"! {c.troupe} up --detach --data-dir {KUBELET}"))
         k.apply(mounting("app", {"persistentVolumeClaim": {"claimName": "data"}}))
         k.ready("app")
         k.run("exec", "app", "--", "sh", "-c", "echo kept >/v/file")
         script = "test -S /v/device-plugins/kubelet.sock; test ! -e /v/pki; cat /v/pods/*/volumes/*/pvc-*/mount/file"
         expect_equal(k.run("exec", "agent", "--", "sh", "-ec", script), "kept\n")
         k.run("delete", "pod", "app", "--timeout=60s")
-        expect_equal(host.run("sh", "-c", f"cat {host.data}/volumes/*/file"), "kept\n")
+        expect_equal(shell(host, f"cat {host.data}/volumes/*/file"), "kept\n")
 
-        host.run("sh", "-ec", "mkdir -p /run/tree/sub/disk; mount -t tmpfs tmpfs /run/tree/sub/disk; touch /run/tree/sub/disk/f")
+        shell(host, "mkdir -p /run/tree/sub/disk; mount -t tmpfs tmpfs /run/tree/sub/disk; touch /run/tree/sub/disk/f")
         k.apply(mounting("nested", {"hostPath": {"path": "/run/tree"}}, subPath="sub"))
         k.ready("nested")
         k.run("delete", "pod", "nested", "--timeout=60s")
-        host.run("test", "-e", "/run/tree/sub/disk/f")
+        shell(host, "test -e /run/tree/sub/disk/f")
 
         home = f"{KUBELET}/plugins/test"
-        host.run("mkdir", home)
+        shell(host, f"mkdir {home}")
         program = pathlib.Path(c.troupe).parent / "tests/support/csi/troupe_csi_driver"
         # As in a container, the driver cannot see the data directory.
         hide = f'mount --make-private $(stat -c %m {host.data}); mount -t tmpfs -r none {host.data}; exec "$@"'
-        driver = host.start(
-            "unshare",
-            "-m",
-            "--propagation=unchanged",
-            "sh",
-            "-c",
-            hide,
-            "sh",
-            str(program),
-            DRIVER,
-            "n",
-            home,
-            f"{KUBELET}/plugins_registry",
-        )
+        isolated = ("unshare", "-m", "--propagation=unchanged", "sh", "-ec", hide, "sh")
+        driver = host.start(*isolated, program, DRIVER, "n", home, f"{KUBELET}/plugins_registry")
         inline = {"volumeLifecycleModes": ["Ephemeral"]}
         k.apply({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": DRIVER}, "spec": inline})
         k.apply(mounting("csi", {"csi": {"driver": DRIVER}}))
         k.ready("csi")
         k.run("exec", "csi", "--", "touch", "/v/written")
-        expect_in("written", host.run("find", home))
+        expect_in("written", shell(host, f"find {home}"))
         k.run("delete", "pod", "csi", "--timeout=60s")
         driver.stop()
 
-        fleet.of(host, "down", "--force")
-        expect_not_in(KUBELET, host.run("cat", "/proc/self/mountinfo"))
+        shell(host, f"{c.troupe} down --force --data-dir {host.data}")
+        expect_equal(shell(host, f"find {KUBELET} -mindepth 2"), "")
 
 
 def test_the_directory_of_another_kubelet_is_left_alone(c):
-    with node(c, set_up=f"mkdir {KUBELET}; touch {KUBELET}/config.yaml") as (fleet, host, k):
+    with node(c, set_up=f"mkdir {KUBELET}; touch {KUBELET}/config.yaml") as (_, host, k):
         k.apply(mounting("agent", {"hostPath": {"path": KUBELET}}))
-        wait_for("the warning", lambda: "belongs to another kubelet" in fleet.of(host, "status"))
-        expect_equal(host.run("ls", "-A", KUBELET), "config.yaml\n")
+        wait_for("the warning", lambda: "belongs to another kubelet" in shell(host, f"{c.troupe} status --data-dir {host.data}"))
+        expect_equal(shell(host, f"ls -A {KUBELET}"), "config.yaml\n")
 
 
 def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):
@@ -117,7 +106,7 @@ def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):
         wait_for("the update", lambda: k.run("exec", "app", "--", "cat", "/app/k", "/app/deep/tls/k", "/app/file") == "322")
         k.run("wait", "pod/job", "--for=jsonpath={.status.phase}=Failed")
 
-        fleet.of(host, "down", "--force")
+        shell(host, f"{c.troupe} down --force --data-dir {host.data}")
         fleet.again(host)
         wait_for("the other pod", lambda: k.call("exec", "app", "--", "true").returncode == 0)
         expect_equal(k.run("logs", "job"), "ran\n")

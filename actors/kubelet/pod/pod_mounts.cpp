@@ -62,6 +62,8 @@ std::string resolved_path(int fd) {
 /// Binds what the descriptor stands for to `pin`; false where the process must not mount.
 bool bind(int fd, const std::string& pins, const std::string& name) {
   const auto pin = pins + "/" + name;
+  // The volume may have responded only after the pod was deleted.
+  if (!fs::exists(fs::path(pins).parent_path())) throw std::runtime_error("the pod has terminated");
   // The mount of an earlier attempt goes first: creating the pin would otherwise truncate the file in the volume.
   if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error());
   struct stat st {};
@@ -107,7 +109,12 @@ void mount_tmpfs(const std::string& path, std::int64_t size_limit, const std::st
 
 void bind_directory(const std::string& source, const std::string& target) {
   fs::create_directories(target);
-  if (fs::equivalent(source, target) || ::mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) == 0) return;
+  if (fs::equivalent(source, target)) return;
+  // If the source was replaced, a mount on top of the old one would propagate to the old directory.
+  const fs::path path(target);
+  if (auto done = net::owned::directory(path.parent_path()).unmount(path.filename().string()); !done)
+    throw std::runtime_error(done.error());
+  if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) == 0) return;
   throw std::runtime_error(fmt::format("bind {}: {}", target, std::strerror(errno)));
 }
 
