@@ -13,8 +13,8 @@ inline constexpr actors::health::problem_kind disk_reserve_missing{
 /// The grace period covers the renames that install a snapshot.
 inline constexpr actors::health::problem_kind state_lost{
     "StateLost",
-    "Run 'troupe store snapshot save FILE --kubeconfig FILE' before you stop this node. Then restore that snapshot, or "
-    "join the node again. Do not put back a copy of the store.",
+    "If other nodes have the store, join this node again. Otherwise, run 'troupe store snapshot save FILE --kubeconfig "
+    "FILE' before you stop it, and restore that snapshot. Do not put back a copy of the store.",
     std::chrono::seconds(1)};
 
 void report_disk_level(const actors::health::reporter& problems, storage::engine::disk_level level);

@@ -206,6 +206,8 @@ TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {
   m.mount.host_path = (root / "outside").string();
   m.sub_path = "keep";
   auto pins = (root / "pod/pins").string();
+  EXPECT_THROW((void)resolve_mounts({m}, pins), std::runtime_error) << "a deleted pod must not reappear";
+  fs::create_directory(root / "pod");
   auto resolved = resolve_mounts({m}, pins);
   if (resolved[0].host_path != pins + "/0") GTEST_SKIP() << "this machine does not let us mount";
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data");
