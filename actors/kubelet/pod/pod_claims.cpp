@@ -82,8 +82,6 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
     throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
-  if (policies::volumes::is_local(volume) && !block)
-    published_[use->what.name].alias = fmt::format("{}/volumes/troupe~local/{}/mount", use->directory, volume.name());
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
   if (!block && !remote) context_.ctx->claims->put(std::string(context_.pod->uid()), {use->what.name, claim, path});
   if (uses_drivers()) expand_if_due(use->what);
@@ -110,7 +108,6 @@ void pod_claims::adopt(const shared<found_objects>& found) {
 task<> pod_claims::run_adoption(shared<found_objects> found) {
   try {
     co_await publish(found, true);
-    context_.set_timer(caf::timespan(), retry_atom::value); // A pod of an earlier release lacks its aliases.
     volume_not_adopted.set(*context_.self, context_.subject(), "");
   } catch (const volume_error& error) {
     volume_not_adopted.set(*context_.self, context_.subject(), error.what());

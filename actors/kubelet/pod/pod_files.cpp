@@ -153,7 +153,6 @@ void write_content(const std::string& root_path, const volume_files& files, std:
 
 void make_volume(const volume_order& order, std::int64_t group, api::time_point now) {
   auto& place = order.place;
-  if (!place.alias.empty()) bind_directory(place.path, place.alias);
   if (place.kind == volume_kind::claimed) return; // Its plugin has seen to it.
   if (place.kind == volume_kind::image) return;   // The runtime sees to it.
   if (place.kind == volume_kind::host_path) return make_host_path(place);

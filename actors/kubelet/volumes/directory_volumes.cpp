@@ -66,6 +66,10 @@ std::string publish(const std::string& home, const volume_use& use) {
   else
     path = corev1::persistent_volume(volume).spec().local().path();
   if (path.empty()) throw std::runtime_error("no volume plugin matched");
+  // Backup agents find volumes in the pod's directory. Those outside the data directory are left out, so that deleting
+  // the data directory cannot reach them.
+  if (volumes::is_local(volume) && !use.directory.empty() && fs::is_directory(path))
+    bind_directory(path, fmt::format("{}/volumes/troupe~local/{}/mount", use.directory, volume.name()));
   use_directory(path, use);
   return path;
 }

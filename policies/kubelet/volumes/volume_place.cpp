@@ -77,7 +77,6 @@ or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_vi
       p.kind = volume_kind::claimed;
       p.path = found->second.path;
       p.read_only = found->second.read_only;
-      p.alias = found->second.alias;
     } else if (v.document().size() > 1) {
       return tl::unexpected(fmt::format("no volume plugin matched for volume \"{}\"", p.name));
     } else { // A volume without a source is an emptyDir.

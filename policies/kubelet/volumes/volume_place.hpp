@@ -30,7 +30,6 @@ struct volume_place {
   std::string page_size;        ///< of a volume of huge pages, "2Mi"; empty: of common memory
   bool in_memory = false;       ///< content that must not reach a disk: secrets and tokens
   bool read_only = false;       ///< of a claim: nobody may write
-  std::string alias = {};       ///< See `claimed_place`.
 };
 /// Where plugins have brought the volumes of claims, by the name of the volume in the pod.
 struct claimed_place {
@@ -38,8 +37,6 @@ struct claimed_place {
   bool read_only = false;
   bool block = false;  ///< a device, not a directory
   bool remote = false; ///< a server may keep everybody waiting who looks at it
-  /// A volume of the built-in provisioner also appears at this path in the pod's directory, for backup agents.
-  std::string alias = {};
 };
 using claimed_places = std::map<std::string, claimed_place, std::less<>>;
 
