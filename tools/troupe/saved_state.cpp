@@ -183,6 +183,10 @@ tl::expected<void, std::string> check_store_is_current(const cluster_config& con
   return tl::make_unexpected(error.what());
 }
 
+state_monitor::state_monitor(cluster_config config) : config_(std::move(config)) {
+  static_cast<void>(lost_part()); // This records the open replicas. The next call reports any loss.
+}
+
 std::string state_monitor::check_replica(const std::string& path) {
   const auto file_id = [](const std::string& file) {
     struct stat status{};

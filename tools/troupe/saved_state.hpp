@@ -31,7 +31,7 @@ void end_initialization(const std::string& data_dir);
 /// Detects the loss of state while the node runs. Its open files keep working, so nothing else fails until a restart.
 class state_monitor {
 public:
-  explicit state_monitor(actors::cluster::cluster_config config) : config_(std::move(config)) {}
+  explicit state_monitor(actors::cluster::cluster_config config);
 
   /// Describes the first lost part, or returns an empty string. Intact files are parsed again only after a change.
   [[nodiscard]] std::string lost_part();

@@ -16,6 +16,15 @@ std::uint64_t at_position(std::uint64_t position, std::uint64_t change) {
   return change == 0 ? 0 : product ^ (product >> 32U);
 }
 
+/// Writers put conditions in different orders. The limit keeps the search from being quadratic.
+const api::json::value* counterpart(const api::json::array& before, const api::json::value& item, std::size_t index) {
+  constexpr std::size_t conditions_max = 32;
+  if (const auto type = api::string_at(item, {"type"}); !type.empty() && before.size() <= conditions_max)
+    for (const auto& each : before)
+      if (api::string_at(each, {"type"}) == type && api::find(each, {"status"})) return &each;
+  return before.if_contains(index);
+}
+
 std::uint64_t value_change(const api::json::value* before, const api::json::value& after) {
   if (const auto* object = after.if_object()) {
     const auto* old = before ? before->if_object() : nullptr;
@@ -25,7 +34,7 @@ std::uint64_t value_change(const api::json::value* before, const api::json::valu
     const auto* old = before ? before->if_array() : nullptr;
     std::uint64_t sum = old && old->size() == items->size() ? 0 : items->size() + 1;
     for (std::size_t i = 0; i < items->size(); ++i)
-      sum += at_position(~i, value_change(old ? old->if_contains(i) : nullptr, (*items)[i]));
+      sum += at_position(~i, value_change(old ? counterpart(*old, (*items)[i], i) : nullptr, (*items)[i]));
     return sum;
   }
   if (before && *before == after) return 0;

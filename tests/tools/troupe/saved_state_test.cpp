@@ -86,7 +86,6 @@ TEST_F(saved_state_test, a_copy_does_not_replace_an_open_store) {
   first_start();
   const auto open = open_saved_store(config, store_settings_of(config));
   state_monitor monitor(config);
-  EXPECT_EQ(monitor.lost_part(), "");
   const auto path = config.data_dir + "/store", aside = config.data_dir + "/aside";
   fs::rename(path, aside);
   fs::copy(aside, path, fs::copy_options::recursive);

@@ -12,6 +12,9 @@ TEST(change_fingerprint, depends_only_on_what_a_write_changes) {
   EXPECT_EQ(of(R"({"n":3,"other":[2]})", R"({"other":[2],"n":1})"), scale);
   EXPECT_NE(of(R"({"n":1})", R"({"n":2})"), scale);
   EXPECT_EQ(of(R"({"a":[{"lastUpdateTime":"1"}]})", R"({"a":[{"lastUpdateTime":"2"}]})"), 0U);
+  EXPECT_EQ(of(R"({"c":[{"type":"a","status":1},{"type":"b","status":2}]})",
+               R"({"c":[{"type":"b","status":2},{"type":"a","status":1}]})"),
+            0U);
   for (const auto* after : {"{}", R"({"a":[]})", R"({"a":{}})", R"({"a":[1,1]})"})
     EXPECT_NE(of(R"({"a":[1]})", after), 0U) << after;
 }
