@@ -128,7 +128,7 @@ def test_a_stalled_volume_holds_up_only_its_own_pods(c):
 
 
 def test_qos_cgroups_follow_the_requests_and_reservations(c):
-    with node(c, "--system-reserved=memory=200Mi") as (_, host, k):
+    with node(c, "--system-reserved=memory=200Mi", "--eviction-hard=memory.available<100Mi") as (_, host, k):
         k.apply(pod("none"), pod("half", resources={"requests": {"cpu": "500m"}}))
         k.ready("none", "half")
         status = k.json("get", "node", host.name)["status"]

@@ -21,7 +21,7 @@ public:
     if (pool_->jobs_in(path) >= pending_max)
       return make_error(errc::runtime_failed, "an earlier operation on " + path + " has not finished");
     const response_promise<Result> response(*core_);
-    const auto attempt = [response, work = std::move(work)]() -> std::function<void()> {
+    auto attempt = [response, work = std::move(work)]() -> std::function<void()> {
       try {
         if constexpr (std::is_void_v<Result>) {
           work();
@@ -33,7 +33,7 @@ public:
         return [response, failure = make_error(errc::runtime_failed, error.what())] { response.deliver(failure); };
       }
     };
-    pool_->submit(path, [attempt] { return attempt; });
+    pool_->submit(path, [attempt = std::move(attempt)]() mutable { return std::move(attempt); });
     return response;
   }
 
