@@ -1,6 +1,7 @@
 #include "policies/kubelet/volumes/trust_bundle_files.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/trust_anchors.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -57,7 +58,7 @@ or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume, con
     if (!source) continue;
     const auto selected = select_bundles(source, bundles);
     if (!selected) return tl::unexpected(selected.error());
-    auto& file = files[std::string(source.path())];
+    auto& file = files[clean_path(source.path())];
     file.bytes = merged_anchors(*selected);
     bytes += file.bytes.size();
     if (bytes > bytes_max)

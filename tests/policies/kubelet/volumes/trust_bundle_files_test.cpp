@@ -50,6 +50,16 @@ TEST(trust_bundle_files, have_the_owner_of_tokens_and_count_toward_the_size_limi
   EXPECT_TRUE(bundle_file(R"("name":"plain")", "{}", 300).bytes.starts_with("the files in the volumes of the pod"));
 }
 
+TEST(trust_bundle_files, a_path_with_a_dot_yields_one_file) {
+  const auto pod =
+      make_pod(R"({"volumes":[{"projected":{"sources":[{"clusterTrustBundle":{"path":"./p","name":"plain"}}]}}]})");
+  const auto volume = *corev1::pod(*pod).spec().volumes().begin();
+  auto files = volume_content(*pod, volume, {}, {}, {}).value();
+  ASSERT_TRUE(fill_trust_bundles(files, volume, sample_bundles(), 4096));
+  EXPECT_EQ(files.size(), 1U);
+  EXPECT_EQ(files.at("p").bytes, trust::second_ca);
+}
+
 TEST(trust_bundle_files, other_projections_need_no_bundles) {
   EXPECT_FALSE(uses_trust_bundles(*make_pod(R"({"volumes":[{"projected":{"sources":[{"secret":{}}]}}]})")));
 }
