@@ -84,9 +84,7 @@ def test_an_old_copy_of_a_store_starts_only_after_a_recovery(k):
         nodes.kill("c")
         shutil.rmtree(store)
         shutil.move(nodes.dir("old"), store)
-        # The node can become ready through the other members before the leader's first heartbeat stops it.
-        nodes.there.add("c")
-        nodes.call("node", "--detach", "--runtime", "hollow", "--api-port", "0", "--data-dir", nodes.dir("c"))
+        expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
         wait_for("its exit", lambda: nodes.call("status", "--data-dir", nodes.dir("c")).returncode != 0)
         nodes.kill("a")
         nodes.kill("b")

@@ -67,6 +67,21 @@ void hand_over_shard(caf::actor_system& system, blocking_client& client, std::ui
     spdlog::warn("troupe: leadership_not_handed_over shard={} why=\"{}\"", shard, actors::text_of(client.last_error));
 }
 
+/// The API can be ready through other members before the leader has checked the local replica, which may be an old
+/// copy. A member that is still joining has no data to check.
+bool store_awaits_leader(blocking_client& client, const actors::cluster::cluster_config& config) {
+  if (!config.runs(actors::cluster::component::store)) return false;
+  const auto member = client.look_up(actors::shards::store_role(0));
+  const auto status = client.status_of(member);
+  if (!status || status->self != config.node_id) return true;
+  const auto is_own_vote = [&](const auto& each) { return each.voter && each.id == status->self; };
+  if (status->leading || std::ranges::none_of(status->members, is_own_vote)) return false;
+  // A linearizable read succeeds only after the replica has applied all committed entries.
+  const storage::mvcc::range_request read{.keys = {"/", {}}, .limit = 1, .skip_count = true};
+  return !client.request<actors::shared<storage::mvcc::range_response>>(member, actors::list_atom::value,
+                                                                        actors::share(read));
+}
+
 node_readiness readiness_from_status(corev1::node_status status) {
   node_readiness out{"the kubelet has not reported its status", true};
   for (const auto condition : status.conditions()) {
@@ -87,9 +102,10 @@ node_readiness readiness_from_status(corev1::node_status status) {
 node_readiness check_node_readiness(caf::actor_system& system, const actors::directory::directory_actor& directory,
                                     const actors::cluster::cluster_config& config) {
   namespace apiserver = actors::apiserver;
+  blocking_client client(system, directory, std::chrono::seconds(2));
+  if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
   if (!config.worker) return {};
   if (auto problem = actors::cluster::runtime_problem(config); !problem.empty()) return {std::move(problem)};
-  blocking_client client(system, directory, std::chrono::seconds(2));
   // After a restart the Node still has the status of the previous process, so the object alone proves nothing.
   if (!client.look_up("kubelet/" + config.node_name)) return {"the kubelet has not started", true};
   const auto server = caf::actor_cast<apiserver::apiserver_actor>(client.look_up("apiserver"));

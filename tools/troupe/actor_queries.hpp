@@ -15,7 +15,7 @@ struct node_readiness {
   std::vector<std::string> warnings{}; ///< node conditions that report a fault although the node is Ready
 };
 
-/// Checks the container runtime, the kubelet and the Node object. A node without the worker role is always ready.
+/// Checks the local store member and, on a worker, the container runtime, the kubelet and the Node object.
 /// Blocks for a moment.
 [[nodiscard]] node_readiness check_node_readiness(caf::actor_system& system,
                                                   const actors::directory::directory_actor& directory,
