@@ -69,7 +69,9 @@ struct cron_job : testing::Test {
 TEST_F(cron_job, starts_jobs_when_their_time_has_come) {
   make("");
   EXPECT_EQ(next().requeue_after, 30s) << "the wall clock may jump before the next start";
-  pass(10min);
+  pass(10min - 20s);
+  EXPECT_EQ(next().requeue_after, 20s + 100ms);
+  pass(20s);
   EXPECT_EQ(jobs(), "10");
   auto job = w.table(started_jobs).find(w.keys(started_jobs).at(0));
   EXPECT_EQ(job->name(), "tick-29922490");
