@@ -149,9 +149,10 @@ def test_faults_for_operators(c):
         robot = f"kubectl --as {ROBOT}"
         commands = {
             "write": f"{robot} annotate service web --overwrite at=$(date +%N)",
-            "read": f"timeout 0.9 {robot} get services",
-            "watch": f"timeout 1 {robot} get --raw '/api/v1/services?watch=1' >/dev/null || [ $? = 124 ]",
-            "webhook": "timeout 2 kubectl create secret generic s --dry-run=server",
+            # No check times a whole process, whose start alone can take a second on a busy machine.
+            "read": f"log=$({robot} get services -v=6 2>&1) && ! echo \"$log\" | grep -o '429 Too Many Requests' >&2",
+            "watch": f"{robot} get --raw '/api/v1/services?watch=1&timeoutSeconds=1' >/dev/null",
+            "webhook": "kubectl create secret generic s --dry-run=server --request-timeout=3s",
         }
         checks = [{"name": name, "command": each, "every": "200ms", "errorBudget": "100%"} for name, each in commands.items()]
         faults = [
@@ -164,7 +165,7 @@ def test_faults_for_operators(c):
         expect_outage(result, "write", "conflict", "injected by a chaos test")
         expect_outage(result, "watch", "dropWatches", "injected by a chaos test")
         expect_outage(result, "webhook", "slowWebhook")
-        expect_outage(result, "read", "throttle")
+        expect_outage(result, "read", "throttle", "429")
 
 
 def test_a_run_never_passes_by_accident_and_is_minimized(c):
