@@ -21,6 +21,8 @@ using pods_actor = runtime_actor::extend<
   caf::reacts_to<exited_atom, container_id>,
   /// Its own timer: looks after host ports.
   caf::reacts_to<tick_atom>,
+  /// Its own timer: checks whether all workers are blocked, for example by a stalled volume.
+  caf::reacts_to<retry_atom>,
   /// The grace period of a stop is over.
   caf::reacts_to<kill_atom, container_id>,
   /// A command has ended.

@@ -115,6 +115,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
   s.env = env;
   s.random = env->random();
   s.pool.emplace(self, env, workers);
+  s.pool->grow_when_stalled([self] { self->delayed_send(self, std::chrono::seconds(1), retry_atom::value); });
   self->set_down_handler([=](caf::down_msg& down) {
     auto& all = self->state.subscribers;
     std::erase_if(all, [&](auto& a) { return a.address() == down.source; });
@@ -136,7 +137,6 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
       if (self->state.subscribers.insert(subscriber).second) self->monitor(subscriber);
     },
     [=](version_atom) -> shared<version> {
-      self->state.pool->grow_if_stalled(); // This is the kubelet's periodic check. A stalled volume blocks a worker.
       return share(version{"troupe-embedded", "1", self->state.machine->conditions()});
     },
     [=](write_atom, const std::string& cidr) { return self->state.set_pod_cidr(cidr); },
@@ -157,6 +157,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
     },
     [=](exited_atom, const container_id& id) { self->state.ended(id.value); },
     [=](tick_atom) { self->state.look_at_ports(); },
+    [=](retry_atom) { self->state.pool->check_progress(); },
     [=](kill_atom, const container_id& id) { self->state.signal(id.value, 9); },
     [=](exec_atom, std::uint64_t ticket, const exec_result& result) { self->state.exec_done(ticket, result); },
   };

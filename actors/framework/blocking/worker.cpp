@@ -38,7 +38,7 @@ caf::behavior worker(stateful<worker_state>* self, caf::actor_addr owner) {
 }
 } // namespace
 
-worker_pool::worker_pool(caf::local_actor* owner, const environment& env, std::uint32_t size) {
+worker_pool::worker_pool(caf::local_actor* owner, const environment& env, std::uint32_t size) : usual_limit_(size) {
   for (std::uint32_t i = 0; i < size; ++i) {
     workers_.push_back(spawn_blocking(*owner, env, worker, owner->address()));
     idle_.push_back(i);
@@ -47,16 +47,17 @@ worker_pool::worker_pool(caf::local_actor* owner, const environment& env, std::u
 
 worker_pool::worker_pool(caf::local_actor* owner, environment_ptr env, std::size_t limit)
     : spawn_([owner, env = std::move(env)] { return spawn_blocking(*owner, *env, worker, owner->address()); }),
-      limit_(limit) {}
+      usual_limit_(limit) {}
 
-void worker_pool::grow_if_stalled() {
-  if (!std::exchange(was_stalled_, !ready_.empty()) || ready_.empty()) return;
-  limit_ = std::min(2 * limit_, on_demand_max);
+void worker_pool::check_progress() {
+  is_check_scheduled_ = false;
+  if (!has_progressed_ && !ready_.empty()) limit_ = std::min(2 * limit_, on_demand_max);
   pump();
 }
 
-bool worker_pool::add_worker() {
-  if (workers_.size() >= limit_) return false;
+bool worker_pool::has_free_worker() {
+  if (running() >= limit_) return false;
+  if (!idle_.empty()) return true;
   workers_.push_back(spawn_());
   idle_.push_back(static_cast<std::uint32_t>(workers_.size() - 1));
   return true;
@@ -75,7 +76,7 @@ void worker_pool::submit(const std::string& lane, job j) {
 }
 
 void worker_pool::pump() {
-  while (!ready_.empty() && (!idle_.empty() || add_worker())) {
+  while (!ready_.empty() && has_free_worker()) {
     auto lane = std::move(ready_.front());
     ready_.pop_front();
     auto& l = lanes_[lane];
@@ -98,11 +99,17 @@ void worker_pool::pump() {
     }
     actors::notify(workers_[index], run_atom::value, index, lane, work{std::move(w)});
   }
+  if (ready_.empty() || !schedule_check_ || std::exchange(is_check_scheduled_, true)) return;
+  has_progressed_ = false;
+  schedule_check_();
 }
 
 void worker_pool::done(std::uint32_t worker, const std::string& lane, const continuation& next) {
   idle_.push_back(worker);
-  was_stalled_ = false;
+  has_progressed_ = true;
+  // The jobs may only have been slow, and then more of them at once would overload the host.
+  if (limit_ > usual_limit_ && running() + 1 >= limit_) --limit_;
+  limit_ = std::min(limit_, running() + usual_limit_);
   // Before the lane goes on: its next job must see what this one has changed.
   if (next.call) next.call();
   auto& l = lanes_[lane];

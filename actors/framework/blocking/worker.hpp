@@ -36,8 +36,10 @@ public:
   /// Starts workers only when they are needed. For work that can hang, so that it holds up only its own lane.
   worker_pool(caf::local_actor* owner, environment_ptr env, std::size_t limit = on_demand_max);
   static constexpr std::size_t on_demand_max = 256;
-  /// Call this periodically. It doubles the limit if lanes are waiting and no job has finished since the previous call.
-  void grow_if_stalled();
+  /// Lets the pool exceed its limit while jobs hang. `schedule` must call `check_progress` after about a second.
+  void grow_when_stalled(std::function<void()> schedule) { schedule_check_ = std::move(schedule); }
+  /// Doubles the number of running jobs if lanes are waiting and no job has finished since the check was scheduled.
+  void check_progress();
 
   void submit(const std::string& lane, job j);
   void done(std::uint32_t worker, const std::string& lane, const continuation& then);
@@ -56,10 +58,12 @@ private:
     bool busy = false;
   };
   void pump();
-  bool add_worker();
+  bool has_free_worker();
+  [[nodiscard]] std::size_t running() const { return workers_.size() - idle_.size(); }
   std::function<caf::actor()> spawn_; ///< Null if the size is fixed.
-  std::size_t limit_ = 0;
-  bool was_stalled_ = false;
+  std::function<void()> schedule_check_;
+  std::size_t usual_limit_, limit_ = usual_limit_; ///< Of running jobs
+  bool is_check_scheduled_ = false, has_progressed_ = false;
   std::vector<caf::actor> workers_;
   std::vector<std::uint32_t> idle_;
   std::map<std::string, line> lanes_;
