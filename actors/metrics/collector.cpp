@@ -101,7 +101,8 @@ void collector_state::ask(const std::string& node, std::function<void(const node
           },
           [this, node](caf::error& error) {
             // An unreachable node is reported as NotReady, but a failing runtime may affect only the metrics.
-            if (nodes[node].known) spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, text_of(error));
+            if (nodes[node].known)
+              spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, actors::text_of(error));
             arrived(node, nullptr);
           });
 }

@@ -72,26 +72,6 @@ tl::expected<plugin_chain, std::string> plugins_of_list(const json::object& list
   return out;
 }
 
-tl::expected<plugin_chain, std::string> load_file(const fs::path& file) {
-  const auto document = read_object(file);
-  if (!document) return tl::make_unexpected(document.error());
-  const auto name = api::string_at(*document, {"name"}), version = select_version(*document);
-  if (!is_network_name(name)) return tl::make_unexpected("the network's \"name\" is missing or invalid");
-  if (version.empty()) return tl::make_unexpected("\"cniVersion\" must be between 0.3.0 and 1.1.0");
-  auto chain = file.extension() == ".conflist" ? plugins_of_list(*document, file.parent_path() / name)
-                                               : plugin_chain(1, *document);
-  if (!chain) return chain;
-  if (chain->empty()) return tl::make_unexpected("the list has no plugins");
-  for (auto& plugin : *chain) {
-    const auto type = api::string_at(plugin, {"type"});
-    if (type.empty() || type.find('/') != type.npos)
-      return tl::make_unexpected("a plugin's \"type\" is missing or is not a file name");
-    plugin["name"] = name;
-    plugin["cniVersion"] = version;
-  }
-  return chain;
-}
-
 tl::expected<json::object, std::string> bandwidth_args(const oci::sandbox_config& pod) {
   constexpr std::int64_t rate_min = 1'000, rate_max = 1'000'000'000'000'000;
   json::object out;
@@ -125,12 +105,36 @@ json::array port_args(const oci::sandbox_config& pod) {
 
 } // namespace
 
+bool is_other_network_file(std::string_view name) {
+  return name != published_file && (name.ends_with(".conflist") || name.ends_with(".conf") || name.ends_with(".json"));
+}
+
+tl::expected<plugin_chain, std::string> load_network_file(const std::string& path) {
+  const fs::path file(path);
+  const auto document = read_object(file);
+  if (!document) return tl::make_unexpected(document.error());
+  const auto name = api::string_at(*document, {"name"}), version = select_version(*document);
+  if (!is_network_name(name)) return tl::make_unexpected("the network's \"name\" is missing or invalid");
+  if (version.empty()) return tl::make_unexpected("\"cniVersion\" must be between 0.3.0 and 1.1.0");
+  auto chain = file.extension() == ".conflist" ? plugins_of_list(*document, file.parent_path() / name)
+                                               : plugin_chain(1, *document);
+  if (!chain) return chain;
+  if (chain->empty()) return tl::make_unexpected("the list has no plugins");
+  for (auto& plugin : *chain) {
+    const auto type = api::string_at(plugin, {"type"});
+    if (type.empty() || type.find('/') != type.npos)
+      return tl::make_unexpected("a plugin's \"type\" is missing or is not a file name");
+    plugin["name"] = name;
+    plugin["cniVersion"] = version;
+  }
+  return chain;
+}
+
 tl::expected<plugin_chain, std::string> load_network(const std::string& directory) {
   std::string skipped;
   for (const auto& file : sorted_files(directory)) {
-    const auto extension = file.extension();
-    if (extension != ".conflist" && extension != ".conf" && extension != ".json") continue;
-    auto chain = load_file(file);
+    if (!is_other_network_file(file.filename().string())) continue;
+    auto chain = load_network_file(file);
     if (chain) return chain;
     skipped += fmt::format("; {}: {}", file.filename().string(), chain.error());
   }

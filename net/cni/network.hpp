@@ -12,7 +12,15 @@ namespace troupe::net::cni {
 /// The configuration of each plugin of a network in the order of ADD, with the network's name and version.
 using plugin_chain = std::vector<api::json::object>;
 
-/// Returns the first valid *.conflist, *.conf or *.json file in name order. The error says why each file was skipped.
+/// The file in which the embedded runtime publishes the built-in network. It sorts after the file for a CRI runtime.
+inline constexpr std::string_view published_file = "10-troupe.conflist";
+
+/// Whether the name ends with .conflist, .conf or .json, and is not `published_file`.
+[[nodiscard]] bool is_other_network_file(std::string_view name);
+
+[[nodiscard]] tl::expected<plugin_chain, std::string> load_network_file(const std::string& path);
+
+/// Returns the first valid file in name order, except `published_file`. The error says why each file was skipped.
 [[nodiscard]] tl::expected<plugin_chain, std::string> load_network(const std::string& directory);
 
 /// Returns the capability arguments that containerd offers for a pod. Fails if a bandwidth annotation is invalid.

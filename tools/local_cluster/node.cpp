@@ -47,7 +47,7 @@ process::fd open_log(const std::string& directory) {
 
 node::node(const cluster_spec& spec, std::int64_t number) : spec_(spec), number_(number) {
   const auto directory = spec.node_directory(number);
-  for (const auto* part : {"/etc", "/var-log"})
+  for (const auto* part : {"/etc/cni", "/var-log"})
     if (const auto made = net::owned::make_directories(directory + part, 0755); !made)
       throw command_error(made.error());
   write_etc_files();
@@ -66,10 +66,11 @@ else
   case "$(readlink -f "$0") $1" in /var/lib/* | *" /var/lib/"*) ;;
   *) mount -t tmpfs -o mode=755 tmpfs /var/lib ;; esac
 fi
+if mkdir -p /etc/cni 2>/dev/null; then mount --bind "$0/etc/cni" /etc/cni; fi
 mount --make-rshared /)";
   const std::string binary = std::filesystem::read_symlink("/proc/self/exe");
   if (const auto done = host_.run({.argv = {"sh", "-c", own_kubelet_directory, directory, binary}}); !done.ok())
-    throw command_error("cannot mount the node's /var/lib/kubelet: " + error_of(done));
+    throw command_error("cannot mount the node's /var/lib/kubelet or /etc/cni: " + error_of(done));
 }
 
 node::~node() {

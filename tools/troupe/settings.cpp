@@ -180,7 +180,7 @@ void declare_pod_flags(CLI::App& app, cluster_config& c) {
       ->transform([](const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); });
   group
       .add("--cni-conf-dir", "DIR", c.cni_conf_dir,
-           "Directory with the CNI configuration that the embedded runtime uses with --disable network")
+           "Directory in which the embedded runtime publishes its network, or finds one with --disable network")
       ->transform([](const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); })
       ->default_str("/etc/cni/net.d");
   group

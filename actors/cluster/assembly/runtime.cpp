@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/cluster/assembly/node_resources.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/wireguard/device_actor.hpp"
 #include "actors/runtime/cri/cri.hpp"
@@ -100,6 +101,8 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
   }
   auto config = embedded_of(c);
   config.mtu = mtu;
+  // The runtime of another kubelet on this host would use a file in the default directory.
+  config.publishes_network = !c.cni_conf_dir.empty() || kubelet::standard_directory(c.data_dir).claim().has_value();
   config.all_pods = limits_of_all_pods(c);
   return runtime::spawn_embedded(system, std::move(env), std::move(config));
 }

@@ -1,6 +1,7 @@
 #include "actors/runtime/cri/network_file.hpp"
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/cni/network.hpp"
 #include "policies/api/json.hpp"
 #include <filesystem>
 
@@ -13,10 +14,6 @@ namespace {
 /// Runtimes take the first file by name.
 std::string file_name(const runtime::pod_network& network) {
   return "10-" + network.description(network.cidr()).name + ".conflist";
-}
-
-bool is_network(const std::string& name) {
-  return name.ends_with(".conflist") || name.ends_with(".conf") || name.ends_with(".json");
 }
 
 } // namespace
@@ -44,7 +41,7 @@ std::string network_problem(net::cri::client& client) {
 tl::expected<void, std::string> write_network_file(const std::string& directory, runtime::pod_network& network) {
   auto own = file_name(network);
   for (auto& name : files::names(directory))
-    if (is_network(name) && name != own) return {};
+    if (net::cni::is_other_network_file(name) && name != own) return {};
   if (auto ready = network.prepare(); !ready) return ready;
   auto wanted = api::json::serialize(net::cni::network_list(network.description(network.cidr())));
   auto path = directory + "/" + own;

@@ -59,22 +59,27 @@ std::string external_network::problem() const {
 
 backend::result<std::vector<std::string>> external_network::attach(const sandbox_record& sandbox,
                                                                    const std::string& netns) const {
-  const auto& pod = sandbox.status.config;
   auto chain = load();
   if (!chain) return tl::make_unexpected("network is not ready: " + chain.error());
+  return attach(sandbox, netns, std::move(*chain)).map([](const cni::result& added) { return added.ips; });
+}
+
+backend::result<cni::result> external_network::attach(const sandbox_record& sandbox, const std::string& netns,
+                                                      cni::plugin_chain chain) const {
+  const auto& pod = sandbox.status.config;
   const auto capabilities = cni::capability_args(pod, sandbox.cgroup);
   if (!capabilities) return tl::make_unexpected(capabilities.error());
-  cni::apply_capabilities(*chain, *capabilities);
+  cni::apply_capabilities(chain, *capabilities);
   const cni::attachment to{.id = sandbox.status.id, .netns = netns, .args = cni::pod_args(pod, sandbox.status.id)};
   const auto directory = where_.attachment(to.id);
   const api::json::object request{
-      {"path", bin_path_}, {"args", to.args}, {"plugins", api::json::array(chain->begin(), chain->end())}};
+      {"path", bin_path_}, {"args", to.args}, {"plugins", api::json::array(chain.begin(), chain.end())}};
   if (auto saved = save_request(directory, request); !saved) return tl::make_unexpected(saved.error());
-  auto added = cni::add_chain(cni::plugins(bin_path_), *chain, to, cni_add_timeout);
+  auto added = cni::add_chain(cni::plugins(bin_path_), chain, to, cni_add_timeout);
   if (!added) return tl::make_unexpected(added.error());
   if (auto saved = files::write(directory + "/result.json", api::json::serialize(added->document)); !saved)
     return tl::make_unexpected(saved.error());
-  return std::move(added->ips);
+  return added;
 }
 
 backend::outcome external_network::detach(const std::string& id, const std::string& netns) const {
@@ -91,6 +96,10 @@ backend::outcome external_network::detach(const std::string& id, const std::stri
   const auto done = cni::delete_chain(binaries, chain, to, read_saved(directory + "/result.json"), cni_delete_timeout);
   if (!done)
     return tl::make_unexpected(fmt::format("failed to destroy network for sandbox \"{}\": {}", id, done.error()));
+  return forget(id);
+}
+
+backend::outcome external_network::forget(const std::string& id) const {
   return net::owned::directory(where_.attachments()).remove(id);
 }
 
@@ -105,7 +114,7 @@ std::vector<std::string> external_network::detach_orphans(bool last_attempt) {
       else
         spdlog::warn("runtime: network_cleanup_abandoned error=\"{}\"", done.error());
       if (added || (!last_attempt && ++failures_[id] < unfinished_deletes_max)) continue;
-      (void)net::owned::directory(where_.attachments()).remove(id);
+      if (const auto removed = forget(id); !removed) errors.push_back(removed.error());
     }
     failures_.erase(id);
   }

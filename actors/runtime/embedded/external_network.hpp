@@ -19,6 +19,11 @@ public:
   /// Returns the pod's addresses. Call `detach` after a failure too.
   [[nodiscard]] backend::result<std::vector<std::string>> attach(const sandbox_record& sandbox,
                                                                  const std::string& netns) const;
+  /// As above, with the given plugins.
+  [[nodiscard]] backend::result<net::cni::result> attach(const sandbox_record& sandbox, const std::string& netns,
+                                                         net::cni::plugin_chain chain) const;
+  /// Deletes the record of an attachment without DEL.
+  [[nodiscard]] backend::outcome forget(const std::string& id) const;
   /// Succeeds if the sandbox is not attached. `netns` is empty if the namespace is gone.
   [[nodiscard]] backend::outcome detach(const std::string& id, const std::string& netns) const;
   /// Detaches sandboxes that no longer exist, because the host rebooted or DEL failed. Returns the errors. Only one

@@ -1,4 +1,5 @@
 #include "actors/runtime/embedded/machine.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/runtime/capabilities.hpp"
@@ -51,13 +52,23 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
 
 void machine::monitor_network() {
   if (!config_.external_network && files::names(where_.attachments()).empty()) return;
-  monitor_.emplace([this] { return config_.external_network ? external_.problem() : std::string(); },
-                   [this] { return external_.detach_orphans(); });
+  std::call_once(monitor_started_, [this] {
+    monitor_.emplace([this] { return config_.external_network ? external_.problem() : std::string(); },
+                     [this] { return external_.detach_orphans(); });
+  });
+}
+
+backend::result<published_network::extension> machine::publish_network() {
+  constexpr health::problem_kind invalid{"CNIConfigurationInvalid", "Correct or remove the file."};
+  auto extension = published_.sync(network_.description(network_.cidr()), problems);
+  invalid.set(problems, config_.cni_conf_dir, extension ? "" : extension.error());
+  return extension;
 }
 
 std::vector<condition> machine::conditions() {
   auto out = probe_machine(config_);
-  if (monitor_) monitor_->report(out);
+  if (config_.external_network && monitor_) monitor_->report(out);
+  publish_network(); // Pods that are running do not need the file, so the node stays Ready.
   return out;
 }
 

@@ -5,6 +5,7 @@
 #include "actors/runtime/embedded/external_network.hpp"
 #include "actors/runtime/embedded/io_thread.hpp"
 #include "actors/runtime/embedded/pod_network.hpp"
+#include "actors/runtime/embedded/published_network.hpp"
 #include "actors/runtime/embedded/pump.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/embedded.hpp"
@@ -73,6 +74,8 @@ private:
   // machine_sandbox.cpp
   result<std::string> installed_program(const std::string& handler) const;
   outcome attach(sandbox_record& s);
+  result<net::cni::result> attach_to_bridge(const sandbox_record& s);
+  outcome detach(const sandbox_record& s);
   outcome start_pause(sandbox_record& s);
   outcome write_sandbox_files(const sandbox_record& s);
   outcome mount_shm(const sandbox_record& s);
@@ -99,6 +102,7 @@ private:
   void remove_stray_files(const recovered& found);
   void kill_stray_pauses(const recovered& found) const;
   // machine.cpp
+  result<published_network::extension> publish_network();
   [[nodiscard]] owned_cgroup own(const std::string& cgroup) const { return {config_.instance, cgroup}; }
   /// Reports the id of a container or sandbox when that process ends; nothing for pid 0.
   void watch_process(const std::string& id, std::uint32_t pid);
@@ -118,6 +122,8 @@ private:
   std::mutex ports_mutex_; ///< guards what follows
   std::map<std::string, std::uint32_t> ports_seen_; ///< by sandbox: packet filter that had its host ports
   external_network external_;
+  published_network published_{config_};
+  std::once_flag monitor_started_;
   std::optional<network_monitor> monitor_; ///< uses `external_`, so it is destroyed first
 };
 

@@ -81,6 +81,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
   for (auto& error : in_parallel(found.sandboxes, [this](const auto& s) { return stop_sandbox(s); }))
     left.push_back(error);
   for (auto& s : found.sandboxes) note(remove_sandbox(s));
+  note(published_.withdraw(images));
   for (auto& stay : network_.remove()) left.push_back(stay);
   const auto root = owned_cgroup::root_of(config_.instance);
   cgroups_.kill_processes(root, kill_timeout);

@@ -83,8 +83,10 @@ void reconcile_leases(const std::string& directory, const std::vector<sandbox_re
 
 /// A CNI plugin outlives the process that started it. It must not add a network after the sandbox has been removed.
 void wait_for_plugins(const layout& where) {
-  const auto mark = "CNI_NETNS=" + where.sandboxes() + "/";
-  const bool any_name = !files::names(where.attachments()).empty(); // An external network has its own plugins.
+  std::vector<std::string> marks{"CNI_NETNS=" + where.sandboxes() + "/"};
+  for (const auto& id : files::names(where.attachments()))
+    marks.push_back("CNI_CONTAINERID=" + id);
+  const bool any_name = marks.size() > 1; // An external network has its own plugins.
   auto is_plugin = [&](const std::string& arguments) {
     const std::string_view program = arguments.c_str();
     return any_name || program.ends_with("/bridge") || program.ends_with("/host-local") ||
@@ -92,7 +94,8 @@ void wait_for_plugins(const layout& where) {
   };
   for (int pid : owned::find_processes(is_plugin)) {
     auto is_ours = [&] {
-      return files::read("/proc/" + std::to_string(pid) + "/environ").value_or("").find(mark) != std::string::npos;
+      const auto variables = files::read("/proc/" + std::to_string(pid) + "/environ").value_or("");
+      return std::ranges::any_of(marks, [&](const auto& mark) { return variables.find(mark) != std::string::npos; });
     };
     if (auto plugin = owned::process::verified(pid, is_ours); plugin && !plugin->wait(kill_timeout))
       kill_and_wait(*plugin);

@@ -70,8 +70,7 @@ backend::outcome machine::attach(sandbox_record& s) {
   }
   if (auto ready = network_.prepare(); !ready) return ready;
   s.pod_cidr = network_.cidr();
-  auto done = plugins_.add(network_.description(s.pod_cidr), ports_of(s.status.config),
-                           {.id = s.status.id, .netns = network_namespace(s.status.id)});
+  auto done = attach_to_bridge(s);
   if (!done) {
     network_.doubt();
     return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + done.error());
@@ -79,6 +78,39 @@ backend::outcome machine::attach(sandbox_record& s) {
   s.status.ips = done->ips;
   s.network = api::json::serialize(done->document);
   return {};
+}
+
+backend::result<cni::result> machine::attach_to_bridge(const sandbox_record& s) {
+  const auto& id = s.status.id;
+  const auto extension = publish_network();
+  if (!extension) return tl::unexpected(extension.error());
+  if (extension->chain.empty())
+    return plugins_.add(network_.description(s.pod_cidr), ports_of(s.status.config),
+                        {.id = id, .netns = network_namespace(id)});
+  const auto netns = netns_for_plugins(id);
+  if (auto pinned = netlink::pin_shared(network_namespace(id), netns); !pinned) return tl::unexpected(pinned.error());
+  auto added = external_.attach(s, netns, extension->chain);
+  if (added) return added;
+  monitor_network(); // DEL is likely to fail too.
+  return tl::unexpected(fmt::format("{}: {}", extension->file, added.error()));
+}
+
+backend::outcome machine::detach(const sandbox_record& s) {
+  const auto path = network_namespace(s.status.id), shared = netns_for_plugins(s.status.id);
+  const cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
+  auto detached = external_.detach(to.id, netlink::is_pinned(shared) ? shared : to.netns);
+  const bool is_on_bridge = !s.pod_cidr.empty();
+  if (!detached && is_on_bridge)
+    if (const auto extension = publish_network(); extension && extension->chain.empty()) {
+      report(detached, "call a CNI add-on that was uninstalled", to.id);
+      detached = external_.forget(to.id);
+    }
+  const auto unpinned = netlink::unpin(shared);
+  if (is_on_bridge)
+    if (auto done = plugins_.remove(network_.description(s.pod_cidr), ports_of(s.status.config), to, previous_result(s));
+        !done)
+      return done;
+  return detached ? unpinned : detached;
 }
 
 backend::outcome machine::keep_ports(const sandbox_record& s) {
@@ -262,15 +294,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
     // Also one that ended by itself is reaped here. Fails at once for a child of an earlier process.
     (void)::waitpid(static_cast<pid_t>(s.pause_pid), nullptr, 0);
   }
-  if (!config.host_network) {
-    auto path = network_namespace(s.status.id);
-    cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
-    const auto netns = netns_for_plugins(to.id);
-    note(external_.detach(to.id, netlink::is_pinned(netns) ? netns : to.netns));
-    note(netlink::unpin(netns));
-    if (!s.pod_cidr.empty())
-      note(plugins_.remove(network_.description(s.pod_cidr), ports_of(config), to, previous_result(s)));
-  }
+  if (!config.host_network) note(detach(s));
   for (auto* name : {"/net", "/ipc", "/uts", "/user"}) note(netlink::unpin(directory + name));
   note(net::owned::directory(directory).unmount("shm")); // Its files would keep using memory.
   if (files::exists(directory)) {

@@ -25,6 +25,7 @@ struct embedded_config {
   std::string cni_bin_dir = net::cni::external_places; ///< As `cni_path`, for the external network
   policies::oci::custom_handlers handlers{};
   policies::oci::resources all_pods{}; ///< The limits of the cgroup that contains all pods
+  bool publishes_network = false; ///< Writes the built-in network to `cni_conf_dir`, so that add-ons can extend it.
 };
 
 /// Returns why the external network cannot attach pods, or an empty string. Blocks.

@@ -1,0 +1,54 @@
+#include "net/cni/plugin_copies.hpp"
+#include "net/cni/plugin.hpp"
+#include "net/owned/directory.hpp"
+#include <chrono>
+#include <filesystem>
+
+namespace troupe::net::cni {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+/// This modification time marks a copy. Any installer that replaces the file removes the mark.
+constexpr std::chrono::seconds copy_mark{1'000'000'007};
+
+fs::path first_directory(std::string_view list) { return list.substr(0, list.find(':')); }
+
+bool needs_copy(const fs::path& source, const fs::path& target) {
+  struct stat original{}, copy{};
+  if (::stat(source.c_str(), &original) != 0 || !S_ISREG(original.st_mode)) return false;
+  if (::lstat(target.c_str(), &copy) != 0) return true;
+  return copy.st_mtime == copy_mark.count() && (copy.st_size != original.st_size || copy.st_ctime < original.st_ctime);
+}
+
+} // namespace
+
+tl::expected<void, std::string> copy_plugins(std::string_view from, std::string_view to) try {
+  const auto source = fs::path(find_plugin(from, "bridge")).parent_path(), target = first_directory(to);
+  if (source.empty() || !fs::exists(target)) return {};
+  const auto temporary = target / ".troupe-copy";
+  for (const auto& plugin : fs::directory_iterator(source)) {
+    const auto copy = target / plugin.path().filename();
+    if (!needs_copy(plugin, copy)) continue;
+    fs::copy_file(plugin, temporary, fs::copy_options::overwrite_existing);
+    fs::last_write_time(temporary, std::chrono::file_clock::from_sys(std::chrono::sys_seconds(copy_mark)));
+    fs::rename(temporary, copy);
+  }
+  return {};
+} catch (const fs::filesystem_error& error) {
+  return tl::unexpected<std::string>(error.what());
+}
+
+tl::expected<void, std::string> remove_plugin_copies(std::string_view to) try {
+  const auto target = first_directory(to);
+  if (!fs::exists(target)) return {};
+  for (const auto& plugin : fs::directory_iterator(target))
+    if (struct stat status{}; ::lstat(plugin.path().c_str(), &status) == 0 && status.st_mtime == copy_mark.count())
+      if (auto removed = owned::directory(target).remove(plugin.path().filename().string()); !removed) return removed;
+  return {};
+} catch (const fs::filesystem_error& error) {
+  return tl::unexpected<std::string>(error.what());
+}
+
+} // namespace troupe::net::cni
