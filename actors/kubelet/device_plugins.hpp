@@ -21,6 +21,9 @@ struct device_grant {
   std::vector<std::string> cdi_devices;
 };
 
+/// The kubelet lists the pods that have not ended. It fails with `unavailable` until it knows all of them.
+using reads_active_pods = caf::replies_to<read_atom>::with<shared<pod_list>>;
+
 /// Gives the devices of a node to its pods. Errors are `runtime_failed` with a text for the user.
 using devices_actor = caf::typed_actor<
     /// The subscriber gets (stats_atom, node::device_amounts) now and after each change.

@@ -346,6 +346,10 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         if (found != self->state.pods.end()) actors::notify(found->second.actor, stop_atom::value, why);
       },
       // A simulated node keeps no data, but has all volumes that somebody wants there.
+      [self](read_atom) -> caf::result<shared<pod_list>> {
+        if (!self->state.adopted) return make_error(errc::unavailable, "the kubelet has not loaded its pods yet");
+        return share(self->state.active());
+      },
       [self](make_atom, const std::string& volume, std::int64_t bytes) -> caf::result<void> {
         auto& directories = self->state.ctx->config.directories;
         if (!directories) return caf::unit;

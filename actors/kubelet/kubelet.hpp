@@ -49,6 +49,8 @@ using kubelet_inside = kubelet_actor::extend<
     caf::reacts_to<load_atom, shared<pod_list>, bool>,
     /// Its own timer: the mirror pod of that name may come back.
     caf::reacts_to<tick_atom, std::string, std::string>,
+    /// From the pod resources API.
+    reads_active_pods,
     /// From a pod that begins: it needs devices.
     caf::reacts_to<make_atom, object_handle>,
     /// From who gives them: how many there are.

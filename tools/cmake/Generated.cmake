@@ -29,7 +29,8 @@ execute_process(COMMAND ${Python3_EXECUTABLE} tools/tables/views.py ${generated}
 # gRPC messages and stubs. Only etcd's messages are on a hot path.
 set(messages "")
 set(stubs "")
-foreach(proto net/cri/runtime net/csi/csi net/csi/registration net/devices/dra net/devices/plugin net/etcd/rpc)
+foreach(proto net/cri/runtime net/csi/csi net/csi/registration net/devices/dra net/devices/plugin
+              net/devices/pod_resources net/etcd/rpc)
   set(output ${generated}/${proto})
   add_custom_command(OUTPUT ${output}.pb.cc ${output}.pb.h ${output}.grpc.pb.cc ${output}.grpc.pb.h
     COMMAND ${PROTOC} -I ${CMAKE_SOURCE_DIR} --cpp_out=${generated} --grpc_out=${generated}

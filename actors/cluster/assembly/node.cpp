@@ -8,7 +8,7 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/kubelet/csi/drivers.hpp"
 #include "actors/kubelet/devices/claims.hpp"
-#include "actors/kubelet/devices/devices.hpp"
+#include "actors/kubelet/devices/pod_resources.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
@@ -215,8 +215,9 @@ caf::actor spawn_volume_plugins(caf::actor_system& system, const cluster_config&
                                 const std::shared_ptr<node_helpers>& helpers) {
   csi::drivers_config d{.node = c.node_name, .home = c.data_dir};
   if (p.recorder) d.recorder = *p.recorder;
-  d.others = [to = caf::actor_cast<caf::actor>(helpers->resource_claims)](const std::string& socket, bool there) {
-    actors::notify(to, offer_atom::value, socket, there);
+  d.others = [claims = helpers->resource_claims, plugins = helpers->devices](const std::string& socket, bool there) {
+    for (const auto& to : {caf::actor_cast<caf::actor>(claims), caf::actor_cast<caf::actor>(plugins)})
+      actors::notify(to, offer_atom::value, socket, there);
   };
   mounts::mounter_config m{.node = c.node_name, .home = c.data_dir};
   if (auto* path = std::getenv("PATH")) m.path = path;
@@ -233,6 +234,7 @@ caf::actor spawn_volume_plugins(caf::actor_system& system, const cluster_config&
 
 child_spec real_node(const cluster_config& c, const node_parts& p) {
   auto helpers = std::make_shared<node_helpers>();
+  auto reported = std::make_shared<devices::pod_resources_config>(c.node_name, c.data_dir + "/pod-resources");
   std::vector<child_spec> all{patient(helper("runtime", [=, env = p.env](caf::actor_system& system) {
                     return bound(helpers->runtime = spawn_runtime(system, env, c));
                   })),
@@ -247,10 +249,16 @@ child_spec real_node(const cluster_config& c, const node_parts& p) {
                     helpers->directories = system.spawn(kubelet::directory_volumes, env, c.data_dir + "/volumes");
                     return caf::actor_cast<caf::actor>(helpers->directories);
                   }),
-                  // Before the drivers of volumes, which find its drivers too and must do so again when it is new.
+                  // "drivers" finds the sockets for these two, so it must restart with them.
+                  helper("devices", [=, env = p.env](caf::actor_system& system) {
+                    devices::devices_config d{.home = c.data_dir + "/device-plugins"};
+                    helpers->devices = reported->devices = spawn_blocking(system, *env, devices::devices, env, d);
+                    return caf::actor_cast<caf::actor>(helpers->devices);
+                  }),
                   helper("resource_claims", [=](caf::actor_system& system) {
-                    helpers->resource_claims = system.spawn(devices::resource_claims, p.env, p.directory,
-                                                            devices::claims_config{c.node_name, c.data_dir + "/dra"});
+                    reported->claims = system.spawn(devices::resource_claims, p.env, p.directory,
+                                                    devices::claims_config{c.node_name, c.data_dir + "/dra"});
+                    helpers->resource_claims = reported->claims;
                     return caf::actor_cast<caf::actor>(helpers->resource_claims);
                   }),
                   helper("drivers",
@@ -258,11 +266,8 @@ child_spec real_node(const cluster_config& c, const node_parts& p) {
                   helper("sources", [=, directory = p.directory](caf::actor_system& system) {
                     return caf::actor_cast<caf::actor>(helpers->sources = system.spawn(kubelet::sources, directory));
                   })};
-  all.push_back(helper("devices", [=, env = p.env](caf::actor_system& system) {
-    devices::devices_config d{.home = c.data_dir + "/device-plugins"};
-    auto made = spawn_blocking(system, *env, devices::devices, env, std::move(d));
-    helpers->devices = made;
-    return caf::actor_cast<caf::actor>(made);
+  all.push_back(helper("pod_resources", [=, directory = p.directory](caf::actor_system& system) {
+    return devices::spawn_pod_resources(system, directory, *reported);
   }));
   if (!c.pod_manifest_path.empty())
     all.push_back(helper("manifests", [=, env = p.env](caf::actor_system& system) {

@@ -22,8 +22,6 @@ constexpr health::problem_kind claim_record_unreadable{
 
 using policies::dra::held_claim;
 
-constexpr std::uint32_t claim_workers = 3;
-
 std::string claim_file(const std::string& home, const held_claim& claim) {
   return fmt::format("{}/claims/{}.json", home, claim.uid);
 }
@@ -36,7 +34,7 @@ std::string keep_claim(const std::string& home, const held_claim& claim) {
 }
 
 std::string prepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request,
-                       std::vector<held_claim::prepared_device>& out) {
+                       const std::string& driver_name, std::vector<held_claim::prepared_device>& out) {
   auto answer = driver.prepare(request);
   if (!answer) return "NodePrepareResources: " + answer.error();
   auto& claim = request.claims(0);
@@ -46,7 +44,8 @@ std::string prepare_at(const net::devices::dra_client& driver, const net::device
       return fmt::format("NodePrepareResources failed for ResourceClaim {}: {}", claim.name(), why);
     for (auto& each : entry.result().devices())
       out.push_back({{each.request_names().begin(), each.request_names().end()},
-                     {each.cdi_device_ids().begin(), each.cdi_device_ids().end()}});
+                     {each.cdi_device_ids().begin(), each.cdi_device_ids().end()},
+                     driver_name, each.pool_name(), each.device_name(), each.share_id()});
     return {};
   }
   return "NodePrepareResources skipped 1 ResourceClaims";
@@ -110,7 +109,7 @@ void claims_state::load() {
 }
 
 runtime::worker_pool& claims_state::workers() {
-  if (!pool) pool.emplace(self, *env, claim_workers);
+  if (!pool) pool.emplace(self, env);
   return *pool;
 }
 
@@ -156,8 +155,8 @@ void claims_state::prepare_claim(const held_claim& wanted, const done_function& 
       auto why = clients ? keep_claim(home, claim) : clients.error();
       if (!why.empty()) return [=] { done(why); };
       std::vector<held_claim::prepared_device> given;
-      for (auto& each : *clients)
-        if (why.empty()) why = prepare_at(each, request_about(claim), given);
+      for (auto driver_name = wanted.drivers.begin(); auto& each : *clients)
+        if (why.empty()) why = prepare_at(each, request_about(claim), *driver_name++, given);
       if (why.empty()) {
         claim.prepared = true;
         claim.devices = std::move(given);
@@ -251,6 +250,7 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
             if (std::ranges::find(living, pod) == living.end()) self->state.orphans.insert(pod);
         self->state.arm();
       },
+      [self](read_atom) { return share(held_claims(self->state.held)); },
       [self](offer_atom, const std::string& socket, bool there) { self->state.offered(socket, there); },
       [self](tick_atom) { self->state.look(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {

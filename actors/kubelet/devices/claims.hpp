@@ -11,6 +11,8 @@
 
 namespace troupe::actors::devices {
 
+using held_claims = std::map<std::string, policies::dra::held_claim>; ///< By UID
+
 struct claims_config {
   std::string node;
   std::string home; ///< "<data dir>/dra": a file for each claim below "claims", for each driver below "drivers"
@@ -21,6 +23,8 @@ struct claims_config {
 
 /// The node's side of dynamic resource allocation. It has neither threads nor a timer before a driver comes.
 using claims_actor = kubelet::resource_claims_actor::extend<
+    /// For the pod resources API.
+    caf::replies_to<read_atom>::with<shared<held_claims>>,
     /// From who looks into the registry of plugins: a socket that is no driver's of volumes came, or a socket went.
     caf::reacts_to<offer_atom, std::string, bool>,
     /// Its own timer.
@@ -78,3 +82,5 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
                                             const directory::directory_actor& dir, claims_config config);
 
 } // namespace troupe::actors::devices
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::devices::held_claims>)

@@ -29,8 +29,12 @@ constexpr health::problem_kind device_plugins_unavailable{"DevicePluginsUnavaila
                                                           "Correct the cause and restart the node."};
 constexpr health::problem_kind device_allocations_not_saved{"DeviceAllocationsNotSaved",
                                                             "Check the node's disk for errors and free space."};
+constexpr health::problem_kind device_plugin_not_ready{"DevicePluginNotReady", "Check the plugin's log.",
+                                                       std::chrono::seconds(20)};
 
-constexpr std::string_view version = "v1beta1", healthy = "Healthy";
+/// The kubelet does not wait longer.
+constexpr std::chrono::minutes allocation_timeout{2};
+constexpr std::string_view healthy = "Healthy";
 constexpr unsigned directory_mode = 0750;
 
 /// Plugins register again when the kubelet's socket is new, and some when theirs is gone.
@@ -42,25 +46,13 @@ void remove_sockets(const std::string& directory) {
   }
 }
 
-std::string complaint_about(const ::v1beta1::RegisterRequest& r) {
-  if (r.version() != version)
-    return fmt::format("requested API version \"{}\" is not supported by kubelet. Supported version is \"{}\"",
-                       r.version(), version);
-  auto& resource = r.resource_name();
-  auto slash = resource.find('/');
-  if (slash == std::string::npos || resource.substr(0, slash).ends_with("kubernetes.io") ||
-      resource.starts_with("requests."))
-    return fmt::format("the ResourceName \"{}\" is invalid", resource);
-  if (r.endpoint().empty() || r.endpoint().find('/') != std::string::npos)
-    return fmt::format("the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory",
-                       r.endpoint());
-  return {};
-}
-
 device_list list_of(const ::v1beta1::ListAndWatchResponse& r) {
   device_list out;
-  for (auto& d : r.devices())
+  for (auto& d : r.devices()) {
     (d.health() == healthy ? out.healthy : out.broken).insert(d.id());
+    for (const auto& numa_node : d.topology().nodes())
+      out.topology[d.id()].push_back(numa_node.id());
+  }
   return out;
 }
 
@@ -71,57 +63,6 @@ api::json::object describe_devices(const manager_state& s) {
                                       {"allocatable", each.second.allocatable},
                                       {"plugin", s.plugins.contains(each.first)}};
            })}};
-}
-
-json::object texts_of(const google::protobuf::Map<std::string, std::string>& from) {
-  json::object out;
-  for (auto& [name, value] : std::map<std::string, std::string>(from.begin(), from.end()))
-    out[name] = value;
-  return out;
-}
-
-template <class Act> void for_each_in(const json::object& document, std::string_view list, Act act) {
-  if (auto* all = api::array_at(document, {list}))
-    for (auto& entry : *all)
-      act(entry);
-}
-
-std::string text_in(const json::value& entry, std::string_view name) {
-  return std::string(api::string_at(entry, {name}));
-}
-
-/// Converts a response to the form in which the checkpoint stores it.
-json::object document_of(const ::v1beta1::ContainerAllocateResponse& answer) {
-  json::array mounts, nodes, names;
-  for (auto& m : answer.mounts())
-    mounts.push_back(
-        json::object{{"containerPath", m.container_path()}, {"hostPath", m.host_path()}, {"readOnly", m.read_only()}});
-  for (auto& d : answer.devices())
-    nodes.push_back(json::object{
-        {"containerPath", d.container_path()}, {"hostPath", d.host_path()}, {"permissions", d.permissions()}});
-  for (auto& d : answer.cdi_devices())
-    names.emplace_back(d.name());
-  return {{"env", texts_of(answer.envs())},
-          {"annotations", texts_of(answer.annotations())},
-          {"mounts", std::move(mounts)},
-          {"devices", std::move(nodes)},
-          {"cdiDevices", std::move(names)}};
-}
-
-void add_answer(const json::object& document, kubelet::device_grant& to) {
-  if (auto* env = api::object_at(document, {"env"}))
-    for (auto& v : *env)
-      to.env.emplace_back(v.key(), std::string(v.value().as_string()));
-  if (auto* annotations = api::object_at(document, {"annotations"}))
-    for (auto& a : *annotations)
-      to.annotations.emplace(a.key(), std::string(a.value().as_string()));
-  for_each_in(document, "mounts", [&](auto& m) {
-    to.mounts.push_back({text_in(m, "hostPath"), text_in(m, "containerPath"), api::bool_at(m, {"readOnly"})});
-  });
-  for_each_in(document, "devices", [&](auto& d) {
-    to.devices.push_back({text_in(d, "hostPath"), text_in(d, "containerPath"), text_in(d, "permissions")});
-  });
-  for_each_in(document, "cdiDevices", [&](auto& name) { to.cdi_devices.emplace_back(name.as_string()); });
 }
 
 /// Fails if another pod uses devices of `resource` that the ledger does not list, because those may be any of them.
@@ -140,7 +81,7 @@ tl::expected<void, std::string> check_records(const manager_state& s, const rule
 } // namespace
 
 manager_state::~manager_state() {
-  door.reset(); // Nobody registers any more.
+  server.reset(); // No plugin may register from here on.
   for (auto& [resource, p] : plugins)
     end(p);
 }
@@ -159,20 +100,45 @@ void manager_state::prepare() {
     device_allocations_lost.record(*self, file, "the file is damaged, so containers may start without their devices");
   remove_sockets(config.home);
   auto me = caf::actor_cast<caf::actor_addr>(self);
-  auto opened = net::devices::door::open(config.home + "/kubelet.sock", [me, home = config.home](const auto& r) {
-    auto why = complaint_about(r);
-    auto to = caf::actor_cast<caf::actor>(me);
-    if (why.empty() && to)
-      actors::notify(to, open_atom::value, share(arrival{r.resource_name(), home + "/" + r.endpoint(), r.options()}));
-    return why;
-  });
+  const auto on_register = [me, home = config.home](const std::string& request, const auto& respond) {
+    auto parsed = parse_registration(request, home);
+    if (!parsed) return respond(tl::unexpected(net::rpc::status{net::rpc::code::unknown, parsed.error()}));
+    if (auto to = caf::actor_cast<caf::actor>(me)) actors::notify(to, open_atom::value, share(std::move(*parsed)));
+    respond(std::string());
+  };
+  auto opened = net::devices::socket_server::open(config.home + "/kubelet.sock",
+                                                  {{"/v1beta1.Registration/Register", on_register}});
   if (opened)
-    door = std::move(*opened);
+    server = std::move(*opened);
   else
     device_plugins_unavailable.set(*self, config.home, opened.error());
 }
 
-void manager_state::open(const arrival& a) {
+void manager_state::discover(const std::string& socket) {
+  if (pool->jobs_in(socket) > 1) return;
+  pool->submit(socket, [=, this] {
+    return [=, this]() -> std::function<void()> {
+      return [=, this, found = register_from_registry(socket)] {
+        if (!undiscovered.contains(socket)) return;
+        device_plugin_not_ready.set(*self, socket, found ? "" : found.error());
+        if (!found) return;
+        undiscovered.erase(socket);
+        if (*found) open(**found);
+      };
+    };
+  });
+}
+
+void manager_state::check_plugins() {
+  for (const auto& socket : undiscovered)
+    discover(socket);
+  for (const auto& [resource, p] : plugins)
+    device_plugin_not_ready.set(*self, resource, p.has_listed ? "" : "it has registered, but has listed no devices");
+  ledger.expire(env->now());
+  tell();
+}
+
+void manager_state::open(const plugin_registration& a) {
   auto& p = plugins[a.resource];
   end(p);
   p = {.number = ++numbers, .options = a.options, .client = std::make_shared<net::devices::client>(a.socket)};
@@ -203,7 +169,9 @@ void manager_state::changed(std::uint64_t number, const device_list& list) {
   for (auto& [resource, p] : plugins) {
     if (p.number != number) continue;
     p.options.MergeFrom(list.options);
-    ledger.list(resource, list.healthy, list.broken);
+    ledger.list(resource, list.healthy, list.broken, list.topology);
+    p.has_listed = true;
+    device_plugin_not_ready.set(*self, resource, "");
   }
   save(); // So that the next process knows whose resources these are.
   tell();
@@ -213,6 +181,7 @@ void manager_state::closed(std::uint64_t number) {
   for (auto p = plugins.begin(); p != plugins.end(); ++p) {
     if (p->second.number != number) continue;
     spdlog::info("devices: left resource={}", p->first);
+    device_plugin_not_ready.set(*self, p->first, "");
     ledger.leave(p->first, env->now());
     end(p->second);
     plugins.erase(p);
@@ -235,89 +204,92 @@ void manager_state::save() const {
   if (!done) device_allocations_not_saved.record(*self, config.home, done.error());
 }
 
-tl::expected<void, std::string> manager_state::allocate_one(const rules::asker& who, const std::string& resource,
-                                                            std::size_t count) {
-  auto choice = ledger.choose(who, resource, count);
-  if (!choice) return tl::unexpected(choice.error());
-  auto& candidates = *choice;
-  if (!candidates) return {};
-  auto found = plugins.find(resource);
-  if (found == plugins.end()) return tl::unexpected("unknown Device Plugin " + resource);
-  auto& [number, options, client, listener] = found->second;
-  rules::id_set preferred;
-  if (options.get_preferred_allocation_available() && candidates->given.size() < count) {
-    ::v1beta1::PreferredAllocationRequest ask;
-    auto& of = *ask.add_container_requests();
-    for (auto* ids : {&candidates->given, &candidates->free})
-      for (auto& id : *ids)
-        of.add_available_deviceids(id);
-    for (auto& id : candidates->given)
-      of.add_must_include_deviceids(id);
-    of.set_allocation_size(static_cast<std::int32_t>(count));
-    auto answer = client->call(ask);
-    if (!answer) return tl::unexpected("device plugin GetPreferredAllocation rpc failed with err: " + answer.error());
-    for (auto& each : answer->container_responses())
-      preferred.insert(each.deviceids().begin(), each.deviceids().end());
-  }
-  auto devices = candidates->pick(preferred);
-  ::v1beta1::AllocateRequest order;
-  auto& wanted = *order.add_container_requests();
-  for (auto& id : devices)
-    wanted.add_devices_ids(id);
-  auto answer = client->call(order);
-  if (!answer) return tl::unexpected(answer.error());
-  if (answer->container_responses().empty())
-    return tl::unexpected(std::string("no containers return in allocation response"));
-  ledger.give({who.pod, who.container, resource, std::move(devices), document_of(answer->container_responses(0))});
-  return {};
+/// Each resource has a lane, so that two pods cannot get one device, and a plugin that hangs delays only its own pods.
+caf::result<void> manager_state::allocate_one(const shared<device_request>& request) {
+  const auto response = self->make_promise<void>();
+  const auto fail = [response](const std::string& error) {
+    response.deliver(make_error(errc::runtime_failed, error));
+    return nullptr;
+  };
+  const auto deadline = self->clock().now() + allocation_timeout;
+  pool->submit(request->resource, [=, this]() -> std::function<std::function<void()>()> {
+    if (!living_pods.contains(request->who.pod)) return fail("the pod has terminated");
+    if (self->clock().now() >= deadline) return fail("the plugin of " + request->resource + " is not responding");
+    const auto choice = ledger.choose(request->who, request->resource, request->count);
+    if (!choice) return fail(choice.error());
+    if (!*choice) return response.deliver(), nullptr;
+    const auto found = plugins.find(request->resource);
+    if (found == plugins.end()) return fail("unknown Device Plugin " + request->resource);
+    return [=, this, client = found->second.client, options = found->second.options]() -> std::function<void()> {
+      const auto allocated = allocate_at(*client, options, **choice);
+      if (!allocated) return [=] { fail(allocated.error()); };
+      return [=, this] {
+        ledger.give({request->who.pod, request->who.container, request->resource, allocated->devices, allocated->answer});
+        ledger.keep_only(living_pods);
+        response.deliver();
+      };
+    };
+  });
+  return response;
 }
 
-caf::result<void> manager_state::allocate(const api::object& pod, const std::vector<std::string>& living,
-                                          const kubelet::pod_list& running) {
-  std::set<std::string> pods(living.begin(), living.end());
-  pods.emplace(pod.uid());
-  ledger.keep_only(pods);
-  rules::asker who{std::string(pod.uid()), {}, {}};
-  tl::expected<void, std::string> done;
-  for (auto& c : node::containers_of(pod)) { // Init containers come first.
-    if (c.kind == node::container_kind::init) who.init.emplace_back(c.name());
-    who.container = c.name();
-    if (c.kind == node::container_kind::ephemeral) continue;
-    for (auto [resource_name, limit] : c.spec.resources().limits()) {
-      const std::string resource(resource_name);
-      const auto count = limit.value();
-      if (done && count > 0 && ledger.knows(resource)) done = check_records(*this, who, resource, running);
-      if (done && ledger.knows(resource)) done = allocate_one(who, resource, static_cast<std::size_t>(count));
+task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> running, response_promise<void> response) {
+  const auto me = caf::actor_cast<manager_actor>(self);
+  rules::asker who{std::string(pod->uid()), {}, {}};
+  living_pods.insert(who.pod);
+  ledger.keep_only(living_pods);
+  caf::error failure;
+  try {
+    for (auto& c : node::containers_of(*pod)) { // Init containers come first.
+      if (c.kind == node::container_kind::init) who.init.emplace_back(c.name());
+      who.container = c.name();
+      for (const auto limit : c.spec.resources().limits()) {
+        const std::string resource(limit.first);
+        if (!ledger.knows(resource) || limit.second.value() == 0) continue;
+        if (const auto known = check_records(*this, who, resource, *running); !known)
+          throw request_error(make_error(errc::runtime_failed, known.error()));
+        const auto request = share(device_request{who, resource, static_cast<std::size_t>(limit.second.value())});
+        co_await self->request(me, 2 * allocation_timeout, make_atom::value, request);
+      }
     }
-  }
-  if (!done) {
-    pods.erase(std::string(pod.uid()));
-    ledger.keep_only(pods);
+  } catch (const request_error& error) {
+    ledger.release(who.pod);
+    failure = error.cause();
   }
   save();
-  if (!done) return make_error(errc::runtime_failed, done.error());
-  return caf::unit;
+  failure ? response.deliver(failure) : response.deliver();
 }
 
 caf::result<shared<kubelet::device_grant>> manager_state::start(const std::string& pod, const std::string& container) {
-  kubelet::device_grant out;
-  for (auto* a : ledger.of(pod, container)) {
-    auto p = plugins.find(a->resource);
-    if (p != plugins.end() && p->second.options.pre_start_required()) {
-      ::v1beta1::PreStartContainerRequest ask;
-      for (auto& id : a->devices)
-        ask.add_devices_ids(id);
-      if (auto done = p->second.client->call(ask); !done)
-        return make_error(errc::runtime_failed, "device plugin PreStartContainer rpc failed with err: " + done.error());
-    }
-    add_answer(a->answer, out);
+  kubelet::device_grant all;
+  std::vector<std::pair<std::shared_ptr<net::devices::client>, rules::id_set>> to_prepare;
+  for (const auto* allocated : ledger.of(pod, container)) {
+    add_to_grant(*allocated, all);
+    const auto found = plugins.find(allocated->resource);
+    const bool is_ready = found != plugins.end() && found->second.has_listed;
+    if (!is_ready && needs_pre_start(*allocated))
+      return make_error(errc::runtime_failed, "the device plugin of " + allocated->resource + " has not registered");
+    if (is_ready && found->second.options.pre_start_required())
+      to_prepare.emplace_back(found->second.client, allocated->devices);
   }
-  return share(std::move(out));
+  const auto grant = share(std::move(all));
+  if (to_prepare.empty()) return grant;
+  const auto response = self->make_promise<shared<kubelet::device_grant>>();
+  pool->submit(pod + " " + container, [=] {
+    return [=]() -> std::function<void()> {
+      for (const auto& [client, ids] : to_prepare)
+        if (const auto done = pre_start(*client, ids); !done)
+          return [=] { response.deliver(make_error(errc::runtime_failed, done.error())); };
+      return [=] { response.deliver(grant); };
+    };
+  });
+  return response;
 }
 
 manager_actor::behavior_type devices(manager_state::self_pointer self, environment_ptr env, devices_config config) {
   self->state.env = std::move(env);
   self->state.config = std::move(config);
+  self->state.pool.emplace(self, self->state.env);
   self->state.prepare();
   self->delayed_send(self, self->state.config.interval, tick_atom::value);
   tell_state(self, [self] { return describe_devices(self->state); });
@@ -328,19 +300,35 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         self->state.tell();
       },
       [self](make_atom, const object_handle& pod, const std::vector<std::string>& living,
-             const shared<kubelet::pod_list>& running) { return self->state.allocate(*pod, living, *running); },
+             const shared<kubelet::pod_list>& running) -> caf::result<void> {
+        const auto response = self->make_promise<void>();
+        self->state.living_pods = {living.begin(), living.end()};
+        start_task(self->state.allocate(pod, running, response));
+        return response;
+      },
       [self](start_atom, const std::string& pod, const std::string& container) {
         return self->state.start(pod, container);
       },
-      [self](open_atom, const shared<arrival>& a) { self->state.open(*a); },
+      [self](read_atom) { return share(rules::ledger(self->state.ledger)); },
+      [self](make_atom, const shared<device_request>& request) { return self->state.allocate_one(request); },
+      [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
+        self->state.pool->done(worker, lane, next);
+      },
+      [self](offer_atom, const std::string& socket, bool exists) {
+        device_plugin_not_ready.set(*self, socket, "");
+        self->state.undiscovered.erase(socket);
+        if (!exists) return;
+        self->state.undiscovered.insert(socket);
+        self->state.discover(socket);
+      },
+      [self](open_atom, const shared<plugin_registration>& a) { self->state.open(*a); },
       [self](changed_atom, std::uint64_t number, const shared<device_list>& list) {
         self->state.changed(number, *list);
       },
       [self](close_atom, std::uint64_t number) { self->state.closed(number); },
       [self](tick_atom) {
         self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.ledger.expire(self->state.env->now());
-        self->state.tell();
+        self->state.check_plugins();
       },
   };
 }

@@ -24,6 +24,7 @@ json::object held_claim::document() const {
     auto& entry = list.emplace_back(json::object()).get_object();
     entry["requests"] = list_of_names(each.requests);
     entry["cdiDevices"] = list_of_names(each.cdi_devices);
+    entry.insert({{"driver", each.driver}, {"pool", each.pool}, {"name", each.name}, {"shareID", each.share_id}});
   }
   return out;
 }
@@ -36,8 +37,11 @@ held_claim held_claim::read(const json::value& document) {
                  names_at(document, "drivers"),
                  names_at(document, "pods"),
                  api::bool_at(document, {"prepared"})};
-  for (auto& each : api::list_at(document, {"devices"}))
-    out.devices.push_back({names_at(each, "requests"), names_at(each, "cdiDevices")});
+  for (auto& each : api::list_at(document, {"devices"})) {
+    const auto field = [&](std::string_view member) { return std::string(api::string_at(each, {member})); };
+    out.devices.push_back({names_at(each, "requests"), names_at(each, "cdiDevices"), field("driver"), field("pool"),
+                           field("name"), field("shareID")});
+  }
   return out;
 }
 

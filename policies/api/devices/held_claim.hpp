@@ -10,6 +10,7 @@ struct held_claim {
   struct prepared_device {
     std::set<std::string> requests; ///< none: for all of them
     std::set<std::string> cdi_devices;
+    std::string driver = {}, pool = {}, name = {}, share_id = {}; ///< Empty if an earlier release prepared the device
   };
   std::string ns, name, uid;
   std::set<std::string> drivers = {};

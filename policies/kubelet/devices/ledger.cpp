@@ -42,8 +42,14 @@ id_set choice::pick(const id_set& preferred) const {
   return out;
 }
 
-void ledger::list(const std::string& resource, id_set healthy, id_set broken) {
-  stocks_[resource] = {std::move(healthy), std::move(broken), std::nullopt};
+void ledger::list(const std::string& resource, id_set healthy, id_set broken, numa_nodes topology) {
+  stocks_[resource] = {std::move(healthy), std::move(broken), std::nullopt, std::move(topology)};
+}
+
+std::vector<std::int64_t> ledger::numa_nodes_of(std::string_view resource, const std::string& id) const {
+  const auto stock = stocks_.find(resource);
+  if (stock == stocks_.end() || !stock->second.topology.contains(id)) return {};
+  return stock->second.topology.at(id);
 }
 
 void ledger::leave(const std::string& resource, api::time_point now) {
@@ -69,6 +75,10 @@ node::device_amounts ledger::amounts() const {
 
 bool ledger::knows(std::string_view resource) const {
   return stocks_.contains(resource) || std::ranges::any_of(given_, [&](auto& a) { return a.resource == resource; });
+}
+
+void ledger::release(std::string_view pod) {
+  std::erase_if(given_, [&](auto& a) { return a.pod == pod; });
 }
 
 void ledger::keep_only(const std::set<std::string>& pods) {

@@ -14,6 +14,7 @@
 namespace troupe::policies::devices {
 
 using id_set = std::set<std::string>;
+using numa_nodes = std::map<std::string, std::vector<std::int64_t>>; ///< By device ID
 
 /// A container's part in the devices of one resource, with what its plugin said of them: a document that only the node
 /// reads.
@@ -41,17 +42,21 @@ struct asker {
 class ledger {
 public:
   /// All devices of a resource, and which of them work.
-  void list(const std::string& resource, id_set healthy, id_set broken);
+  void list(const std::string& resource, id_set healthy, id_set broken, numa_nodes topology = {});
   /// Its plugin has ended: none of its devices works until it comes back, and after five minutes there are none.
   void leave(const std::string& resource, api::time_point now);
   void expire(api::time_point now);
 
   [[nodiscard]] node::device_amounts amounts() const;
+  [[nodiscard]] const id_set& healthy(const std::string& resource) const { return stocks_.at(resource).healthy; }
+  /// Returns nothing if the plugin has reported no topology for the device.
+  [[nodiscard]] std::vector<std::int64_t> numa_nodes_of(std::string_view resource, const std::string& id) const;
   /// Whether devices of that name are or were known here. Others are resources of the whole cluster.
   [[nodiscard]] bool knows(std::string_view resource) const;
 
   /// Frees what pods have that are not among these.
   void keep_only(const std::set<std::string>& pods);
+  void release(std::string_view pod);
   /// Nothing if the container has its devices already. The error is Kubernetes' text.
   [[nodiscard]] tl::expected<std::optional<choice>, std::string> choose(const asker& who, const std::string& resource,
                                                                         std::size_t count) const;
@@ -70,6 +75,7 @@ private:
   struct device_stock {
     id_set healthy, broken;
     std::optional<api::time_point> left; ///< since when there is no plugin
+    numa_nodes topology;
   };
   std::map<std::string, device_stock, std::less<>> stocks_;
   std::vector<allocation> given_;

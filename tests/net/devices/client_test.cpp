@@ -1,5 +1,5 @@
 #include "net/devices/client.hpp"
-#include "net/devices/door.hpp"
+#include "net/devices/socket_server.hpp"
 #include "tests/support/devices/plugin.hpp"
 #include <filesystem>
 #include <gtest/gtest.h>
@@ -12,10 +12,14 @@ TEST(device_client, a_plugin_registers_lists_and_allocates) {
   auto dir = std::filesystem::temp_directory_path() / ("troupe-dc-" + std::to_string(::getpid()));
   std::filesystem::create_directories(dir);
   std::string endpoint;
-  auto entrance = door::open((dir / "kubelet.sock").string(), [&](const ::v1beta1::RegisterRequest& r) {
+  const auto on_register = [&](const std::string& bytes, const socket_server::responder& respond) {
+    ::v1beta1::RegisterRequest r;
+    ASSERT_TRUE(r.ParseFromString(bytes));
     endpoint = r.endpoint();
-    return std::string(r.resource_name() == "example.com/thing" ? "" : "no such thing");
-  });
+    if (r.resource_name() == "example.com/thing") return respond("");
+    respond(tl::unexpected(rpc::status{rpc::code::unknown, "no such thing"}));
+  };
+  auto entrance = socket_server::open(dir / "kubelet.sock", {{"/v1beta1.Registration/Register", on_register}});
   ASSERT_TRUE(entrance) << entrance.error();
   {
     support::device_plugin odd({.resource = "example.com/other", .directory = dir.string(), .home = ""}, {});

@@ -1,4 +1,5 @@
 #include "tests/support/devices/plugin.hpp"
+#include "net/csi/registration.grpc.pb.h"
 #include "net/devices/plugin.grpc.pb.h"
 #include <algorithm>
 #include <chrono>
@@ -14,6 +15,27 @@ namespace troupe::support {
 
 using grpc::ServerContext, grpc::Status;
 
+namespace {
+
+struct registry_entry final : pluginregistration::Registration::Service {
+  Status GetInfo(ServerContext*, const pluginregistration::InfoRequest*, pluginregistration::PluginInfo* out) override {
+    out->set_type("DevicePlugin");
+    out->set_name(resource);
+    out->add_supported_versions("v1alpha1");
+    out->add_supported_versions("v1beta1");
+    return Status::OK;
+  }
+  Status NotifyRegistrationStatus(ServerContext*, const pluginregistration::RegistrationStatus*,
+                                  pluginregistration::RegistrationStatusResponse*) override {
+    return Status::OK;
+  }
+  std::string resource;
+};
+
+Status injected_failure() { return {grpc::StatusCode::UNKNOWN, "injected"}; }
+
+} // namespace
+
 struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
   impl(options given, std::map<std::string, bool> all) : o(std::move(given)), devices(std::move(all)) {}
 
@@ -28,16 +50,19 @@ struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
   }
   template <class Ids> static std::vector<std::string> list(const Ids& ids) { return {ids.begin(), ids.end()}; }
 
+  [[nodiscard]] bool fails(const std::string& method) const { return o.on_call && !o.on_call(method); }
   void fill(v1beta1::DevicePluginOptions& to) const {
     to.set_pre_start_required(o.prepares);
     to.set_get_preferred_allocation_available(o.prefers_last);
   }
   Status GetDevicePluginOptions(ServerContext*, const v1beta1::Empty*, v1beta1::DevicePluginOptions* out) override {
+    if (fails("GetDevicePluginOptions")) return injected_failure();
     fill(*out);
     return Status::OK;
   }
   Status ListAndWatch(ServerContext* context, const v1beta1::Empty*,
                       grpc::ServerWriter<v1beta1::ListAndWatchResponse>* to) override {
+    if (fails("ListAndWatch")) return injected_failure();
     int told = -1;
     for (;;) {
       v1beta1::ListAndWatchResponse next;
@@ -50,6 +75,7 @@ struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
         for (auto& [id, works] : devices) {
           auto& device = *next.add_devices();
           device.set_id(id);
+          if (id == "numa") device.mutable_topology()->add_nodes()->set_id(1);
           device.set_health(works ? "Healthy" : "Unhealthy");
         }
       }
@@ -58,6 +84,7 @@ struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
   }
   Status GetPreferredAllocation(ServerContext*, const v1beta1::PreferredAllocationRequest* r,
                                 v1beta1::PreferredAllocationResponse* out) override {
+    if (fails("GetPreferredAllocation")) return injected_failure();
     for (auto& each : r->container_requests()) {
       auto ids = list(each.available_deviceids());
       std::ranges::sort(ids, std::greater<>());
@@ -69,6 +96,7 @@ struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
     return Status::OK;
   }
   Status Allocate(ServerContext*, const v1beta1::AllocateRequest* r, v1beta1::AllocateResponse* out) override {
+    if (fails("Allocate")) return injected_failure();
     for (auto& each : r->container_requests()) {
       note("allocate", list(each.devices_ids()));
       auto& answer = *out->add_container_responses();
@@ -91,6 +119,7 @@ struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
   }
   Status PreStartContainer(ServerContext*, const v1beta1::PreStartContainerRequest* r,
                            v1beta1::PreStartContainerResponse*) override {
+    if (fails("PreStartContainer")) return injected_failure();
     note("start", list(r->devices_ids()));
     return Status::OK;
   }
@@ -103,6 +132,7 @@ struct device_plugin::impl final : v1beta1::DevicePlugin::Service {
   bool ends = false;
   std::vector<std::string> calls;
   std::string socket;
+  registry_entry registry;
   std::unique_ptr<grpc::Server> server;
 };
 
@@ -114,6 +144,8 @@ device_plugin::device_plugin(options o, std::map<std::string, bool> devices)
   grpc::ServerBuilder builder;
   builder.AddListeningPort("unix://" + impl_->o.directory + "/" + impl_->socket, grpc::InsecureServerCredentials());
   builder.RegisterService(impl_.get());
+  impl_->registry.resource = impl_->o.resource;
+  builder.RegisterService(&impl_->registry);
   impl_->server = builder.BuildAndStart();
 }
 
@@ -141,6 +173,8 @@ std::string device_plugin::join(const std::string& version) {
   auto done = kubelet->Register(&context, request, &nothing);
   return done.ok() ? std::string() : done.error_message();
 }
+
+std::string device_plugin::socket() const { return impl_->o.directory + "/" + impl_->socket; }
 
 void device_plugin::offer(std::map<std::string, bool> devices) {
   {

@@ -1,4 +1,5 @@
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,6 +17,8 @@ public:
     std::string home;      ///< a folder of its own, where it writes down what it is asked, in the file "calls"
     bool prefers_last = false;
     bool prepares = false; ///< wants to be asked before each start
+    /// Runs at the start of each call, and may block. The call fails if it returns false.
+    std::function<bool(const std::string& method)> on_call = nullptr;
   };
   /// Listens; `join` registers it.
   device_plugin(options o, std::map<std::string, bool> devices);
@@ -25,6 +28,8 @@ public:
 
   /// Empty, or the kubelet's refusal.
   std::string join(const std::string& version = "v1beta1");
+  /// The socket also serves the registration interface of plugins_registry.
+  [[nodiscard]] std::string socket() const;
   /// Devices by id, and whether each works.
   void offer(std::map<std::string, bool> devices);
   [[nodiscard]] std::vector<std::string> calls() const;

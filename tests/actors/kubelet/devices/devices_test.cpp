@@ -1,5 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/devices/devices.hpp"
+#include "actors/kubelet/devices/pod_resources_report.hpp"
 #include "tests/support/devices/plugin.hpp"
 #include "tests/support/problems.hpp"
 #include <caf/actor_system.hpp>
@@ -9,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <future>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -46,11 +48,11 @@ struct device_plugins : testing::Test {
     manager = nullptr;
   }
   /// Waits until the node is told of so many devices.
-  bool offers(std::int64_t allocatable, std::int64_t capacity) {
+  bool offers(std::int64_t allocatable, std::int64_t capacity, const std::string& resource = thing) {
     for (bool done = false, late = false; !late;) {
       self->receive(
           [&](stats_atom, const policies::node::device_amounts& now) {
-            auto found = now.find(thing);
+            auto found = now.find(resource);
             done = found != now.end() && found->second.allocatable == allocatable && found->second.capacity == capacity;
           },
           caf::after(10s) >> [&] { late = true; });
@@ -58,18 +60,32 @@ struct device_plugins : testing::Test {
     }
     return false;
   }
-  static object_handle pod(const std::string& uid, int count) {
+  static object_handle pod(const std::string& uid, int count, const std::string& resource = thing) {
     return api::object::make(
         {{"metadata", {{"uid", uid}}},
          {"spec",
           {{"containers",
-            api::json::array{{{"name", "app"}, {"resources", {{"limits", {{thing, std::to_string(count)}}}}}}}}}}});
+            api::json::array{{{"name", "app"}, {"resources", {{"limits", {{resource, std::to_string(count)}}}}}}}}}}});
   }
   std::string allocate(const std::string& uid, int count, const std::vector<std::string>& living = {}) {
     std::string out;
     self->request(manager, 20s, make_atom::value, pod(uid, count), living, share(kubelet::pod_list(running)))
         .receive([] {}, [&](caf::error& e) { out = e.context().get_as<std::string>(0); });
     return out;
+  }
+  /// Allocates a device and starts the container. Any thread can call this.
+  std::string run_pod(const std::string& uid, const std::string& resource) {
+    const caf::scoped_actor caller(sys);
+    std::string error;
+    const auto on_error = [&](caf::error& e) { error = text_of(e); };
+    caller
+        ->request(manager, 20s, make_atom::value, pod(uid, 1, resource), std::vector<std::string>{"p1", "p2"},
+                  share(kubelet::pod_list()))
+        .receive([] {}, on_error);
+    if (error.empty())
+      caller->request(manager, 20s, start_atom::value, uid, std::string("app"))
+          .receive([](const shared<kubelet::device_grant>&) {}, on_error);
+    return error;
   }
   kubelet::device_grant given(const std::string& uid) {
     kubelet::device_grant out;
@@ -143,6 +159,88 @@ TEST_F(device_plugins, a_damaged_checkpoint_gives_no_device_to_a_second_pod) {
     EXPECT_EQ(allocate("p1", 1), "") << "its sandbox is created again";
     EXPECT_EQ(allocate("p2", 1, {"p1"}), "");
   }
+}
+
+struct faulty_device_plugin : device_plugins, testing::WithParamInterface<std::string> {};
+
+TEST_P(faulty_device_plugin, hangs_fails_and_restarts_without_delaying_another_plugin) {
+  const std::string faulty = "example.com/faulty";
+  std::promise<void> entered, released;
+  const device_plugin::options healthy{faulty, dir, "", true, true};
+  auto options = healthy;
+  options.on_call = [&, hanging = GetParam()](const std::string& method) {
+    if (method != hanging) return true;
+    entered.set_value();
+    released.get_future().wait_for(30s);
+    return false;
+  };
+  const std::map<std::string, bool> one{{"a", true}};
+  std::optional<device_plugin> plugin(std::in_place, options, one);
+  EXPECT_EQ(plugin->join(), "");
+  std::future<std::string> affected;
+  if (GetParam() != "ListAndWatch" && GetParam() != "GetDevicePluginOptions") {
+    ASSERT_TRUE(offers(1, 1, faulty));
+    affected = std::async(std::launch::async, [&] { return run_pod("p1", faulty); });
+  }
+  ASSERT_EQ(entered.get_future().wait_for(20s), std::future_status::ready);
+
+  device_plugin other({thing, dir, "", true, true}, one);
+  EXPECT_EQ(other.join(), "");
+  EXPECT_TRUE(offers(1, 1));
+  EXPECT_EQ(run_pod("p2", thing), "");
+
+  released.set_value();
+  if (affected.valid()) {
+    EXPECT_NE(affected.get().find("injected"), std::string::npos);
+  }
+  plugin.emplace(healthy, std::map<std::string, bool>{{"a", true}, {"b", false}});
+  EXPECT_EQ(plugin->join(), "");
+  ASSERT_TRUE(offers(1, 2, faulty));
+  EXPECT_EQ(run_pod("p1", faulty), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(at, faulty_device_plugin,
+                         testing::Values("ListAndWatch", "GetDevicePluginOptions", "GetPreferredAllocation", "Allocate",
+                                         "PreStartContainer"),
+                         [](const auto& each) { return each.param; });
+
+TEST_F(device_plugins, a_container_waits_for_a_plugin_that_must_prepare_its_devices) {
+  {
+    device_plugin plugin({thing, dir, "", false, true}, {{"a", true}});
+    EXPECT_EQ(plugin.join(), "");
+    ASSERT_TRUE(offers(1, 1));
+    EXPECT_EQ(run_pod("p1", thing), "");
+  }
+  stop();
+  start();
+  EXPECT_NE(run_pod("p1", thing).find("has not registered"), std::string::npos);
+}
+
+TEST_F(device_plugins, a_plugin_from_the_registry_is_reported_with_its_topology) {
+  const device_plugin plugin({thing, dir, "", true}, {{"a", true}, {"broken", false}, {"numa", true}});
+  self->send(manager, offer_atom::value, plugin.socket(), true);
+  ASSERT_TRUE(offers(2, 3));
+  EXPECT_EQ(allocate("p1", 1), "");
+  policies::devices::ledger ledger;
+  self->request(manager, 20s, read_atom::value)
+      .receive([&](const shared<policies::devices::ledger>& copy) { ledger = *copy; },
+               [](caf::error& e) { ADD_FAILURE() << text_of(e); });
+  EXPECT_EQ(report_allocatable(ledger).devices_size(), 2);
+
+  const auto user = api::object::make(api::json::parse(R"({"metadata": {"name": "web", "uid": "p1"}, "spec": {
+    "resourceClaims": [{"name": "gpu", "resourceClaimName": "shared"}],
+    "initContainers": [{"name": "init"}, {"name": "sidecar", "restartPolicy": "Always"}],
+    "containers": [{"name": "app", "resources": {"claims": [{"name": "gpu"}]}}]}})").as_object());
+  policies::dra::held_claim claim{"default", "shared", "c1", {"driver"}, {"p1"}, true};
+  claim.devices.push_back({{}, {"example.com/gpu=0"}, "driver", "pool", "gpu-0"});
+  const auto report = report_pod(*user, ledger, {{"c1", policies::dra::held_claim::read(claim.document())}});
+  ASSERT_EQ(report.containers_size(), 2);
+  EXPECT_EQ(report.containers(0).name(), "sidecar");
+  EXPECT_EQ(report.containers(0).devices_size() + report.containers(0).claims_size(), 0);
+  const auto& app = report.containers(1);
+  EXPECT_EQ(app.devices().at(0).ids().at(0), "numa");
+  EXPECT_EQ(app.devices().at(0).topology().nodes().at(0).id(), 1);
+  EXPECT_EQ(app.claims().at(0).devices().at(0).name(), "gpu-0");
 }
 
 } // namespace

@@ -1,0 +1,122 @@
+#include "actors/kubelet/devices/pod_resources.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
+#include "actors/kubelet/devices/pod_resources_report.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::devices {
+
+struct pod_resources_call {
+  enum class verb : std::uint8_t { list, get, allocatable };
+  verb method;
+  std::string request;
+  net::devices::socket_server::responder respond;
+};
+
+} // namespace troupe::actors::devices
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::devices::pod_resources_call>)
+
+namespace troupe::actors::devices {
+
+namespace {
+
+using net::devices::socket_server;
+
+constexpr health::problem_kind pod_resources_unavailable{"PodResourcesUnavailable",
+                                                         "Correct the cause and restart the node."};
+constexpr std::chrono::seconds snapshot_timeout{10};
+constexpr std::size_t pod_resources_calls_max = 32, pod_resources_request_max = 4096;
+
+socket_server::response rpc_failure(net::rpc::code code, std::string message) {
+  return tl::unexpected(net::rpc::status{code, std::move(message)});
+}
+
+struct pod_resources_state {
+  static inline const char* name = "pod_resources";
+  using verb = pod_resources_call::verb;
+  explicit pod_resources_state(stateful<pod_resources_state>* actor) : self(actor) {}
+
+  [[nodiscard]] auto forward(verb method) const {
+    return [method, me = self->address()](const std::string& request, const socket_server::responder& respond) {
+      if (request.size() > pod_resources_request_max)
+        return respond(rpc_failure(net::rpc::code::resource_exhausted, "the request is too large"));
+      if (const auto to = caf::actor_cast<caf::actor>(me))
+        actors::notify(to, call_atom::value, share(pod_resources_call{method, request, respond}));
+    };
+  }
+
+  void listen() {
+    auto opened = runtime::files::make_directories(config.home, 0750).and_then([this] {
+      return socket_server::open(config.home + "/kubelet.sock",
+                                 {{"/v1.PodResourcesLister/List", forward(verb::list)},
+                                  {"/v1.PodResourcesLister/Get", forward(verb::get)},
+                                  {"/v1.PodResourcesLister/GetAllocatableResources", forward(verb::allocatable)},
+                                  {"/v1alpha1.PodResourcesLister/List", forward(verb::list)}});
+    });
+    if (!opened) return pod_resources_unavailable.set(*self, config.home, opened.error());
+    server = std::move(*opened);
+  }
+
+  task<socket_server::response> read(shared<pod_resources_call> call) const {
+    const auto ledger = co_await self->request(config.devices, snapshot_timeout, read_atom::value);
+    if (call->method == verb::allocatable) co_return report_allocatable(*ledger).SerializeAsString();
+    if (!pod_source) co_return rpc_failure(net::rpc::code::unavailable, "the kubelet is not running");
+    const auto pods = co_await self->request(pod_source, snapshot_timeout, read_atom::value);
+    const auto claims = co_await self->request(config.claims, snapshot_timeout, read_atom::value);
+    if (call->method == verb::list) {
+      podresources::ListResponse all;
+      for (const auto& pod : *pods)
+        *all.add_pods() = report_pod(*pod, *ledger, *claims);
+      co_return all.SerializeAsString();
+    }
+    podresources::GetRequest wanted;
+    if (!wanted.ParseFromString(call->request))
+      co_return rpc_failure(net::rpc::code::invalid_argument, "the message is not a valid GetPodResourcesRequest");
+    podresources::GetResponse found;
+    for (const auto& pod : *pods)
+      if (pod->name() == wanted.pod_name() && pod->ns() == wanted.pod_namespace())
+        *found.mutable_pod() = report_pod(*pod, *ledger, *claims);
+    if (found.has_pod()) co_return found.SerializeAsString();
+    co_return rpc_failure(net::rpc::code::unknown,
+                          fmt::format("pod {} in namespace {} not found", wanted.pod_name(), wanted.pod_namespace()));
+  }
+
+  task<> serve(shared<pod_resources_call> call) {
+    auto response = rpc_failure(net::rpc::code::resource_exhausted, "too many concurrent requests");
+    try {
+      if (++open_calls <= pod_resources_calls_max) response = co_await read(call);
+    } catch (const request_error& error) {
+      response = rpc_failure(net::rpc::code::unavailable, error.what());
+    }
+    --open_calls;
+    call->respond(response);
+  }
+
+  stateful<pod_resources_state>* self;
+  pod_resources_config config;
+  caf::typed_actor<kubelet::reads_active_pods> pod_source;
+  std::size_t open_calls = 0;
+  std::unique_ptr<socket_server> server;
+};
+
+caf::behavior pod_resources(stateful<pod_resources_state>* self, const directory::directory_actor& directory,
+                            pod_resources_config config) {
+  auto& state = self->state;
+  state.config = std::move(config);
+  dependencies(self, directory).bind("kubelet/" + state.config.node, state.pod_source);
+  state.listen();
+  tell_state(self, [&state] { return api::json::object{{"openCalls", state.open_calls}}; });
+  return {[&state](call_atom, const shared<pod_resources_call>& call) { start_task(state.serve(call)); }};
+}
+
+} // namespace
+
+caf::actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
+                               pod_resources_config config) {
+  return system.spawn(pod_resources, directory, std::move(config));
+}
+
+} // namespace troupe::actors::devices

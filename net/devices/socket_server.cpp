@@ -1,0 +1,117 @@
+#include "net/devices/socket_server.hpp"
+#include "net/asio/guard.hpp"
+#include "net/process/fd.hpp"
+#include "net/rpc/server.hpp"
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <spdlog/spdlog.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <thread>
+#include <unistd.h>
+
+namespace troupe::net::devices {
+
+namespace {
+
+class unary_call final : public rpc::callee {
+public:
+  unary_call(std::shared_ptr<rpc::call> call, const socket_server::method& method)
+      : call_(std::move(call)), method_(method) {}
+
+  void received(std::string_view message) override {
+    if (std::exchange(has_request_, true)) return;
+    method_.handle(std::string(message), [call = call_](const socket_server::response& response) {
+      if (!response) return call->finish(response.error());
+      std::string prefix(rpc::prefix_bytes, '\0');
+      rpc::write_prefix(prefix.data(), static_cast<std::uint32_t>(response->size()));
+      call->finish_with(prefix + *response);
+    });
+  }
+  void ended() override {
+    if (!has_request_) call_->finish({rpc::code::invalid_argument, "the request has no message"});
+  }
+
+private:
+  std::shared_ptr<rpc::call> call_;
+  const socket_server::method& method_;
+  bool has_request_ = false;
+};
+
+class listening_server final : public socket_server, rpc::service {
+public:
+  explicit listening_server(std::vector<method> methods) : methods_(std::move(methods)) {}
+  ~listening_server() override {
+    if (listener_) ::shutdown(listener_.number(), SHUT_RDWR); // This makes accept fail with EINVAL.
+    if (acceptor_.joinable()) acceptor_.join();
+    if (server_) server_->stop(std::chrono::milliseconds(0));
+    // A successor may have replaced the socket.
+    if (struct stat now{}; ::stat(path_.c_str(), &now) == 0 && now.st_ino == bound_.st_ino) ::unlink(path_.c_str());
+  }
+
+  tl::expected<void, std::string> listen(const std::string& path) {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    if (path.size() >= sizeof address.sun_path) return tl::unexpected("the path of the socket is too long: " + path);
+    path.copy(address.sun_path, path.size());
+    path_ = path;
+    listener_.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    ::unlink(path.c_str());
+    // The file that `bind` creates gets the mode of the socket.
+    if (!listener_ || ::fchmod(listener_.number(), 0600) != 0 ||
+        ::bind(listener_.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+        ::stat(path.c_str(), &bound_) != 0 || ::listen(listener_.number(), SOMAXCONN) != 0)
+      return tl::unexpected("listen on " + path + ": " + std::strerror(errno));
+    rpc::server_config config;
+    config.where.listens = false;
+    config.where.name = "devices";
+    auto server = rpc::server::start(config, *this);
+    if (!server) return tl::unexpected(server.error());
+    server_ = std::move(*server);
+    acceptor_ = std::thread([this] { accept_all(); });
+    return {};
+  }
+
+private:
+  [[nodiscard]] std::optional<int> find(std::string_view name) const override {
+    const auto found = std::ranges::find(methods_, name, &method::path);
+    return found == methods_.end() ? std::nullopt : std::optional(static_cast<int>(found - methods_.begin()));
+  }
+  [[nodiscard]] std::variant<answerer, rpc::status> open(int index, std::shared_ptr<rpc::call> call) override {
+    return answerer{std::make_shared<unary_call>(std::move(call), methods_.at(static_cast<std::size_t>(index))), true};
+  }
+
+  void accept_all() const {
+    for (;;) {
+      if (const int client = ::accept4(listener_.number(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
+          client >= 0) {
+        guarded("devices", [&] { server_->adopt(client); });
+      } else if (errno == EINVAL) {
+        return;
+      } else if (errno != EINTR && errno != ECONNABORTED) {
+        spdlog::warn("devices: accept_failed socket={} error=\"{}\"", path_, std::strerror(errno));
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+      }
+    }
+  }
+
+  std::vector<method> methods_;
+  std::string path_;
+  struct stat bound_{};
+  process::fd listener_;
+  std::unique_ptr<rpc::server> server_;
+  std::thread acceptor_;
+};
+
+} // namespace
+
+tl::expected<std::unique_ptr<socket_server>, std::string> socket_server::open(const std::string& path,
+                                                                              std::vector<method> methods) {
+  auto server = std::make_unique<listening_server>(std::move(methods));
+  if (auto listening = server->listen(path); !listening) return tl::unexpected(listening.error());
+  return std::unique_ptr<socket_server>(std::move(server));
+}
+
+} // namespace troupe::net::devices

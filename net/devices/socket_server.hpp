@@ -1,0 +1,29 @@
+#pragma once
+#include "net/rpc/status.hpp"
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace troupe::net::devices {
+
+/// Serves unary gRPC methods on a Unix socket that only its owner can use.
+class socket_server {
+public:
+  using response = tl::expected<std::string, rpc::status>; ///< A serialized message, or an error
+  /// Any thread can call this, even after the server has stopped.
+  using responder = std::function<void(const response&)>;
+  struct method {
+    std::string path; ///< Such as "/v1beta1.Registration/Register"
+    std::function<void(const std::string& request, const responder&)> handle; ///< Runs on the server's thread.
+  };
+
+  /// Replaces an existing socket.
+  [[nodiscard]] static tl::expected<std::unique_ptr<socket_server>, std::string> open(const std::string& path,
+                                                                                      std::vector<method> methods);
+  virtual ~socket_server() = default;
+};
+
+} // namespace troupe::net::devices
