@@ -1,9 +1,11 @@
 """A node has the layout and the protections that charts and node agents expect of a kubelet."""
 
 import contextlib
+import json
 import os
 import pathlib
 import sys
+import tempfile
 
 from csi_test import DRIVER
 from fleet import Fleet
@@ -19,6 +21,11 @@ options = f"fd={os.open('/dev/fuse', os.O_RDWR)},rootmode=40000,user_id=0,group_
 assert ctypes.CDLL(None).mount(b"share", sys.argv[1].encode(), b"fuse", 0, options.encode()) == 0
 print("mounted", flush=True)
 signal.pause()"""
+MESH_PLUGIN = f"""#!{sys.executable}
+import json, os, sys
+with open(sys.path[0] + "/calls", "a") as calls:
+    print(os.environ["CNI_COMMAND"], os.path.dirname(os.environ["CNI_NETNS"]), file=calls)
+json.dump(json.load(sys.stdin)["prevResult"], sys.stdout)"""
 
 
 @contextlib.contextmanager
@@ -53,6 +60,9 @@ def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
         k.run("exec", "app", "--", "sh", "-c", "echo kept >/v/file")
         script = "test -S /v/device-plugins/kubelet.sock; test ! -e /v/pki; cat /v/pods/*/volumes/*/pvc-*/mount/file"
         expect_equal(k.run("exec", "agent", "--", "sh", "-ec", script), "kept\n")
+        grpc = f"curl -sS --http2-prior-knowledge --unix-socket {KUBELET}/pod-resources/kubelet.sock --data-binary @-"
+        grpc += " -H 'content-type: application/grpc' -H 'te: trailers' http://localhost/v1.PodResourcesLister/List"
+        expect_in(" app default main", shell(host, f"head -c5 /dev/zero | {grpc} | tr -cs a-z ' '"))
         k.run("delete", "pod", "app", "--timeout=60s")
         expect_equal(shell(host, f"cat {host.data}/volumes/*/file"), "kept\n")
 
@@ -124,7 +134,29 @@ def test_a_stalled_volume_holds_up_only_its_own_pods(c):
         k.apply(mounting("other", {"hostPath": {"path": "/run/other"}}, subPath="sub"))
         k.ready("other", seconds=60)
         expect_equal(k.json("get", "pod", "stalled-0")["status"]["phase"], "Pending")
+        k.run("delete", "pod", "stalled-0", "--timeout=60s")
         share.stop()
+
+
+def test_an_add_on_extends_the_built_in_network(c):
+    with tempfile.TemporaryDirectory() as home:
+        plugin, calls, published = (pathlib.Path(home, name) for name in ("mesh", "calls", "10-troupe.conflist"))
+        plugin.write_text(MESH_PLUGIN)
+        plugin.chmod(0o755)
+        with node(c, "--cni-conf-dir", home, "--cni-bin-dir", f"{home}:/usr/lib/cni") as (_, _, k):
+            plain = published.read_text()
+            extended = json.loads(plain)
+            extended["plugins"].append({"type": "mesh"})
+            published.write_text(json.dumps(extended))
+            k.apply(pod("a"), pod("b"))
+            k.ready("a", "b")
+            k.run("exec", "a", "--", "ping", "-c1", k.json("get", "pod", "b")["status"]["podIP"])
+            k.run("delete", "pod", "a", "--timeout=60s")
+            expect_equal(calls.read_text(), "ADD /var/run/netns\n" * 2 + "DEL /var/run/netns\n")
+
+            published.write_text(plain)
+            plugin.unlink()
+            k.run("delete", "pod", "b", "--timeout=60s")
 
 
 def test_qos_cgroups_follow_the_requests_and_reservations(c):

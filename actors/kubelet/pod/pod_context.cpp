@@ -52,6 +52,11 @@ bool pod_context::any_container_busy() const {
   return std::ranges::any_of(record.containers, [](const auto& each) { return each.second.busy; });
 }
 
+bool pod_context::has_unfinished_steps() const {
+  const auto containers = std::ranges::count_if(record.containers, [](const auto& each) { return each.second.busy; });
+  return containers + (record.sandbox_busy ? 1 : 0) > abandonable_steps_.use_count() - 1;
+}
+
 std::string pod_context::directory() const { return node::pod_directory(config().pods_dir, *pod); }
 
 api::object_ptr pod_context::pod_with_used_volumes() const { return node::without_unused_volumes(pod.pointer()); }

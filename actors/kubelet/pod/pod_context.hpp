@@ -33,6 +33,13 @@ public:
   template <class Handle, class... Ts> auto request(const Handle& to, caf::timespan timeout, Ts&&... fields) const {
     return self->request(to, timeout, std::forward<Ts>(fields)...);
   }
+  /// For a step of a start that can hang and leaves nothing to clean up. The pod's deletion does not wait for it.
+  template <class T> task<T> abandon_on_deletion(response_of<T> response) {
+    const std::shared_ptr<void> waiting = abandonable_steps_;
+    co_return co_await response;
+  }
+  /// Whether the pod's deletion must wait for an operation on its sandbox or a container.
+  [[nodiscard]] bool has_unfinished_steps() const;
   /// Sends a message to this actor after `delay`.
   template <class... Ts> void set_timer(caf::timespan delay, Ts&&... fields) const {
     self->delayed_send(self, delay, std::forward<Ts>(fields)...);
@@ -70,6 +77,8 @@ public:
   bool gone = false;                        ///< The Pod no longer exists in the API.
 
 private:
+  /// Each waiting step holds a copy. A counter would not do, because tasks can be destroyed after this object.
+  std::shared_ptr<bool> abandonable_steps_ = std::make_shared<bool>();
   bool counts_start_error_ = false;
   api::time_point next_wake_{};
   std::uint64_t wake_generation_ = 0;

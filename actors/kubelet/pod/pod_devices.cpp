@@ -25,7 +25,8 @@ task<> allocate_devices(pod_context& context) {
   const auto& config = context.config();
   if (!config.devices || !wants_devices(*context.pod)) co_return;
   try {
-    co_await context.request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod).as<void>();
+    const auto allocating = context.request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod);
+    co_await context.abandon_on_deletion(allocating.as<void>());
   } catch (const request_error& error) {
     const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
     context.record.reason = "UnexpectedAdmissionError";
@@ -43,7 +44,8 @@ task<device_grant> devices_of(pod_context& context, std::string container) {
   device_grant all;
   if (from_plugins) {
     const std::string uid(context.pod->uid());
-    const auto given = co_await context.request(config.devices, timeout, start_atom::value, uid, container);
+    const auto preparing = context.request(config.devices, timeout, start_atom::value, uid, container);
+    const auto given = co_await context.abandon_on_deletion(preparing);
     all = *given;
   }
   if (from_claims) {

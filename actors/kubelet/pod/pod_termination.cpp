@@ -23,7 +23,7 @@ void pod_termination::sync() {
   if (finishing_) return;
   const auto stages = node::stop_stages(*context_.pod, context_.record);
   if (stages.empty()) {
-    if (context_.record.sandbox_busy || context_.any_container_busy())
+    if (context_.has_unfinished_steps())
       volumes_.abort_mount();
     else if (resource_claims_.ensure_released())
       start_task(clean_up());
