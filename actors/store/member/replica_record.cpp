@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
+#include <iomanip>
 
 namespace troupe::actors::store {
 
@@ -38,7 +39,10 @@ std::string missing_part_of_replica(const std::string& path) {
   // A crash can interrupt the two renames that install a snapshot.
   if (absence_of(path + "/state.old").empty()) return {};
   if (auto missing = absence_of(path + "/state"); !missing.empty()) return missing;
-  return absence_of(path + "/state/CURRENT");
+  if (auto missing = absence_of(path + "/state/CURRENT"); !missing.empty()) return missing;
+  std::string manifest;
+  std::ifstream(path + "/state/CURRENT") >> std::setw(64) >> manifest;
+  return manifest.starts_with("MANIFEST-") ? absence_of(path + "/state/" + manifest) : "";
 }
 
 void mark_outdated(const std::string& path) {

@@ -82,6 +82,15 @@ TEST_F(saved_state_test, a_running_node_notices_the_loss_of_each_part) {
   }
 }
 
+TEST_F(saved_state_test, a_running_node_notices_the_loss_of_the_database_manifest) {
+  first_start();
+  const auto open = open_saved_store(config, store_settings_of(config));
+  state_monitor monitor(config);
+  for (const auto& file : fs::directory_iterator(config.data_dir + "/store/state"))
+    if (file.path().filename().string().starts_with("MANIFEST-")) fs::remove(file);
+  EXPECT_THAT(monitor.lost_part(), HasSubstr("state/MANIFEST-"));
+}
+
 TEST_F(saved_state_test, a_copy_does_not_replace_an_open_store) {
   first_start();
   const auto open = open_saved_store(config, store_settings_of(config));
