@@ -15,7 +15,8 @@ namespace json = boost::json;
 /// Bounds of one request body. The defaults are those of kube-apiserver where it has them.
 struct decode_limits {
   std::size_t bytes_max = 3 * 1024 * 1024;
-  int depth_max = 128; ///< Equals the limit for stored objects, so that a client can send back what it has read.
+  /// A client can send back a stored object of 128 levels, whose managed fields are a few levels deeper.
+  int depth_max = 144;
   /// Members and items in all, after aliases of YAML are expanded.
   std::size_t values_max = 1'000'000;
 };
