@@ -86,11 +86,11 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
   const auto resolver = [this](const wire::message& asked, bool stream, reply done) {
     resolve(asked, stream, std::move(done));
   };
-  auto local =
-      wire::server::listen(context_, {.address = config.address, .port = config.port, .free_bind = true}, resolver);
-  if (!local) return tl::unexpected(local.error());
-  server_ = std::move(*local);
-  if (config.node_address.unspecified()) return {};
+  const auto listen_locally = [&](std::uint16_t port) {
+    return wire::server::listen(context_, {.address = config.address, .port = port, .free_bind = true}, resolver)
+        .map([this](auto local) { server_ = std::move(local); });
+  };
+  if (config.node_address.unspecified()) return listen_locally(config.port);
   // One client address stands for all pods of a node here, because they are masqueraded.
   wire::server_config shared{.address = config.node_address,
                              .port = config.cluster_port,
@@ -111,7 +111,9 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
   }
   if (!remote) return tl::unexpected(remote.error());
   cluster_server_ = std::move(*remote);
-  return {};
+  // A CNI plugin filters queries after their translation, and the policies of `plan_dns_access` allow this port.
+  if (config.external_network && listen_locally(cluster_port())) return {};
+  return listen_locally(config.port);
 }
 
 tl::expected<std::unique_ptr<service>, std::string> service::start(const service_config& config, std::uint64_t seed) {

@@ -110,6 +110,21 @@ def daemon_set(name, host_paths, main, **spec):
     }
 
 
+def dns_passes_a_plugin_that_enforces_policies(k, host):
+    """Like Calico, the filter sees the address and the port after their translation."""
+    rule = {"to": [{"namespaceSelector": {}}], "ports": [{"port": 53, "protocol": "UDP"}, {"port": 8080}]}
+    spec = {"podSelector": {}, "policyTypes": ["Egress"], "egress": [rule]}
+    k.apply({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "dns"}, "spec": spec})
+    wait_for("the companion", lambda: f"{host.address}/32" in k.run("get", "networkpolicies", "-o", "json"))
+    (allowed,) = k.json("get", "networkpolicies", "-l", "troupe.dev/dns-access")["items"][0]["spec"]["egress"]
+    cidrs, port = ",".join(peer["ipBlock"]["cidr"] for peer in allowed["to"]), allowed["ports"][0]["port"]
+    rules = f'ip daddr {{ {cidrs} }} udp dport {port} accept; iifname "cni0" ip protocol udp drop'
+    host.run("nft", f"add table ip plugin {{ chain input {{ type filter hook input priority 0; {rules}; }}; }}")
+    reaches(k, "client", "web", "web")
+    k.run("delete", "networkpolicy", "dns")
+    wait_for("the companion's deletion", lambda: not k.json("get", "networkpolicies")["items"])
+
+
 def test_a_daemon_set_installs_the_network(c):
     with Hosts(1) as hosts:
         (host,) = hosts
@@ -131,6 +146,7 @@ def test_a_daemon_set_installs_the_network(c):
         k.ready("web", "client")
         reaches(k, "client", "web", "web")
         serves(hosts.outside, f"{host.address}:8099")
+        dns_passes_a_plugin_that_enforces_policies(k, host)
         wait_for("the error", lambda: "use a quantity between 1k and 1P" in k.run("get", "events"))
         expect_equal(leases(host), {address(k, "web"), address(k, "client")})
         expect_not_in("tr-", host.run("ip", "link"))
