@@ -5,7 +5,7 @@ namespace troupe::policies::oci {
 
 /// A container works in its own files as it likes. What reaches the node through the kernel's file systems stays as it
 /// is, even for its root; so do mounts, by which the rules about paths could be walked around.
-/// With no_new_privs, crun stacks its own profile on this one, so peers can have a suffix.
+/// With no_new_privs, crun stacks its own profile on this one, so a peer can be "crun//&troupe-default".
 std::string_view default_app_armor_text() noexcept {
   return R"(profile troupe-default flags=(attach_disconnected,mediate_deleted) {
   capability,
@@ -15,8 +15,8 @@ std::string_view default_app_armor_text() noexcept {
   signal (receive) peer=unconfined,
   signal (receive) peer=runc,
   signal (receive) peer=crun,
-  signal (send, receive) peer=troupe-default{,//&*},
-  ptrace (trace, read, tracedby, readby) peer=troupe-default{,//&*},
+  signal (send, receive) peer={,*//&}troupe-default{,//&*},
+  ptrace (trace, read, tracedby, readby) peer={,*//&}troupe-default{,//&*},
 
   deny mount,
   deny /proc/* w,

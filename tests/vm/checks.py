@@ -117,6 +117,36 @@ def check_control_groups(m: Machine) -> None:
     m.run(KUBECTL + "kubectl delete pod shared")
 
 
+def check_workloads_have_qos_weights_and_cannot_exhaust_the_node(m: Machine) -> None:
+    node = m.run("systemctl show -P MainPID troupe").strip()
+    expect(m.run(f"cat /proc/{node}/oom_score_adj") == "-999\n", "the node lacks the kubelet's OOM score")
+    before = pods(m)
+    lonely(m, "greedy", "sleep 7777; true")
+    score = m.run(KUBECTL + "kubectl exec greedy -- cat /proc/1/oom_score_adj /proc/self/oom_score_adj")
+    expect(score == "1000\n1000\n", f"the OOM scores of a BestEffort container and of an exec: {score}")
+    weight = m.run("cat /sys/fs/cgroup/kubepods-*/besteffort/cpu.weight")
+    expect(weight == "1\n", f"the CPU weight of BestEffort pods: {weight}")
+    expect(m.run("cat /sys/fs/cgroup/kubepods-*/memory.max") != "max\n", "pods have no common memory limit")
+    m.call(KUBECTL + "kubectl exec greedy -- sh -c 'for i in 1 2 3 4; do dd if=/dev/zero of=/dev/null bs=900M & done; wait'")
+    m.wait_for(KUBECTL + "kubectl get pod greedy -o json | grep -E 'OOMKilled|Evicted'", 300)
+    expect(m.run("systemctl show -P MainPID troupe").strip() == node, "the node was killed")
+    m.run(KUBECTL + "kubectl delete pod greedy")
+    expect(pods(m) == before, "other pods were evicted too")
+    m.wait_for(KUBECTL + "kubectl wait --for=condition=MemoryPressure=False node --all --timeout=60s")
+    sample_answers(m)
+
+
+def check_workloads_signal_their_children_under_a_stacked_profile(m: Machine) -> None:
+    """On Debian 13, crun has a profile of its own, on which it stacks the container's."""
+    m.run("echo 'profile crun flags=(attach_disconnected) { file, capability, signal, ptrace, }' | apparmor_parser -r")
+    try:
+        stacked = "aa-exec -p 'troupe-default//&crun' -- sh -c "
+        m.run(stacked + "'cat /proc/self/attr/current; sleep 30 & kill $!'")
+        expect(m.call(f'sleep 30 & {stacked} "kill $!"')[0] != 0, "a container can signal the host's processes")
+    finally:
+        m.run("echo 'profile crun {}' | apparmor_parser -R")
+
+
 def check_flushed_rules_come_back(m: Machine) -> None:
     m.run("systemctl restart nftables")
     m.wait_for("nft list ruleset | grep -q masquerade", 10)
@@ -295,6 +325,14 @@ def check_ordinary_user(m: Machine) -> None:
     m.wait_for("! find /sys/fs/cgroup -name 'troupe-cluster-*' | grep .")
 
 
+def check_workloads_run_without_the_memory_cgroup_and_the_node_reports_it(m: Machine) -> None:
+    m.run("systemctl stop troupe; sync")
+    m.stop()
+    m.start("cgroup_disable=memory")
+    m.wait_for("troupe status | grep MemoryCgroupMissing", 300)
+    sample_answers(m)
+
+
 def check_purge_leaves_nothing(m: Machine) -> None:
     m.run("apt-get remove -y troupe", 1800)
     expect(m.run(PODS) == "", "pods run on")
@@ -302,6 +340,6 @@ def check_purge_leaves_nothing(m: Machine) -> None:
     m.run("apt-get purge -y troupe", 1800)
     left = m.run(
         "ls -d /var/lib/troupe /run/troupe-* /etc/default/troupe /sys/fs/cgroup/troupe* 2>/dev/null; nft list tables | grep troupe; "
-        "ip -o link | grep -E 'cni|tr-'; true"
+        "ls /etc/cni/net.d | grep troupe; ip -o link | grep -E 'cni|tr-'; true"
     )
     expect(left == "", f"left behind: {left}")

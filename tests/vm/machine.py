@@ -95,7 +95,7 @@ class Machine:
         file.write_text(text)
         return file
 
-    def start(self) -> None:
+    def start(self, kernel_arguments: str = "") -> None:
         """Returns when it takes orders."""
         self.share.mkdir(exist_ok=True)
         kernel, initrd = (max((self.root / "boot").glob(f"{name}-*")) for name in ("vmlinuz", "initrd.img"))
@@ -106,7 +106,7 @@ class Machine:
             -virtfs local,path={self.share},mount_tag=share,security_model=none
             -device virtio-serial-pci -chardev socket,id=orders,path={self.folder}/orders,server=on,wait=off
             -device virtserialport,chardev=orders,name=orders"""
-        words = [w.replace("root=/dev/vda,rw,", "root=/dev/vda rw ") for w in command.split()]
+        words = [w.replace("root=/dev/vda,rw,", f"root=/dev/vda rw {kernel_arguments} ") for w in command.split()]
         with open(self.folder / "qemu.log", "w") as log:
             self.qemu = subprocess.Popen(["nice", "-n", "10", *words], stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         self.orders = self._connect()
