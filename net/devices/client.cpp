@@ -24,6 +24,7 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
   own.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1); // A plugin that starts anew is not the one that had gone.
   own.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   own.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
+  own.SetString(GRPC_ARG_DEFAULT_AUTHORITY, "localhost"); // Some servers reject the path of a socket.
   return grpc::CreateCustomChannel("unix://" + socket, grpc::InsecureChannelCredentials(), own);
 }
 
