@@ -38,7 +38,11 @@ def waiting_program(folder):
     return out.read_bytes()
 
 
-def file_tree(root):
+def digest(content):
+    return hashlib.sha256(content).hexdigest()[:12]
+
+
+def file_tree(root, describe=digest, unread=CLUSTER_FILES):
     out, pending = {}, [b"/"]
     while pending:
         path = pending.pop()
@@ -51,9 +55,9 @@ def file_tree(root):
         facts += [(name, os.getxattr(full, name, follow_symlinks=False)) for name in names]
         if stat.S_ISLNK(s.st_mode):
             facts.append(os.readlink(full))
-        elif stat.S_ISREG(s.st_mode) and path not in CLUSTER_FILES:
+        elif stat.S_ISREG(s.st_mode) and path not in unread:
             with open(full, "rb") as file:
-                facts += [s.st_nlink, hashlib.sha256(file.read()).hexdigest()[:12]]
+                facts += [s.st_nlink, describe(file.read())]
             if s.st_mtime < 10**9:  # Later times are those of the run, not of the image.
                 facts.append(s.st_mtime)
         elif stat.S_ISDIR(s.st_mode) and path not in (b"/proc", b"/sys", b"/dev/shm", b"/dev/mqueue"):
@@ -75,19 +79,19 @@ def mounts(process):
     return out
 
 
-def cgroup_limits(process):
+def cgroup_limits(process, relative="."):
     out = {}
     for line in (process / "cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
         for name in CGROUP_FILES:
-            file = pathlib.Path(f"/sys/fs/cgroup/{controllers}{path}/{name}")
+            file = pathlib.Path(f"/sys/fs/cgroup/{controllers}{path}/{relative}/{name}")
             if file.exists():
                 out[f"cgroup {name}"] = sorted(file.read_text().splitlines())
     return out
 
 
-def observe(process):
-    """All that is compared, as seen from the host."""
+def process_facts(process, host="self"):
+    """Describes a process, except for its files. `host` is the ID of a process in the node's namespaces."""
     variables = (process / "environ").read_bytes().split(b"\0")
     out = {
         "command line": (process / "cmdline").read_bytes().split(b"\0"),
@@ -104,8 +108,13 @@ def observe(process):
         # Containers inherit the limit of open files, and each daemon raises its own.
         out[f"limit {line[:25].strip()}"] = line[25:].split()[1 if "open files" in line else 0 :]
     for name in ("cgroup", "ipc", "mnt", "net", "pid", "user", "uts"):
-        out[f"host's {name} namespace"] = os.readlink(process / "ns" / name) == os.readlink(f"/proc/self/ns/{name}")
-    return out | mounts(process) | cgroup_limits(process) | file_tree(os.fsencode(process / "root"))
+        out[f"host's {name} namespace"] = os.readlink(process / "ns" / name) == os.readlink(f"/proc/{host}/ns/{name}")
+    return out | mounts(process) | cgroup_limits(process)
+
+
+def observe(process):
+    """All that is compared, as seen from the host."""
+    return process_facts(process) | file_tree(os.fsencode(process / "root"))
 
 
 def process_with(variable):

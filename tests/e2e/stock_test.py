@@ -78,7 +78,7 @@ def bootstrap_kubeconfig(k, host, server, token):
     return write(host, "bootstrap.conf", config)
 
 
-def start_kubelet(kubelet, host, server, socket, bootstrap, serving_certificate):
+def start_kubelet(kubelet, host, server, socket, bootstrap, serving_certificate, **settings):
     config = {
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         "kind": "KubeletConfiguration",
@@ -101,7 +101,7 @@ def start_kubelet(kubelet, host, server, socket, bootstrap, serving_certificate)
     }
     return host.start(
         kubelet,
-        f"--config={write(host, 'kubelet.json', config)}",
+        f"--config={write(host, 'kubelet.json', config | settings)}",
         f"--bootstrap-kubeconfig={bootstrap}",
         f"--kubeconfig={host.folder}/kubelet.conf",
         f"--root-dir={host.folder}/kubelet",
