@@ -42,7 +42,7 @@ TEST_F(published_network_test, an_appended_plugin_survives_a_restart_and_a_new_c
   EXPECT_EQ(chain_of(first), "");
   EXPECT_FALSE(net::cni::load_network(config.cni_conf_dir)) << "it is not an external network";
   auto list = api::json::parse(read(own));
-  list.at("plugins").as_array().push_back({{"type", "mesh"}});
+  list.at("plugins").as_array().push_back(boost::json::object{{"type", "mesh"}});
   write(own, api::json::serialize(list));
   ASSERT_TRUE(first.withdraw(false));
 
