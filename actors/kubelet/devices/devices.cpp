@@ -224,7 +224,8 @@ caf::result<void> manager_state::allocate_one(const shared<device_request>& requ
       const auto allocated = allocate_at(*client, options, **choice);
       if (!allocated) return [=] { fail(allocated.error()); };
       return [=, this] {
-        ledger.give({request->who.pod, request->who.container, request->resource, allocated->devices, allocated->answer});
+        ledger.give(
+            {request->who.pod, request->who.container, request->resource, allocated->devices, allocated->answer});
         ledger.keep_only(living_pods);
         response.deliver();
       };

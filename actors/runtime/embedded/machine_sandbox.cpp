@@ -107,7 +107,8 @@ backend::outcome machine::detach(const sandbox_record& s) {
     }
   const auto unpinned = netlink::unpin(shared);
   if (is_on_bridge)
-    if (auto done = plugins_.remove(network_.description(s.pod_cidr), ports_of(s.status.config), to, previous_result(s));
+    if (auto done =
+            plugins_.remove(network_.description(s.pod_cidr), ports_of(s.status.config), to, previous_result(s));
         !done)
       return done;
   return detached ? unpinned : detached;
