@@ -17,6 +17,10 @@ constexpr std::string_view namespace_claim = "kubernetes.io/serviceaccount/names
                            account_claim = "kubernetes.io/serviceaccount/service-account.name",
                            uid_claim = "kubernetes.io/serviceaccount/service-account.uid";
 
+/// The default token of a pod is requested with this lifetime. It stays valid for a year, or until the pod is deleted,
+/// because some clients never reload it. The response states the requested lifetime, so the kubelet still renews it.
+constexpr std::int64_t default_pod_token_seconds = 3607, extended_token_seconds = 365LL * 24 * 3600;
+
 std::int64_t unix_seconds(api::time_point t) {
   return std::chrono::duration_cast<std::chrono::seconds>(t.time_since_epoch()).count();
 }
@@ -83,8 +87,11 @@ token_authority::grant service_tokens::issue(const api::object& account, const s
     if (!node.uid.empty()) private_claims["node"].as_object()["uid"] = node.uid;
   }
   auto issued = unix_seconds(now);
+  const bool is_extended = seconds == default_pod_token_seconds && private_claims.contains("pod") &&
+                           std::ranges::all_of(audiences, [&](const auto& audience) { return audience == issuer_; });
+  if (is_extended) private_claims["warnafter"] = issued + seconds;
   json::object claims{{"aud", json::array(audiences.begin(), audiences.end())},
-                      {"exp", issued + seconds},
+                      {"exp", issued + (is_extended ? extended_token_seconds : seconds)},
                       {"iat", issued},
                       {"iss", issuer_},
                       {"jti", certificates::random_uuid(random_)},

@@ -150,5 +150,19 @@ TEST_F(token_request_test, a_node_gets_tokens_for_its_own_pods_only) {
   EXPECT_EQ(request(bound(R"(,"uid":")" + uid + "\""), node("n")).code, 201);
 }
 
+TEST_F(token_request_test, only_the_default_token_of_a_pod_outlives_its_stated_lifetime) {
+  const auto is_valid_after = [&](const std::string& spec, std::chrono::days age) {
+    const auto issued = request(spec);
+    EXPECT_LT(api::string_at(issued.object->status(), {"expirationTimestamp"}), api::format_time(env->now() + 2h));
+    return tokens->verify(token_of(issued), {"https://issuer", "vault"}, env->now() + age).has_value();
+  };
+  const auto pod = bound().substr(1);
+  EXPECT_TRUE(is_valid_after(R"({"expirationSeconds":3607,)" + pod, std::chrono::days(364)));
+  EXPECT_FALSE(is_valid_after(R"({"expirationSeconds":3607,)" + pod, std::chrono::days(366)));
+  EXPECT_FALSE(is_valid_after(R"({"expirationSeconds":3600,)" + pod, std::chrono::days(1)));
+  EXPECT_FALSE(is_valid_after(R"({"expirationSeconds":3607,"audiences":["vault"],)" + pod, std::chrono::days(1)));
+  EXPECT_FALSE(is_valid_after(R"({"expirationSeconds":3607})", std::chrono::days(1)));
+}
+
 } // namespace
 } // namespace troupe::actors::apiserver
