@@ -53,6 +53,8 @@ task<std::string> pod_sandbox::runtime_handler() {
 task<> pod_sandbox::run(std::string handler) {
   auto dns = context_.config().dns;
   if (context_.config().host_dns) dns.host = context_.config().host_dns();
+  for (const auto& warning : node::dns_warnings(*context_.pod, dns))
+    context_.event(true, "DNSConfigForming", warning);
   auto config =
       node::sandbox_config_of(*context_.pod, context_.record.sandbox_attempts, dns, context_.config().logs_dir);
   config.handler = std::move(handler);

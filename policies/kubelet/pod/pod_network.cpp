@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <utility>
 
 namespace troupe::policies::node {
 
 namespace {
 
-constexpr std::size_t servers_max = 3, searches_max = 32, searches_length_max = 2048;
+constexpr std::size_t servers_max = 3, searches_max = 32, searches_length_max = 2048, domain_length_max = 253;
 
 void add_new(std::vector<std::string>& list, std::string_view item) {
   if (std::find(list.begin(), list.end(), item) == list.end()) list.emplace_back(item);
@@ -19,6 +20,10 @@ void add_new(std::vector<std::string>& list, std::string_view item) {
 std::string_view option_name(std::string_view option) { return option.substr(0, option.find(':')); }
 
 void merge_config(corev1::pod_dns_config config, oci::dns_config& out) {
+  if (!config) return;
+  for (auto* list : {&out.servers, &out.searches})
+    for (const auto& item : std::exchange(*list, {}))
+      add_new(*list, item);
   for (auto server : config.nameservers())
     add_new(out.servers, server);
   for (auto search : config.searches())
@@ -37,6 +42,8 @@ void merge_config(corev1::pod_dns_config config, oci::dns_config& out) {
 void limit(oci::dns_config& c) {
   if (c.servers.size() > servers_max) c.servers.resize(servers_max);
   if (c.searches.size() > searches_max) c.searches.resize(searches_max);
+  // Old versions of glibc abort on a longer domain.
+  std::erase_if(c.searches, [](const auto& domain) { return domain.size() > domain_length_max; });
   std::size_t length = 0, count = 0;
   for (auto& s : c.searches) {
     length += s.size() + (count > 0 ? 1 : 0);
@@ -46,9 +53,17 @@ void limit(oci::dns_config& c) {
   c.searches.resize(count);
 }
 
-} // namespace
+std::string short_hostname(corev1::pod pod) {
+  const auto name = pod.spec().hostname();
+  std::string out(name.empty() ? pod.name() : name);
+  if (out.size() > 63) {
+    out.resize(63);
+    out.erase(out.find_last_not_of("-.") + 1);
+  }
+  return out;
+}
 
-oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster) {
+oci::dns_config unlimited_dns(corev1::pod pod, const cluster_dns& cluster) {
   auto policy = pod.spec().dns_policy();
   if (policy.empty()) policy = "ClusterFirst";
   bool host_network = pod.spec().host_network();
@@ -65,7 +80,28 @@ oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster) {
     out = cluster.host;
   }
   merge_config(pod.spec().dns_config(), out);
+  return out;
+}
+
+} // namespace
+
+oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster) {
+  auto out = unlimited_dns(pod, cluster);
   limit(out);
+  return out;
+}
+
+std::vector<std::string> dns_warnings(corev1::pod pod, const cluster_dns& cluster) {
+  const auto wanted = unlimited_dns(pod, cluster), applied = pod_dns(pod, cluster);
+  std::vector<std::string> out;
+  if (wanted.servers != applied.servers)
+    out.push_back(
+        "Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: " +
+        text::join(applied.servers, " "));
+  if (wanted.searches != applied.searches)
+    out.push_back(
+        "Search Line limits were exceeded, some search paths have been omitted, the applied search line is: " +
+        text::join(applied.searches, " "));
   return out;
 }
 
@@ -80,12 +116,16 @@ oci::dns_config parse_resolv_conf(std::string_view text) {
       words.emplace_back(line.substr(begin, stop - begin));
       line.remove_prefix(stop);
     }
-    if (words.size() < 2) continue;
-    if (words[0] == "nameserver") out.servers.push_back(words[1]);
-    // The last of several search or options lines counts.
+    if (words.empty()) continue;
+    if (words[0] == "nameserver" && words.size() > 1) out.servers.push_back(words[1]);
+    // The last search line replaces earlier ones, but options accumulate.
     if (words[0] == "search") out.searches.assign(words.begin() + 1, words.end());
-    if (words[0] == "options") out.options.assign(words.begin() + 1, words.end());
+    for (std::size_t i = 1; words[0] == "options" && i < words.size(); ++i) {
+      std::erase_if(out.options, [&](const auto& old) { return option_name(old) == option_name(words[i]); });
+      out.options.push_back(words[i]);
+    }
   }
+  std::erase(out.searches, "."); // systemd-resolved writes this for an empty list, and it breaks lookups with musl.
   for (auto& s : out.searches)
     if (s.size() > 1 && s.ends_with('.')) s.pop_back();
   return out;
@@ -99,21 +139,14 @@ bool names_only_a_stub(const oci::dns_config& dns) {
 std::string pod_fqdn(corev1::pod pod, std::string_view domain) {
   auto subdomain = pod.spec().subdomain();
   if (subdomain.empty() || pod.spec().hostname_override()) return {};
-  auto name = pod.spec().hostname();
-  return fmt::format("{}.{}.{}.svc.{}", name.empty() ? pod.name() : name, subdomain, pod.ns(), domain);
+  return fmt::format("{}.{}.{}.svc.{}", short_hostname(pod), subdomain, pod.ns(), domain);
 }
 
 std::string pod_hostname(corev1::pod pod, std::string_view domain) {
   if (auto name = pod.spec().hostname_override().value_or(""); !name.empty()) return std::string(name);
   if (pod.spec().set_hostname_as_fqdn().value_or(false))
     if (auto full = pod_fqdn(pod, domain); !full.empty()) return full;
-  auto name = pod.spec().hostname();
-  std::string out(name.empty() ? pod.name() : name);
-  if (out.size() > 63) {
-    out.resize(63);
-    out.erase(out.find_last_not_of("-.") + 1);
-  }
-  return out;
+  return short_hostname(pod);
 }
 
 std::string hosts_file(corev1::pod pod, const std::vector<std::string>& ips, std::string_view domain,

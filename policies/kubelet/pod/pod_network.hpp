@@ -17,6 +17,8 @@ struct cluster_dns {
 
 /// By dnsPolicy and dnsConfig; at most 3 servers, 32 search domains of 2048 characters together.
 [[nodiscard]] oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster);
+/// The messages of DNSConfigForming Events, if those limits drop entries.
+[[nodiscard]] std::vector<std::string> dns_warnings(corev1::pod pod, const cluster_dns& cluster);
 /// Reads the text of a resolv.conf.
 [[nodiscard]] oci::dns_config parse_resolv_conf(std::string_view text);
 /// Whether all its servers are the stub of systemd-resolved, which listens on the host's loopback interface.

@@ -73,5 +73,18 @@ TEST(pod_network, the_hosts_file_has_the_whole_hostname_override) {
   EXPECT_TRUE(hosts_file(*pod, {"10.0.0.5"}, "d", "").ends_with("10.0.0.5\tdb.example.test\n"));
 }
 
+TEST(pod_network, options_accumulate_and_the_root_domain_is_not_searched) {
+  const auto host = parse_resolv_conf("search .\noptions ndots:1 edns0\noptions ndots:2\n");
+  EXPECT_TRUE(host.searches.empty());
+  EXPECT_EQ(host.options, (std::vector<std::string>{"edns0", "ndots:2"}));
+}
+
+TEST(pod_network, entries_beyond_the_limits_cause_warnings) {
+  EXPECT_TRUE(dns_warnings(*make_pod(), cluster).empty());
+  const cluster_dns crowded{.host = {{"a", "b", "c", "d"}, {std::string(254, 'x'), "short"}, {}}};
+  EXPECT_EQ(pod_dns(*make_pod(), crowded).searches, std::vector<std::string>{"short"});
+  EXPECT_EQ(dns_warnings(*make_pod(), crowded).size(), 2U);
+}
+
 } // namespace
 } // namespace troupe::policies::node
