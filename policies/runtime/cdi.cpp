@@ -1,4 +1,5 @@
 #include "policies/runtime/cdi.hpp"
+#include "policies/runtime/mounts.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -51,9 +52,36 @@ described look_up(std::string_view name, std::span<const json::value> descriptio
   return out;
 }
 
+/// A node that states its own type and numbers need not exist on the host.
+tl::expected<device_node, std::string> resolve_node(const json::value& node, const device_finder& find) {
+  const std::string path(api::string_at(node, {"path"})), host(api::string_at(node, {"hostPath"}));
+  std::string permissions(api::string_at(node, {"permissions"}));
+  if (permissions.empty()) permissions = "rwm";
+  auto found = find({host.empty() ? path : host, path, permissions});
+  const auto type = api::string_at(node, {"type"});
+  if (type.empty() || (type != "p" && api::int_at(node, {"major"}) == 0)) return found;
+  auto out = found.value_or(device_node{.path = path, .permissions = permissions});
+  out.type = type.front();
+  out.major = api::int_at(node, {"major"});
+  out.minor = api::int_at(node, {"minor"});
+  return out;
+}
+
+/// Replaces a mount at the same path. The mount comes before those below it, which it would otherwise hide.
+void add_mount(json::array& mounts, json::object entry) {
+  const std::string path(api::string_at(entry, {"destination"}));
+  const auto destination = [](const json::value& mount) { return api::string_at(mount, {"destination"}); };
+  const auto at = std::ranges::find_if(
+      mounts, [&](const auto& each) { return is_at_or_above(path, std::string(destination(each))); });
+  if (at != mounts.end() && destination(*at) == path)
+    *at = std::move(entry);
+  else
+    mounts.emplace(at, std::move(entry));
+}
+
 tl::expected<void, std::string> add_node(json::object& spec, const json::value& node, const device_finder& find) {
-  std::string path(api::string_at(node, {"path"})), host(api::string_at(node, {"hostPath"}, path));
-  auto found = find({host, path, std::string(api::string_at(node, {"permissions"}, "rwm"))});
+  const auto path = api::string_at(node, {"path"});
+  const auto found = resolve_node(node, find);
   if (!found) return tl::unexpected(found.error());
   auto& part = object_in(spec, "linux");
   json::object entry{{"path", path},
@@ -68,6 +96,7 @@ tl::expected<void, std::string> add_node(json::object& spec, const json::value& 
       entry[owner] = user;
   }
   replace_or_add(array_in(part, "devices"), std::move(entry), [](auto& e) { return api::string_at(e, {"path"}); });
+  if (found->permissions == "none" || (found->type != 'c' && found->type != 'b')) return {};
   array_in(object_in(part, "resources"), "devices")
       .push_back(json::object{{"allow", true},
                               {"type", std::string(1, found->type)},
@@ -95,8 +124,9 @@ tl::expected<void, std::string> add_edits(json::object& spec, const json::value*
                        {"type", api::string_at(mount, {"type"}, "bind")},
                        {"source", api::string_at(mount, {"hostPath"})}};
     auto* options = api::array_at(mount, {"options"});
-    entry["options"] = options ? *options : json::array{"rbind", "rprivate", "ro"};
-    array_in(spec, "mounts").push_back(std::move(entry));
+    if (options || entry["type"] == "bind")
+      entry["options"] = options ? *options : json::array{"rbind", "rprivate", "ro"};
+    add_mount(array_in(spec, "mounts"), std::move(entry));
   });
   each("hooks", [&](auto& hook) {
     json::object entry;

@@ -52,5 +52,20 @@ TEST(cdi, a_device_belongs_to_the_containers_user_and_replaces_earlier_entries) 
   EXPECT_EQ(devices[0].at("gid"), 8);
 }
 
+TEST(cdi, nodes_may_describe_themselves_and_mounts_do_not_hide_volumes) {
+  const std::vector<json::value> all(1, json::parse(R"({"kind":"a/b","devices":[{"name":"0","containerEdits":{
+      "deviceNodes":[{"path":"/dev/none","type":"b","major":7,"permissions":""},{"path":"/fifo","type":"p"},
+                     {"path":"/dev/closed","permissions":"none"}],
+      "mounts":[{"hostPath":"tmpfs","containerPath":"/a","type":"tmpfs"},{"hostPath":"/h","containerPath":"/b"}]}}]})"));
+  auto spec = json::parse(R"({"mounts":[{"destination":"/b"},{"destination":"/a/volume"}]})").as_object();
+  ASSERT_TRUE(add_cdi(spec, {"a/b=0"}, all, find));
+  EXPECT_EQ(spec["linux"].at("devices").as_array().size(), 3U);
+  EXPECT_EQ(json::serialize(spec["linux"].at("resources").at("devices")),
+            R"([{"allow":true,"type":"b","major":7,"minor":0,"access":"rwm"}])");
+  EXPECT_EQ(spec["mounts"].at(0).at("source"), "/h");
+  EXPECT_EQ(json::serialize(spec["mounts"].at(1)), R"({"destination":"/a","type":"tmpfs","source":"tmpfs"})");
+  EXPECT_EQ(spec["mounts"].as_array().size(), 3U);
+}
+
 } // namespace
 } // namespace troupe::policies::oci
