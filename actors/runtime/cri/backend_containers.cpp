@@ -146,6 +146,7 @@ runtime::backend::outcome cri_backend::remove_container(const container_record& 
 }
 
 runtime::backend::outcome cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
+  if (auto done = runtime::host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
   return runtime::rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep, [&] {
     return outcome_of(client_.call(container_request<v1::ReopenContainerLogRequest>(c.status.id)));
   });

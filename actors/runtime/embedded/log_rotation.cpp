@@ -48,6 +48,8 @@ files::outcome compress_file(const std::string& path) {
 
 files::outcome rotate_log_file(const std::string& path, const std::string& time, std::uint32_t keep,
                                const std::function<files::outcome()>& reopen) {
+  // The container would otherwise write into a deleted file until the disk is full.
+  if (!files::exists(path)) return reopen();
   auto slash = path.rfind('/');
   auto directory = path.substr(0, slash), name = path.substr(slash + 1);
   auto rotated = directory + "/" + policies::oci::rotated_name(name, time);

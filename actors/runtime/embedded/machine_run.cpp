@@ -3,6 +3,7 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/runtime/pull_error.hpp"
@@ -168,6 +169,7 @@ backend::outcome machine::resize(const sandbox_record& s, const policies::oci::r
 }
 
 backend::outcome machine::rotate_log(const container_record& c, std::uint32_t keep) {
+  if (auto done = host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
   return rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep,
                          [&] { return conmon_control(where_.container(c.status.id), conmon_reopen_log); });
 }

@@ -92,6 +92,11 @@ std::vector<std::string> host_logs::remove_all() const {
 }
 
 files::outcome remove_pod_logs(const std::string& logs_dir, std::string_view path) {
+  // The rotated files of a run are removed with its log.
+  if (const fs::path log(path); log.has_parent_path() && log.extension() == ".log")
+    for (const auto& file : files::names(logs_dir / log.parent_path()))
+      if (file.starts_with(log.filename().string() + "."))
+        if (auto done = remove_pod_logs(logs_dir, (log.parent_path() / file).string()); !done) return done;
   const auto name = path.substr(0, path.find('/'));
   const auto pod = host_log_directory(fs::path(logs_dir) / name);
   if (!pod.empty()) {

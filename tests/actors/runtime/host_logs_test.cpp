@@ -74,5 +74,14 @@ TEST_F(host_logs_test, containers_log_even_if_the_hosts_directory_is_emptied_or_
   EXPECT_EQ(files::read(run("a", "db", "3").log_path), "3");
 }
 
+TEST_F(host_logs_test, the_rotated_files_of_a_run_are_removed_with_its_log) {
+  run("a", "web", "1");
+  const auto container = host + "/pods/shop_web_uid/app/";
+  for (const auto* name : {"0.log.20260101-000000.gz", "0.log.20260101-000001", "10.log"})
+    ASSERT_TRUE(files::write(container + name, ""));
+  EXPECT_TRUE(remove_pod_logs(dir + "/a/logs/pods", "shop_web_uid/app/0.log"));
+  EXPECT_EQ(files::names(container), names{"10.log"});
+}
+
 } // namespace
 } // namespace troupe::actors::runtime

@@ -61,5 +61,10 @@ TEST_F(log_rotation_test, a_second_rotation_within_a_second_is_none) {
   EXPECT_EQ(files::read(log), "b");
 }
 
+TEST_F(log_rotation_test, a_deleted_log_is_reopened) {
+  EXPECT_TRUE(rotate(1, 4));
+  EXPECT_EQ(files::names(directory), std::vector<std::string>{"0.log"});
+}
+
 } // namespace
 } // namespace troupe::actors::runtime
