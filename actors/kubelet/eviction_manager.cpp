@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
+#include "policies/api/image_reference.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <set>
@@ -15,6 +16,8 @@ namespace node = policies::node;
 namespace {
 constexpr health::problem_kind pressure_not_relieved{
     "PressureNotRelieved", "Check the container runtime, and free memory or disk space on the node."};
+/// An evicted pod has this long to free its resources before the next pod is evicted.
+constexpr std::chrono::seconds victim_timeout{30};
 } // namespace
 
 task<> eviction_manager_state::relieve(task<> steps) {
@@ -67,8 +70,15 @@ task<> eviction_manager_state::track_images(std::set<std::string> pinned) {
   const auto all = co_await self->request(config.runtime.images, config.timeout, list_atom::value);
   const auto inventory = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
   std::set<std::string> used;
-  for (const auto& c : inventory->containers)
+  for (const auto& c : inventory->containers) {
     used.insert(c.image_id);
+    for (const auto& mount : c.config.mounts) {
+      if (mount.image.empty()) continue;
+      pinned.insert(mount.image);
+      if (const auto name = policies::oci::parse_reference(mount.image))
+        pinned.insert(name->digest.empty() ? name->text() : name->name() + "@" + name->digest);
+    }
+  }
   std::vector<node::image_gc::image> present;
   const auto is_pinned = [&](const std::string& image) { return pinned.contains(image); };
   for (const auto& i : *all) {
@@ -118,13 +128,13 @@ std::vector<pod_container> running_containers(const pod_list& pods, const runtim
 
 /// Lists the directory of each pod, then the logs and the writable layer of each container.
 shared<disk_limits> directories_to_measure(const std::string& pods_dir, const pod_list& pods,
-                                           const std::vector<pod_container>& running) {
+                                           const std::vector<pod_container>& running, bool inodes) {
   disk_limits places;
   for (const auto& pod : pods)
-    places.push_back({{}, INT64_MAX, {pods_dir + "/" + std::string(pod->uid())}, {}});
+    places.push_back({{}, INT64_MAX, {pods_dir + "/" + std::string(pod->uid())}, {}, inodes});
   for (const auto& c : running) {
     const auto logs = std::filesystem::path(c.status->config.log_path).parent_path().string();
-    places.push_back({{}, INT64_MAX, {logs}, {c.status->pid}});
+    places.push_back({{}, INT64_MAX, {logs}, {c.status->pid}, inodes});
   }
   return share(std::move(places));
 }
@@ -138,6 +148,8 @@ node::pod_use& use_of(std::vector<node::pod_use>& uses, const api::object_ptr& p
 
 task<> eviction_manager_state::evict_for(node::shortage s) {
   const auto pods = co_await self->request(kubelet, config.timeout, list_atom::value).as<shared<pod_list>>();
+  const bool is_stopping = std::ranges::any_of(*pods, [&](const auto& pod) { return pod->uid() == last_victim; });
+  if (is_stopping && std::chrono::abs(env->now() - last_eviction) < victim_timeout) co_return;
   const auto all = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
   const auto running = running_containers(*pods, *all);
   std::vector<node::pod_use> uses;
@@ -150,7 +162,7 @@ task<> eviction_manager_state::evict_for(node::shortage s) {
         use_of(uses, c.pod).containers[c.status->config.name] =
             static_cast<std::int64_t>(memory ? found->now.working_set_bytes : found->now.processes);
   } else {
-    const auto places = directories_to_measure(config.pods_dir, *pods, running);
+    const auto places = directories_to_measure(config.pods_dir, *pods, running, s.what == node::signal::inodes);
     auto bytes = co_await self->request(config.disk, config.timeout, read_atom::value, places);
     bytes.resize(places->size());
     std::size_t next = 0;
@@ -159,8 +171,15 @@ task<> eviction_manager_state::evict_for(node::shortage s) {
     for (const auto& c : running)
       use_of(uses, c.pod).containers[c.status->config.name] += bytes[next++];
   }
+  cleared = false; // More images may be unused or old enough before the next eviction.
+  // The measurement may have waited for the removal of the previous victim's files.
+  const auto remaining = node::shortages(config.thresholds, config.machine());
+  if (std::ranges::count(remaining, s.what, &node::shortage::what) == 0) co_return;
+  std::erase_if(uses, [&](const auto& use) { return use.pod->uid() == last_victim; });
   const auto victim = node::choose_victim(s, std::move(uses));
   if (!victim) co_return;
+  last_victim = victim->pod->uid();
+  last_eviction = env->now();
   ++pods_evicted;
   kubelet_metrics::instance().count_eviction(s.what);
   spdlog::warn("kubelet: pod_evicted pod={} why=\"{}\"", victim->pod->key().text(), victim->message);

@@ -50,7 +50,9 @@ struct eviction_manager_state {
   policies::node::node_pressure pressure;
   policies::node::image_gc images;
   bool busy = false, tracking = false;
-  bool cleared = false; ///< unused images were removed since the disk became short
+  bool cleared = false;    ///< Unused images were removed since the shortage began and since the last eviction.
+  std::string last_victim; ///< The UID of the pod that was evicted last.
+  api::time_point last_eviction{};
   std::uint64_t images_removed = 0, pods_evicted = 0;
 };
 

@@ -92,17 +92,13 @@ oci::resources cgroups::supported(oci::resources limits) const {
   return limits;
 }
 
-bool cgroups::has_oom_groups() const {
-  auto text = files::read(mount_ + "/cgroup.controllers").value_or("");
-  return version_ == oci::cgroup_version::v2 && text.find("memory") != std::string::npos;
-}
+bool cgroups::has_oom_groups() const { return version_ == oci::cgroup_version::v2 && has_controller("memory"); }
 
 cgroups::outcome cgroups::open_top() const {
   if (version_ == oci::cgroup_version::v1 || !usable_) return {};
   auto open = [&]() -> outcome {
-    auto available = files::read(mount_ + "/cgroup.controllers").value_or("");
     for (std::string controller : {"cpu", "memory", "pids"})
-      if (available.find(controller) != std::string::npos)
+      if (has_controller(controller))
         if (auto done = files::put(mount_ + "/cgroup.subtree_control", "+" + controller); !done) return done;
     return {};
   };

@@ -1,5 +1,7 @@
 #include "policies/kubelet/node/eviction.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/kubelet/node/pressure.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
@@ -36,6 +38,7 @@ void add_volumes(corev1::pod pod, const std::vector<volume_place>& places, std::
 } // namespace
 
 bool has_disk_limits(corev1::pod pod) {
+  if (is_critical(pod)) return false;
   if (pod.spec().volumes().find_if([](auto volume) { return volume_limit(volume).value() > 0; })) return true;
   return std::ranges::any_of(containers_of(pod),
                              [](auto& c) { return is_long_lived(c) && !c.spec.resources().limits()[storage].zero(); });
@@ -66,6 +69,15 @@ std::vector<disk_limit> disk_limits(corev1::pod pod, const pod_record& record, c
          limit.value(), {fmt::format("{}/{}", log_directory, c.name())}, std::move(processes)});
   }
   if (single.empty()) return out;
+  // The files that an init container has written within its limit remain in the volumes.
+  api::quantity sidecars;
+  for (const auto container : pod.spec().init_containers()) {
+    auto limit = container.resources().limits()[storage];
+    limit += sidecars;
+    if (api::is_sidecar(container)) sidecars = limit;
+    if (limit > sum) sum = limit;
+  }
+  sum += pod.spec().overhead()[storage];
   whole.exceeded =
       fmt::format("Pod ephemeral local storage usage exceeds the total limit of containers {}. ", sum.text());
   whole.bytes_max = sum.value();

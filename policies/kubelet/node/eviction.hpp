@@ -24,6 +24,7 @@ struct disk_limit {
   std::int64_t bytes_max = 0;
   std::vector<std::string> directories;
   std::vector<std::uint32_t> processes; ///< what their containers write besides volumes counts, too
+  bool counts_inodes = false;           ///< Measures inodes instead of bytes.
 };
 [[nodiscard]] bool has_disk_limits(corev1::pod pod);
 /// In the order of Kubernetes: its volumes, the pod as a whole, its containers. A tmpfs has its size

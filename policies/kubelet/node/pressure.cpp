@@ -1,10 +1,12 @@
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/api/resource_amounts.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <fmt/format.h>
 #include <tuple>
 
@@ -89,9 +91,12 @@ tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std:
     if (value.ends_with('%')) {
       t.share = true;
       const auto* end = &value.back();
-      auto [rest, ec] = std::from_chars(&value.front(), end, t.amount);
-      if (ec != std::errc{} || rest != end || t.amount < 0 || t.amount > 100)
+      double percent = 0;
+      auto [rest, ec] = std::from_chars(&value.front(), end, percent);
+      if (ec != std::errc{} || rest != end || std::isnan(percent) || percent < 0 || percent > 100)
         return tl::unexpected(fmt::format("\"{}\" is not a percentage from 0% to 100%", value));
+      if (percent == 100) continue; // This disables the threshold, as in Kubernetes.
+      t.amount = std::llround(percent * 10'000);
     } else if (auto amount = api::quantity::parse(value); amount && !amount->negative()) {
       t.amount = amount->value();
     } else {
@@ -159,11 +164,14 @@ bool is_critical(corev1::pod pod) {
 std::optional<victim> choose_victim(const shortage& s, std::vector<pod_use> pods) {
   using rank = std::tuple<bool, std::int64_t, std::int64_t>; // The smallest goes first.
   auto rank_of = [&](const pod_use& p) {
-    std::int64_t used = p.others, wanted = 0;
+    std::int64_t used = p.others;
     for (auto& [name, bytes] : p.containers)
       used += bytes;
-    for (auto& c : containers_of(*p.pod))
-      if (c.kind == container_kind::app || c.kind == container_kind::sidecar) wanted += requested(c, s.what);
+    const auto requests =
+        scheduling::pod_requests(corev1::pod(*p.pod).spec(), scheduling::missing_requests::count_as_zero);
+    const auto wanted = s.what == signal::memory ? requests.memory
+                        : s.what == signal::disk ? requests.ephemeral_storage
+                                                 : 0;
     return rank{used <= wanted, corev1::pod(*p.pod).spec().priority().value_or(0), wanted - used};
   };
   std::erase_if(pods, [](auto& p) { return is_critical(*p.pod); });

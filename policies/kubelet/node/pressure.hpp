@@ -20,10 +20,10 @@ enum class signal : std::uint8_t { memory, disk, inodes, processes };
 struct eviction_threshold {
   signal what = signal::memory;
   std::string text;        ///< "100Mi" or "5%"
-  std::int64_t amount = 0; ///< less than that is too little; for a share: percent
+  std::int64_t amount = 0; ///< less than that is too little; for a share: millionths
   bool share = false;
   [[nodiscard]] std::int64_t of(std::int64_t capacity) const noexcept {
-    return share ? capacity / 100 * amount : amount;
+    return share ? capacity / 1'000'000 * amount + capacity % 1'000'000 * amount / 1'000'000 : amount;
   }
 };
 /// "memory.available<100Mi,nodefs.available<5%,nodefs.inodesFree<5%,pid.available<100"; "none" has none.

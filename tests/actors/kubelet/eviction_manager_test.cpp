@@ -94,5 +94,41 @@ TEST_F(eviction_manager_test, a_full_disk_costs_unused_images_before_pods) {
   EXPECT_EQ(phase(), "Failed");
 }
 
+TEST_F(eviction_manager_test, image_volumes_and_images_that_the_runtime_has_pinned_are_kept) {
+  rt.images = {"busybox", "pause", "reg.test/model:1", "unused"};
+  rt.pinned_images = {"pause"};
+  start();
+  create_pod_with_mounts(R"({"volumes":[{"name":"m","image":{"reference":"reg.test/model:1"}}]})");
+  machine.disk.available_bytes = 140 * mebi;
+  advance(3min);
+  EXPECT_EQ(rt.images, (std::set<std::string>{"busybox", "pause", "reg.test/model:1"}));
+}
+
+TEST_F(eviction_manager_test, images_are_collected_for_as_long_as_the_disk_is_full) {
+  start();
+  advance(10s);
+  rt.images = {"new"};
+  machine.disk.available_bytes = 50 * mebi;
+  advance(3min);
+  EXPECT_TRUE(rt.images.empty());
+}
+
+TEST_F(eviction_manager_test, the_next_eviction_waits_up_to_30_seconds_for_the_previous_victim) {
+  start();
+  create_pod("{}", "small");
+  create_pod("{}", "large");
+  rt.memory = {{"small", 10 * mebi}, {"large", 3000 * mebi}};
+  machine.now.working_set_bytes = 4030 * mebi;
+  cluster.fail_next = 1'000'000; // The victim stays active, because its status cannot be written.
+  const auto running = [&] {
+    return std::ranges::count(rt.containers, runtime::container_state::running,
+                              [](const auto& each) { return each.second.state; });
+  };
+  advance(35s);
+  EXPECT_EQ(running(), 1);
+  advance(20s);
+  EXPECT_EQ(running(), 0);
+}
+
 } // namespace
 } // namespace troupe::actors::kubelet::testing

@@ -166,11 +166,12 @@ fake_pods::behavior_type pods_behavior(stateful<fake_state, fake_pods::base>* se
 
 runtime::image_actor::behavior_type images_behavior(stateful<fake_state, runtime::image_actor::base>* self,
                                                     fake_runtime* d) {
-  auto info = [](const std::string& image) {
+  auto info = [d](const std::string& image) {
     runtime::image_info i;
     i.id = "sha256:" + image;
     i.tags = {image};
     i.size_bytes = 1000;
+    i.pinned = d->pinned_images.contains(image);
     return i;
   };
   return {

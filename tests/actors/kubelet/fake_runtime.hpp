@@ -19,6 +19,7 @@ struct fake_runtime {
   std::map<std::string, std::uint64_t> memory;    ///< that running containers use, by the name of their pod
   std::map<std::string, std::string> pull_errors; ///< by image; others are pulled
   std::map<std::string, std::string> passwords;   ///< by image: what its registry wants
+  std::set<std::string> pinned_images;
   std::set<std::string> slow_pulls;               ///< images whose pulls never end
   std::vector<caf::typed_response_promise<shared<runtime::image_info>>> never;
   runtime::pull_progress progress;                ///< of all pulls

@@ -150,5 +150,12 @@ TEST(cri_images, names_of_loaded_images_are_read_from_containerds_program) {
   EXPECT_THAT(imported_names("nothing"), IsEmpty());
 }
 
+TEST(cri_images, an_image_is_pinned_if_the_runtime_says_so) {
+  v1::Image image;
+  EXPECT_FALSE(image_of(image).pinned);
+  image.set_pinned(true);
+  EXPECT_TRUE(image_of(image).pinned);
+}
+
 } // namespace
 } // namespace troupe::actors::cri

@@ -53,5 +53,17 @@ TEST(eviction, a_pod_without_limits_is_not_measured) {
   EXPECT_FALSE(has_disk_limits(*greedy(R"({"name":"a"})", R"({"name":"free","emptyDir":{}})")));
 }
 
+TEST(eviction, a_critical_pod_is_not_evicted_for_its_limits) {
+  EXPECT_FALSE(has_disk_limits(*api::object::parse(
+      R"({"spec":{"priority":2000000000,"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1Mi"}}]}})")));
+}
+
+TEST(eviction, the_limit_of_a_pod_covers_its_init_containers) {
+  const auto pod = api::object::parse(R"({"spec":{
+      "initContainers":[{"name":"download","resources":{"limits":{"ephemeral-storage":"1Gi"}}}],
+      "containers":[{"name":"app","resources":{"limits":{"ephemeral-storage":"1Mi"}}}]}})");
+  EXPECT_EQ(disk_limits(*pod, {}, {}, "/logs").at(0).bytes_max, 1 << 30);
+}
+
 } // namespace
 } // namespace troupe::policies::node

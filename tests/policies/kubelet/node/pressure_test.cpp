@@ -111,5 +111,17 @@ TEST(pressure, who_uses_more_than_requested_goes_then_the_least_important_then_t
             "Container c was using 50Mi, request is 10Mi, has larger consumption of memory. ");
 }
 
+TEST(pressure, a_percentage_may_have_a_fraction_and_100_disables_the_threshold) {
+  EXPECT_EQ(parse_thresholds("nodefs.available<7.5%").value().at(0).of(1000), 75);
+  EXPECT_TRUE(parse_thresholds("nodefs.available<100%").value().empty());
+  EXPECT_FALSE(parse_thresholds("nodefs.available<nan%"));
+}
+
+TEST(pressure, a_pod_level_request_protects_from_eviction) {
+  const auto within = api::object::parse(R"({"spec":{"resources":{"requests":{"memory":"1Gi"}}}})");
+  const auto found = choose_victim({signal::memory, "", ""}, {{within, {}, 900 * mebi}, {sized("above", 0), {}, mebi}});
+  EXPECT_EQ(found.value().pod->name(), "above");
+}
+
 } // namespace
 } // namespace troupe::policies::node
