@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "policies/framework/tunable.hpp"
+#include "policies/kubelet/images/image_pull.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <set>
@@ -45,23 +46,45 @@ caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& o
   auto promise = self->make_promise<shared<pulled_image>>();
   auto key = key_of(*order);
   if (auto found = running.find(key); found != running.end()) {
-    found->second.waiting.push_back(promise);
+    found->second.waiting.emplace(order->pod_uid, promise);
     return promise;
   }
   auto queued = std::find_if(queue.begin(), queue.end(), [&](auto& j) { return j.first == key; });
   if (queued != queue.end())
-    queued->second.waiting.push_back(promise);
+    queued->second.waiting.emplace(order->pod_uid, promise);
   else
-    queue.push_back({key, {order, {promise}}});
+    queue.push_back({key, {order, {{order->pod_uid, promise}}}});
   next();
+  if (!running.contains(key)) self->delayed_send(self, node::pull_queue_timeout, retry_atom::value, order);
   return promise;
 }
 
+void puller_state::cancel(const std::string& pod_uid) {
+  const auto leave = [&](pull_job& job) {
+    while (const auto found = job.waiting.extract(pod_uid))
+      found.mapped().deliver(make_error(errc::runtime_failed, "the pod has terminated"));
+  };
+  for (auto& [key, job] : running)
+    leave(job);
+  for (auto& [key, job] : queue)
+    leave(job);
+  std::erase_if(queue, [](const auto& each) { return each.second.waiting.empty(); });
+}
+
 void puller_state::next() {
-  while (running.size() < tunable("kubelet.image_pulls", config.pulls_max) && !queue.empty()) {
-    auto key = queue.front().first;
-    running.emplace(key, std::move(queue.front().second));
-    queue.pop_front();
+  const auto limit = tunable("kubelet.image_pulls", config.pulls_max);
+  while (true) {
+    std::vector<std::string> names;
+    names.reserve(running.size());
+    for (const auto& each : running)
+      names.push_back(each.second.order->image);
+    const auto found = std::ranges::find_if(queue, [&](const auto& each) {
+      return node::may_start_pull(each.second.order->image, each.second.is_overdue, names, limit);
+    });
+    if (found == queue.end()) return;
+    const auto key = found->first;
+    running.emplace(key, std::move(found->second));
+    queue.erase(found);
     run(key);
   }
 }
@@ -126,7 +149,7 @@ void puller_state::save() {
 void puller_state::finish(const std::string& key, const shared<pulled_image>& result, caf::error problem) {
   auto node = running.extract(key);
   if (node.empty()) return;
-  for (auto& promise : node.mapped().waiting) {
+  for (auto& [pod_uid, promise] : node.mapped().waiting) {
     if (result)
       promise.deliver(result);
     else
@@ -182,6 +205,12 @@ puller_actor::behavior_type puller(puller_state::self_pointer self, environment_
         return self->state.access.may_use(order->image, id, order->named, order->logins);
       },
       [self](stats_atom, const std::string& image) { return self->state.watch(image); },
+      [self](stop_atom, const std::string& pod_uid) { self->state.cancel(pod_uid); },
+      [self](retry_atom, const shared<pull_order>& overdue) {
+        for (auto& [key, job] : self->state.queue)
+          job.is_overdue |= &*job.order == &*overdue;
+        self->state.next();
+      },
       [self](tick_atom, std::uint64_t watcher) { self->state.tell(watcher); },
   };
 }

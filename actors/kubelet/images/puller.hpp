@@ -18,6 +18,7 @@ struct pull_order {
   std::string image;
   std::vector<policies::node::pull_login> logins;
   bool named = false; ///< what is here has this very name
+  std::string pod_uid = {};
 };
 
 /// An image that was pulled, and how long that took without the time in the queue.
@@ -34,6 +35,8 @@ using puller_actor =
                      caf::replies_to<lookup_atom, shared<pull_order>, std::string>::with<bool>,
                      /// How far the pull of an image is, told after a while; zeros if it is over or nobody knows.
                      caf::replies_to<stats_atom, std::string>::with<runtime::pull_progress>,
+                     /// Fails the open pull requests of the pod with this UID. Pulls that have started continue.
+                     caf::reacts_to<stop_atom, std::string>, caf::reacts_to<retry_atom, shared<pull_order>>,
                      caf::reacts_to<tick_atom, std::uint64_t>>;
 
 struct puller_config {
@@ -50,7 +53,8 @@ struct puller_state {
 
   struct pull_job {
     shared<pull_order> order;
-    std::vector<response_promise<shared<pulled_image>>> waiting;
+    std::multimap<std::string, response_promise<shared<pulled_image>>> waiting; ///< By the UID of the pod.
+    bool is_overdue = false;
   };
   struct watcher {
     std::string image;
@@ -60,6 +64,7 @@ struct puller_state {
 
   void begin(const environment& e);
   caf::result<shared<pulled_image>> pull(const shared<pull_order>& order);
+  void cancel(const std::string& pod_uid);
   void next();
   void run(const std::string& key);
   void fetch(const std::string& key, const logins& all);

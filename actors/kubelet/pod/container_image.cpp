@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/container_image.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
 #include "net/registry/digest.hpp"
@@ -111,7 +112,7 @@ private:
 
   [[nodiscard]] shared<pull_order> order_for(const shared<runtime::image_info>& present,
                                              const shared<found_objects>& sources) const {
-    pull_order order{image_.name, {}, present && has_name(*present, image_.name)};
+    pull_order order{image_.name, {}, present && has_name(*present, image_.name), std::string(context_.pod->uid())};
     if (!sources) return share(std::move(order));
     std::vector<const api::object*> secrets;
     std::vector<std::string> missing;
@@ -181,6 +182,11 @@ void pod_images::show_pull_backoffs() {
     record.waiting_reason = problem.reason;
     record.waiting_message = problem.message;
   }
+}
+
+void pod_images::abort_pulls() const {
+  if (context_.any_container_busy())
+    actors::notify(context_.ctx->puller, stop_atom::value, std::string(context_.pod->uid()));
 }
 
 } // namespace troupe::actors::kubelet

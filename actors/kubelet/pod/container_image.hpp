@@ -19,6 +19,8 @@ public:
   task<runtime::image_info> ensure(std::string container, shared<found_objects> sources);
   /// Changes the waiting reason ErrImagePull to ImagePullBackOff once users have had time to see it.
   void show_pull_backoffs();
+  /// Keeps a deleted pod from waiting for a registry.
+  void abort_pulls() const;
 
 private:
   pod_context& context_;

@@ -85,7 +85,10 @@ void pod_state::admit(const std::optional<node::refusal>& rejection) {
 /// Runs after every change, and starts the steps that `plan_pod` finds necessary. Each step syncs again when it ends.
 void pod_state::sync() {
   if (context_.pod->deleting() || context_.gone) context_.record.ending = true;
-  if (context_.record.ending) return termination_.sync();
+  if (context_.record.ending) {
+    images_.abort_pulls();
+    return termination_.sync();
+  }
   images_.show_pull_backoffs();
   eviction_.check_deadline();
   context_.record.note_ends(context_.now(), context_.steady_now());

@@ -23,7 +23,7 @@ runtime::images_actor::behavior_type images(runtime::images_state::self_pointer 
                                             const environment_ptr& env, std::uint32_t pulls) {
   auto* state = &self->state;
   const auto client = std::make_shared<net::cri::client>(endpoint);
-  state->pool.emplace(self, *env, pulls + 1); // The extra worker serves quick requests.
+  state->pool.emplace(self, env, pulls + runtime::images_state::spare_workers);
   tell_state(self, [state] { return state->pool->describe(); });
   return {
       [=](load_atom, const std::string& path) {

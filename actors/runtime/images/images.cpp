@@ -17,7 +17,7 @@ template <class T> using result = tl::expected<T, std::string>;
 images_actor::behavior_type images(images_state::self_pointer self, std::shared_ptr<image_store> store,
                                    environment_ptr env, std::uint32_t pulls) {
   self->state.store = std::move(store);
-  self->state.pool.emplace(self, *env, pulls + 1); // One more for what is quick.
+  self->state.pool.emplace(self, std::move(env), pulls + images_state::spare_workers);
   tell_state(self, [self] { return self->state.pool->describe(); });
   return {
     [=](load_atom, const std::string& path) {

@@ -18,6 +18,8 @@ using images_actor = image_actor::extend<caf::reacts_to<done_atom, std::uint32_t
 /// different images run in parallel. Lookups do not wait for pulls.
 struct images_state {
   static inline const char* name = "images";
+  /// These serve quick requests, and pulls that overtake those of a stalled registry.
+  static constexpr std::size_t spare_workers = 32;
   using self_pointer = stateful<images_state, images_actor::base>*;
   explicit images_state(self_pointer s) : self(s) {}
   /// A thread in the middle of a pull would keep the process from ending.

@@ -1,4 +1,5 @@
 #include "policies/kubelet/images/image_pull.hpp"
+#include "policies/api/image_reference.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -158,6 +159,15 @@ std::string pulled_text(std::string_view image, api::duration pulled, api::durat
 
 std::string present_text(std::string_view image) {
   return fmt::format("Container image \"{}\" already present on machine and can be accessed by the pod", image);
+}
+
+bool may_start_pull(const std::string& image, bool is_overdue, const std::vector<std::string>& running,
+                    std::size_t limit) {
+  const auto registry_of = [](const std::string& name) {
+    const auto parsed = oci::parse_reference(name);
+    return parsed ? parsed->domain : std::string();
+  };
+  return running.size() < limit || (is_overdue && std::ranges::count(running, registry_of(image), registry_of) == 0);
 }
 
 } // namespace troupe::policies::node

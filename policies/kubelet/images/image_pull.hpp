@@ -45,4 +45,11 @@ enum class image_step : std::uint8_t { use, pull, never };
                                       std::uint64_t size_bytes);
 [[nodiscard]] std::string present_text(std::string_view image);
 
+/// A pull that has waited this long may exceed the limit of parallel pulls, if no other pull uses its registry.
+/// A registry that hangs could otherwise occupy all slots.
+inline constexpr std::chrono::seconds pull_queue_timeout{30};
+/// `running` lists the images that are being pulled.
+[[nodiscard]] bool may_start_pull(const std::string& image, bool is_overdue, const std::vector<std::string>& running,
+                                  std::size_t limit);
+
 } // namespace troupe::policies::node

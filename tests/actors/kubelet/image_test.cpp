@@ -1,3 +1,4 @@
+#include "actors/kubelet/images/imported_images.hpp"
 #include "tests/actors/kubelet/world.hpp"
 #include <filesystem>
 #include <fstream>
@@ -164,6 +165,43 @@ TEST_F(image_records, an_emptied_file_denies_local_images) {
   EXPECT_EQ(phase(), "Pending");
   EXPECT_TRUE(problem_reasons().contains("ImageAccessLost"));
 }
+
+TEST_F(image_records, an_unreadable_import_directory_is_not_taken_for_an_empty_one) {
+  EXPECT_TRUE(imported_images(home));
+  std::filesystem::create_symlink("import", home / "import");
+  EXPECT_FALSE(imported_images(home));
+}
+
+struct broken_registry : pod_image, ::testing::WithParamInterface<std::string> {};
+
+TEST_P(broken_registry, affects_only_its_own_pods_which_recover_or_can_be_deleted) {
+  config.pulls.pull_timeout = 1min;
+  start();
+  for (const std::string name : {"a", "b", "c", "d", "e", "f"}) {
+    const auto image = "broken.test/" + name;
+    if (GetParam() == "fails") rt.pull_errors[image] = "500 Internal Server Error";
+    rt.slow_pulls.insert(image);
+    create_pod(with(image, "Always"), name);
+  }
+  create_pod(with("healthy.test/app", "Always"));
+  advance(31s);
+  EXPECT_EQ(phase(), "Running");
+  EXPECT_LE(rt.never.size(), config.pulls.pulls_max);
+  for (const auto* name : {"a", "f"}) {
+    delete_pod(name);
+    advance(1s);
+    EXPECT_FALSE(pod(name)) << name;
+  }
+  rt.pull_errors.clear();
+  rt.slow_pulls.clear();
+  advance(1min);
+  for (const auto* name : {"b", "c", "d", "e"})
+    EXPECT_EQ(phase(name), "Running") << name;
+  EXPECT_FALSE(rt.images.contains("broken.test/f"));
+}
+
+INSTANTIATE_TEST_SUITE_P(pulls, broken_registry, ::testing::Values("fails", "hangs"),
+                         [](const auto& each) { return each.param; });
 
 } // namespace
 } // namespace troupe::actors::kubelet::testing

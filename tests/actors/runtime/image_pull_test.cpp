@@ -2,6 +2,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "tests/actors/runtime/archive.hpp"
 #include "tests/support/registry/registry.hpp"
+#include <atomic>
 #include <filesystem>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -149,6 +150,29 @@ TEST_F(image_pull_test, a_pull_ends_when_nobody_waits_for_it) {
   EXPECT_NE(pull().find("context canceled"), std::string::npos);
   ender.join();
 }
+
+/// The number of the request, and its status. The requests are: challenge, token, manifest, configuration and layer.
+struct registry_faults : image_pull_test, testing::WithParamInterface<std::tuple<int, int>> {};
+
+TEST_P(registry_faults, a_request_that_hangs_and_then_fails_affects_only_its_own_pull) {
+  offer({"a"});
+  registry healthy;
+  healthy.add_image("other", "1", {tar({{.path = "other"}})});
+  const auto other = healthy.address() + "/other:1";
+  std::atomic<int> requests = 0;
+  const auto inject = [&] {
+    if (requests++ != std::get<0>(GetParam())) return 0;
+    EXPECT_TRUE(store->pull({.image = other}));
+    return std::get<1>(GetParam());
+  };
+  origin.behave({.user = "joe", .password = "secret", .tokens = true, .on_request = inject});
+  const auto first = pull({{"joe", "secret"}});
+  EXPECT_TRUE(store->find(other));
+  EXPECT_EQ(pull({{"joe", "secret"}}), "1 layers by 0") << first;
+  EXPECT_TRUE(files::names((dir / "images/tmp").string()).empty());
+}
+
+INSTANTIATE_TEST_SUITE_P(pulls, registry_faults, testing::Combine(testing::Range(0, 5), testing::Values(500, -1)));
 
 } // namespace
 } // namespace troupe::actors::runtime

@@ -192,6 +192,11 @@ registry::answer registry::answer_to(const std::string& method, const std::strin
   std::unique_lock guard(mutex_);
   asked_.push_back(method + " " + target);
   last_ = fields;
+  if (const auto hook = how_.on_request) {
+    guard.unlock();
+    if (const int status = hook(); status != 0) return {status, "{}"};
+    guard.lock();
+  }
   if (target.starts_with("/token")) {
     auto wanted = "Basic " + text::encode_base64(how_.user + ":" + how_.password);
     if (fields.find("authorization") != wanted) return {401, "{}"};
@@ -231,6 +236,7 @@ void registry::serve(net::process::fd client) {
       auto& r = request->request;
       auto target = r.query.empty() ? r.path : r.path + "?" + r.query;
       auto out = answer_to(r.method, target, r.fields);
+      if (out.status < 0) return;
       auto head = http::h1::encode_response(out.status, out.fields, {.length = out.body.size()}, true, {});
       if (r.method == "HEAD") out.body.clear();
       const bool cut = out.cut_after > 0 && out.cut_after < out.body.size();

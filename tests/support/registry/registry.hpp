@@ -4,6 +4,7 @@
 #include "net/tls/context.hpp"
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -25,6 +26,8 @@ struct manners {
   std::chrono::milliseconds late{0}; ///< before the answer to a request for a blob
   std::string blobs_at;              ///< "http://host:port": where clients are sent for blobs
   std::string root = "/v2";
+  /// Runs before each response, and may block. Returns a status to fail with, -1 to drop the connection, or 0.
+  std::function<int()> on_request = nullptr;
 };
 
 /// A registry on a free port of the loopback interface, with one thread for each connection.
