@@ -14,6 +14,8 @@ namespace {
 
 /// As kubelet has it: a driver may format a disk meanwhile, and is asked again.
 constexpr std::chrono::minutes limit{2};
+/// A registrar has no slow work, and a socket is not checked again during a call.
+constexpr std::chrono::seconds registration_timeout{10};
 
 std::shared_ptr<grpc::Channel> open(const std::string& socket) {
   gpr_set_log_function([](gpr_log_func_args*) {}); // Every failed attempt would be lines on standard error.
@@ -21,15 +23,19 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
   // A driver that was restarted is to be found soon.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 3000);
+  // Some gRPC servers reject the path of a socket as the authority.
+  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, "localhost");
+  // A shared subchannel would pass the backoff of a stopped driver on to the client of its successor.
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   auto address = socket.starts_with("unix:") ? socket : "unix://" + socket;
   return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
 }
 
 template <class Stub, class Request, class Response>
 answer<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
-                     const Request& request) {
+                     const Request& request, std::chrono::seconds timeout = limit) {
   grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + limit);
+  context.set_deadline(std::chrono::system_clock::now() + timeout);
   Response out;
   if (auto done = (stub.*verb)(&context, request, &out); !done.ok())
     return tl::unexpected(rpc::error_text(done.error_code(), done.error_message()));
@@ -52,10 +58,10 @@ client::client(const std::string& socket) : stubs_(std::make_unique<stubs>(socke
 client::~client() = default;
 
 answer<registration::PluginInfo> client::call(const registration::InfoRequest& r) {
-  return ask(stubs_->plugin, &registration_stub::GetInfo, r);
+  return ask(stubs_->plugin, &registration_stub::GetInfo, r, registration_timeout);
 }
 answer<registration::RegistrationStatusResponse> client::call(const registration::RegistrationStatus& r) {
-  return ask(stubs_->plugin, &registration_stub::NotifyRegistrationStatus, r);
+  return ask(stubs_->plugin, &registration_stub::NotifyRegistrationStatus, r, registration_timeout);
 }
 answer<v1::NodeGetInfoResponse> client::call(const v1::NodeGetInfoRequest& r) {
   return ask(stubs_->node, &node_stub::NodeGetInfo, r);

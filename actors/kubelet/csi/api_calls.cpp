@@ -93,12 +93,16 @@ task<text_map> drivers_state::fetch_tokens(shared<kubelet::volume_use> use, poli
       try {
         reply = co_await call_api_checked(call);
       } catch (const step_error& error) {
-        throw step_error(fmt::format("failed to fetch token: {}", error.what()));
+        if (!tokens.contains(key) || tokens[key].expires <= now)
+          throw step_error(fmt::format("failed to fetch token: {}", error.what()));
+        by_audience[wanted.audience] = tokens[key].status; // The next publication retries.
+        continue;
       }
       const authenticationv1::token_request_status status(reply->object->status());
       const auto expires = status.expiration_timestamp().value_or(now + std::chrono::seconds(wanted.seconds));
       tokens[key] = {{{"token", status.token()}, {"expirationTimestamp", api::format_time(expires)}},
-                     policies::node::token_refresh_time(now, expires)};
+                     policies::node::token_refresh_time(now, expires),
+                     expires};
     }
     by_audience[wanted.audience] = tokens[key].status;
   }

@@ -26,6 +26,8 @@ constexpr std::chrono::milliseconds first_look{100}, longest_look{1000};
 
 /// A control plane of an earlier release does not list what is attached.
 constexpr std::chrono::seconds listing_limit{5};
+/// After this time, a pod has given up on its request and sends another.
+constexpr std::chrono::minutes queue_timeout{2};
 
 const apiserver::resource_path attachments_path{"storage.k8s.io", "v1", "volumeattachments"};
 const apiserver::resource_path claims_path{"", "v1", "persistentvolumeclaims"};
@@ -55,7 +57,9 @@ api::json::object describe_drivers(const drivers_state& s) {
           {"sockets", listed(s.doors,
                              [](auto& each) {
                                return api::json::object{
-                                   {"path", each.first}, {"driver", each.second.driver}, {"busy", each.second.busy}};
+                                   {"path", each.first},
+                                   {"driver", each.second.driver ? each.second.driver->about.name : ""},
+                                   {"busy", each.second.busy}};
                              })},
           {"volumesInUse", listed(s.in_use, [](auto& each) { return api::json::object{{"name", each}}; })},
           {"waitForAttachment", s.waiting.size()},
@@ -68,6 +72,7 @@ caf::result<void> drivers_state::prepare(const shared<kubelet::volume_use>& use)
   auto& volume = *use->what.volume;
   auto by = find(volumes::driver_of(volume));
   if (!by) return failed_with(unregistered(volumes::driver_of(volume)));
+  active_pods.try_emplace(use->directory);
   auto j = std::make_shared<job>();
   j->order = {config.home, config.node, use, by, {}, {}, {}};
   j->answer = self->make_promise<void>();
@@ -78,6 +83,7 @@ caf::result<void> drivers_state::prepare(const shared<kubelet::volume_use>& use)
 task<> drivers_state::start_preparation(job_ptr j) {
   auto& order = j->order;
   const auto csi_driver = co_await read_csi_driver(order.by->about.name);
+  if (!active_pods.contains(order.use->directory)) throw step_error("the pod has terminated");
   order.rules = volumes::rules_of(csi_driver.get());
   j->has_mutable_limit = volumes::limit_update_period(csi_driver.get()).has_value();
   const bool is_inline = !order.use->what.claim;
@@ -155,10 +161,23 @@ task<> drivers_state::stage_volume(job_ptr j) {
   const auto reference = corev1::persistent_volume(volume).spec().csi().node_stage_secret_ref();
   j->order.secrets = co_await read_secret(reference, "nodeStageSecretRef");
   const auto unique = volumes::unique_name(volume);
-  ready[unique] = {j->order.rules, j->order.attached};
-  pool->submit(unique, [j] {
-    return [j]() -> std::function<void()> { return [j, done = stage(j->order)] { runtime::fulfil(j->answer, done); }; };
+  pool->submit(unique, [this, j, unique, queued = env->now()]() -> std::function<std::function<void()>()> {
+    if (const auto reason = reason_to_skip(*j->order.use, queued); !reason.empty()) {
+      j->answer.deliver(failed_with(reason));
+      return {};
+    }
+    return [this, j, unique, staged = ready[unique].staged]() -> std::function<void()> {
+      return [this, j, unique, done = stage(j->order, staged)] {
+        if (done) ready[unique] = {j->order.rules, j->order.attached, true};
+        runtime::fulfil(j->answer, done);
+      };
+    };
   });
+}
+
+std::string drivers_state::reason_to_skip(const kubelet::volume_use& use, api::time_point queued) const {
+  if (!active_pods.contains(use.directory)) return "the pod has terminated";
+  return env->now() - queued >= queue_timeout ? "timed out waiting for an earlier operation on the volume" : "";
 }
 
 caf::result<void> drivers_state::grow_volume(const shared<kubelet::volume_use>& use) {
@@ -230,8 +249,17 @@ caf::result<void> drivers_state::release_volumes(const std::string& pod_director
     return volume.driver.empty();
   });
   drop_wishes(pod_directory);
+  if (held.empty()) return caf::unit;
   auto answer = self->make_promise<void>();
-  release_next(std::move(held), answer);
+  // The volumes are released in parallel, so that a broken one does not keep the others on this node.
+  const auto errors = std::make_shared<std::vector<std::string>>();
+  for (const auto& volume : held)
+    release_one(volume, [answer, errors, count = held.size()](std::string error) {
+      errors->push_back(std::move(error));
+      if (errors->size() < count) return;
+      std::erase(*errors, "");
+      errors->empty() ? answer.deliver() : answer.deliver(failed_with(errors->front()));
+    });
   return answer;
 }
 
@@ -249,25 +277,30 @@ void drivers_state::drop_wishes(const std::string& pod_directory) {
   start_steps(report_use()); // The timer retries.
 }
 
-void drivers_state::release_next(std::vector<held_volume> left, response_promise<void> answer) {
-  if (left.empty()) return answer.deliver();
-  auto volume = left.back();
-  left.pop_back();
-  auto fail = [=](const std::string& why) mutable {
-    answer.deliver(failed_with(fmt::format("UnmountVolume.TearDown failed for volume \"{}\" : {}",
-                                           volume.directory.substr(volume.directory.rfind('/') + 1), why)));
+void drivers_state::release_one(const held_volume& volume, failure done) {
+  // A deleted pod repeats its request. Each repetition would otherwise queue another call to a driver that hangs.
+  auto& callers = releases[volume.directory];
+  callers.push_back(std::move(done));
+  if (callers.size() > 1) return;
+  const auto unique = volumes::unique_name(volume.driver, volume.handle);
+  const auto finish = [this, volume, unique](const outcome<bool>& left_node) {
+    std::string error;
+    if (!left_node) {
+      ready[unique].staged = false;
+      error = fmt::format("UnmountVolume.TearDown failed for volume \"{}\" : {}",
+                          volume.directory.substr(volume.directory.rfind('/') + 1), left_node.error());
+    } else if (*left_node || !volume.persistent) {
+      ready.erase(unique);
+      // The next pod may already be waiting for the volume. The timer retries the report.
+      if (!wanted_by.contains(unique) && in_use.erase(unique) > 0) start_steps(report_use());
+    }
+    const auto finished = releases.extract(volume.directory);
+    for (const auto& caller : finished.mapped())
+      caller(error);
   };
-  auto by = find(volume.driver);
-  if (!by) return fail(unregistered(volume.driver));
-  auto unique = volumes::unique_name(volume.driver, volume.handle);
-  pool->submit(unique, [=, this, home = config.home, answer = std::move(answer)] {
-    return [=, this]() -> std::function<void()> {
-      return [=, this, done = release(home, volume, *by)]() mutable {
-        if (!done) return fail(done.error());
-        if (*done || !volume.persistent) ready.erase(unique);
-        if (*done && in_use.erase(unique) > 0) start_steps(report_use()); // The timer retries.
-        release_next(left, answer);
-      };
+  pool->submit(unique, [this, volume, finish] {
+    return [home = config.home, volume, finish, by = find(volume.driver)]() -> std::function<void()> {
+      return [finish, result = release(home, volume, by.get())] { finish(result); };
     };
   });
 }

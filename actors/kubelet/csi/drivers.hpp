@@ -74,7 +74,10 @@ struct drivers_state {
   task<api::object_ptr> write_claim_status(api::object_ptr claim, api::json::object body);
   caf::result<void> release_volumes(const std::string& pod_directory);
   void drop_wishes(const std::string& pod_directory);
-  void release_next(std::vector<held_volume> left, response_promise<void> answer);
+  /// `done` gets an empty error after success.
+  void release_one(const held_volume& volume, failure done);
+  /// Why a queued call for the pod is not needed any more; empty if it is.
+  [[nodiscard]] std::string reason_to_skip(const kubelet::volume_use& use, api::time_point queued) const;
   /// Tells the API which volumes the node may have mounted.
   task<> report_use();
   /// Runs steps that a timer repeats. If they keep failing, `subject` gets a health problem.
@@ -105,7 +108,8 @@ struct drivers_state {
 
   // registration.cpp: drivers
   void look();
-  void met(const std::string& socket, const std::string& identity, outcome<std::optional<driver>> found);
+  void met(const std::string& socket, outcome<std::optional<driver>> found);
+  void finish_registration(const std::string& socket, const std::string& problem);
   task<> enter(driver_ptr d, failure done);
   void leave(const std::string& socket);
   task<> remove_from_csi_node(std::string driver_name);
@@ -123,8 +127,8 @@ struct drivers_state {
 
   struct door {
     std::string identity; ///< changes when somebody else listens there
-    std::string driver;   ///< empty: none, or not yet
-    bool busy = false;
+    driver_ptr driver;    ///< Null for another kind of plugin, and before the registration.
+    bool busy = false, registered = false;
     caf::timespan pause{}; ///< after the last failure
     api::time_point next{};
   };
@@ -139,8 +143,12 @@ struct drivers_state {
   struct readiness {
     policies::volumes::driver_rules rules;
     text_map attached;
+    bool staged = false;
   };
   std::map<std::string, readiness> ready;
+  /// The directories of pods, from their first request until their release.
+  std::map<std::string, std::stop_source> active_pods;
+  std::map<std::string, std::vector<failure>> releases; ///< Callers that wait, by the directory of the volume.
   struct publication {
     shared<kubelet::volume_use> use;
     bool busy = true;
@@ -148,7 +156,7 @@ struct drivers_state {
   std::map<std::string, publication> published; ///< by the directory of the volume below its pod's
   struct token {
     api::json::object status;
-    api::time_point refresh;
+    api::time_point refresh, expires;
   };
   std::map<std::pair<std::string, policies::node::token_need>, token> tokens; ///< by the pod's uid
   std::set<std::string> in_use;                           ///< unique names of volumes that may be mounted

@@ -3,6 +3,7 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 #include <algorithm>
@@ -46,7 +47,54 @@ void write_record(const std::string& directory, const api::json::object& record)
   kubelet::write_file(directory + std::string(record_name), api::json::serialize(record), 0600);
 }
 
-template <class Map> void fill(Map& to, const text_map& from) { to.insert(from.begin(), from.end()); }
+/// The record of a volume has this key until the driver has mounted it. Its value is "no" or "uncertain".
+constexpr std::string_view mounted_key = "mounted";
+
+void create_record(const std::string& directory, const std::string& mount_point, api::json::object record) {
+  if (!read_record(directory).empty()) return;
+  if (!fs::exists(mount_point)) record[mounted_key] = "no";
+  write_record(directory, record);
+}
+
+/// Calls the driver, and records whether the call must be undone. A driver that rejects a volume, such as one that does
+/// not exist, may also reject every call to undo it. The pod could then never be deleted.
+template <class Request>
+outcome<void> mount_and_record(const driver& by, const Request& request, const std::string& directory) {
+  auto record = read_record(directory);
+  const bool is_first = record.contains(mounted_key);
+  record[mounted_key] = "uncertain";
+  if (is_first) write_record(directory, record);
+  const auto done = by.client->call(request);
+  if (done) record.erase(mounted_key);
+  if (!done && volumes::is_final_error(done.error())) record[mounted_key] = "no";
+  if (is_first) write_record(directory, record);
+  if (!done) return tl::unexpected(done.error());
+  return {};
+}
+
+/// Returns false if the driver may have left something at the mount point.
+bool remove_if_never_mounted(const std::string& directory, const std::string& mount_point) {
+  if (!fs::exists(directory)) return true;
+  const auto record = read_record(directory);
+  if (api::string_at(record, {mounted_key}) != "no") return false;
+  std::error_code in_use;
+  fs::remove(mount_point, in_use);
+  return !in_use;
+}
+
+/// Backup agents look for a raw volume here.
+void link_device(const kubelet::volume_use& use) {
+  const auto name = use.what.volume->name();
+  const fs::path link = fmt::format("{}/volumeDevices/kubernetes.io~csi/{}", use.directory, name);
+  fs::create_directories(link.parent_path());
+  if (!fs::is_symlink(link)) fs::create_symlink(fmt::format("../../volumes/kubernetes.io~csi/{}/mount", name), link);
+}
+
+/// Later entries replace earlier ones, so that the attributes of a volume cannot fake the identity of its pod.
+template <class Map> void fill(Map& to, const text_map& from) {
+  for (const auto& [key, value] : from)
+    to[key] = value;
+}
 
 using access = v1::VolumeCapability::AccessMode;
 
@@ -122,22 +170,26 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   auto info = door.call(net::csi::registration::InfoRequest{});
   if (!info) return tl::unexpected(std::move(info.error()));
   if (info->type() != "CSIPlugin") return std::nullopt;
+  // The registrar logs the reason and restarts.
+  const auto reject = [&](const std::string& reason) {
+    const auto notified = welcome(socket, reason);
+    return tl::unexpected(notified ? reason : reason + "; the plugin was not notified: " + notified.error());
+  };
   auto& versions = info->supported_versions();
   if (std::ranges::none_of(versions, [](auto& v) { return v.starts_with("1.") || v.starts_with("v1."); }))
-    return tl::unexpected(
-        fmt::format("driver {} does not support version 1 of the Container Storage Interface", info->name()));
+    return reject(fmt::format("driver {} does not support version 1 of the Container Storage Interface", info->name()));
   driver out;
   out.about.name = info->name();
   out.endpoint = info->endpoint().empty() ? socket : info->endpoint();
   out.client = std::make_shared<net::csi::client>(out.endpoint);
   auto node = out.client->call(v1::NodeGetInfoRequest{});
-  if (!node) return tl::unexpected(std::move(node.error()));
+  if (!node) return reject(node.error());
   out.about.node_id = node->node_id();
   out.about.volumes_max = node->max_volumes_per_node();
   auto& segments = node->accessible_topology().segments();
   out.about.topology = {segments.begin(), segments.end()};
   auto can = out.client->call(v1::NodeGetCapabilitiesRequest{});
-  if (!can) return tl::unexpected(std::move(can.error()));
+  if (!can) return reject(can.error());
   using rpc = v1::NodeServiceCapability::RPC;
   for (auto& each : can->capabilities()) {
     auto type = each.rpc().type();
@@ -149,30 +201,34 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   return out;
 }
 
-void welcome(const std::string& socket, const std::string& problem) {
+outcome<void> welcome(const std::string& socket, const std::string& problem) {
   net::csi::registration::RegistrationStatus status;
   status.set_plugin_registered(problem.empty());
   status.set_error(problem);
-  (void)net::csi::client(socket).call(status); // It may be gone again.
+  if (const auto done = net::csi::client(socket).call(status); !done) return tl::unexpected(done.error());
+  return {};
 }
 
-outcome<void> stage(const mount_order& o) {
+outcome<void> stage(const mount_order& o, bool already_staged) {
   return guarded<void>([&]() -> outcome<void> {
     auto handle = handle_in(o);
     auto& name = o.by->about.name;
     bool persistent = o.use->what.claim != nullptr;
     // First of all, so that whatever happens next is undone when the pod ends.
-    write_record(directory_of(*o.use), {{"driverName", name},
-                                        {"nodeName", o.node},
-                                        {"specVolID", o.use->what.volume->name()},
-                                        {"volumeHandle", handle},
-                                        {"volumeLifecycleMode", persistent ? "Persistent" : "Ephemeral"}});
+    const auto directory = directory_of(*o.use);
+    create_record(directory, target_of(directory),
+                  {{"attachmentID", volumes::attachment_name(handle, name, o.node)},
+                   {"driverName", name},
+                   {"nodeName", o.node},
+                   {"specVolID", o.use->what.volume->name()},
+                   {"volumeHandle", handle},
+                   {"volumeLifecycleMode", persistent ? "Persistent" : "Ephemeral"}});
     if (!persistent) return {};
     auto place = place_of(o.home, name, handle);
-    write_record(place, {{"driverName", name}, {"volumeHandle", handle}});
+    create_record(place, stage_of(place), {{"driverName", name}, {"volumeHandle", handle}});
     fs::create_directories(holders_of(place));
     kubelet::write_file(fmt::format("{}/{}", holders_of(place), o.use->pod->uid()), "", 0600);
-    if (!o.by->stages) return {};
+    if (!o.by->stages || already_staged) return {};
     fs::create_directories(stage_of(place));
     v1::NodeStageVolumeRequest r;
     r.set_volume_id(handle);
@@ -181,8 +237,7 @@ outcome<void> stage(const mount_order& o) {
     fill(*r.mutable_publish_context(), o.attached);
     fill(*r.mutable_secrets(), o.secrets);
     fill(*r.mutable_volume_context(), attributes_of(*o.use->what.volume));
-    if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
-    return {};
+    return mount_and_record(*o.by, r, place);
   });
 }
 
@@ -202,10 +257,11 @@ outcome<std::string> publish(const mount_order& o) {
     fill(*r.mutable_volume_context(), attributes_of(*o.use->what.volume));
     fill(*r.mutable_volume_context(), o.about);
     if (o.rules.pod_info) fill(*r.mutable_volume_context(), pod_attributes(o));
-    if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
+    if (auto done = mount_and_record(*o.by, r, directory_of(*o.use)); !done) return tl::unexpected(done.error());
+    if (volumes::is_block(*o.use->what.volume)) link_device(*o.use);
     if (!volumes::is_block(*o.use->what.volume) && !group_by_driver(o) &&
         volumes::takes_group(o.rules, *o.use->what.volume))
-      kubelet::give_to_group(target, *o.use);
+      kubelet::give_to_group(target, *o.use, o.stop);
     return target;
   });
 }
@@ -239,24 +295,35 @@ std::vector<held_volume> held_by(const std::string& pod_directory) {
   return out;
 }
 
-outcome<bool> release(const std::string& home, const held_volume& volume, const driver& by) {
+outcome<bool> release(const std::string& home, const held_volume& volume, const driver* by) {
   return guarded<bool>([&]() -> outcome<bool> {
-    v1::NodeUnpublishVolumeRequest r;
-    r.set_volume_id(volume.handle);
-    r.set_target_path(kubelet::standard_directory(home).path_for_plugin(target_of(volume.directory), by.endpoint));
-    if (auto done = by.client->call(r); !done) return tl::unexpected(std::move(done.error()));
-    remove_empty(target_of(volume.directory));
+    const kubelet::standard_directory standard(home);
+    // The bind mount of a subPath would keep the file system in use while the driver disconnects its device.
+    const auto sub_paths = volume.pod + "/containers";
+    const auto unmounted = net::owned::directory(home + "/pods").unmount(sub_paths).and_then([&] {
+      return standard.unmount_pod(sub_paths);
+    });
+    if (!unmounted) return tl::unexpected(unmounted.error());
+    if (!remove_if_never_mounted(volume.directory, target_of(volume.directory))) {
+      if (!by) return tl::unexpected(unregistered(volume.driver));
+      v1::NodeUnpublishVolumeRequest r;
+      r.set_volume_id(volume.handle);
+      r.set_target_path(standard.path_for_plugin(target_of(volume.directory), by->endpoint));
+      if (auto done = by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
+      remove_empty(target_of(volume.directory));
+    }
     auto place = place_of(home, volume.driver, volume.handle);
     bool last = false;
     if (volume.persistent) {
       remove_empty(fmt::format("{}/{}", holders_of(place), volume.pod));
       last = !fs::exists(holders_of(place)) || fs::is_empty(holders_of(place));
     }
-    if (last && by.stages) {
+    if (last && !remove_if_never_mounted(place, stage_of(place)) && (!by || by->stages)) {
+      if (!by) return tl::unexpected(unregistered(volume.driver));
       v1::NodeUnstageVolumeRequest u;
       u.set_volume_id(volume.handle);
-      u.set_staging_target_path(kubelet::standard_directory(home).path_for_plugin(stage_of(place), by.endpoint));
-      if (auto done = by.client->call(u); !done) return tl::unexpected(std::move(done.error()));
+      u.set_staging_target_path(standard.path_for_plugin(stage_of(place), by->endpoint));
+      if (auto done = by->client->call(u); !done) return tl::unexpected(std::move(done.error()));
       remove_empty(stage_of(place));
     }
     if (last)

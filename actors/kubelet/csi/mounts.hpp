@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -32,7 +33,7 @@ struct driver {
 /// Asks who listens there; nothing if it is no driver of volumes.
 [[nodiscard]] outcome<std::optional<driver>> meet(const std::string& socket);
 /// Tells it whether it is in use now.
-void welcome(const std::string& socket, const std::string& problem);
+[[nodiscard]] outcome<void> welcome(const std::string& socket, const std::string& problem);
 
 /// What brings one volume to one pod.
 struct mount_order {
@@ -44,11 +45,12 @@ struct mount_order {
   text_map attached; ///< what its attachment says
   text_map secrets;
   text_map about = {}; ///< what else the driver is told of the volume
+  std::stop_token stop = {}; ///< Interrupts the change of ownership.
 };
 /// Where the volume lies below the pod's directory.
 [[nodiscard]] std::string directory_of(const kubelet::volume_use& use);
 /// Holds the volume for the pod, and makes it ready for the node if the driver does that.
-[[nodiscard]] outcome<void> stage(const mount_order& order);
+[[nodiscard]] outcome<void> stage(const mount_order& order, bool already_staged);
 /// Gives the path of the volume's root.
 [[nodiscard]] outcome<std::string> publish(const mount_order& order);
 /// Lets the file system follow the size of the volume.
@@ -62,8 +64,9 @@ struct held_volume {
   bool persistent = true;
 };
 [[nodiscard]] std::vector<held_volume> held_by(const std::string& pod_directory);
-/// Takes it from the pod; true if that was the last one and the volume has left the node.
-[[nodiscard]] outcome<bool> release(const std::string& home, const held_volume& volume, const driver& by);
+/// Takes it from the pod; true if that was the last one and the volume has left the node. `by` is null if the
+/// driver is not registered, which is an error only if it may have mounted the volume.
+[[nodiscard]] outcome<bool> release(const std::string& home, const held_volume& volume, const driver* by);
 /// `policies::volumes::unique_name` of all that the node holds.
 [[nodiscard]] std::vector<std::string> held_here(const std::string& home);
 

@@ -13,12 +13,11 @@ namespace volumes = policies::volumes;
 caf::result<std::string> drivers_state::publish_volume(const shared<kubelet::volume_use>& use) {
   auto answer = self->make_promise<std::string>();
   auto place = directory_of(*use);
-  published[place] = {use};
   auto on_done = [=, this](const outcome<std::string>& done) mutable {
-    if (auto found = published.find(place); found != published.end()) {
-      found->second.busy = false;
-      if (!done) published.erase(found); // The pod asks again.
-    }
+    if (done && active_pods.contains(use->directory)) published[place] = {use, false};
+    // The staged mount may have ended with the driver's process, so the pod's next attempt stages it again.
+    if (const auto found = ready.find(volumes::unique_name(*use->what.volume)); !done && found != ready.end())
+      found->second.staged = false;
     done ? answer.deliver(*done) : answer.deliver(make_error(errc::runtime_failed, done.error()));
   };
   start_task(bring(use, on_done));
@@ -36,20 +35,24 @@ task<> drivers_state::bring(shared<kubelet::volume_use> use, path_function done)
     secrets = co_await read_secret(reference, "nodePublishSecretRef");
     const auto rules = ready[unique].rules;
     context = co_await fetch_tokens(use, rules);
-    if (rules.tokens_in_secrets) secrets.merge(context);
+    if (rules.tokens_in_secrets) {
+      context.merge(secrets);
+      secrets = std::exchange(context, {});
+    }
   } catch (const step_error& error) {
     done(tl::unexpected(std::string(error.what())));
     co_return;
   }
   const auto& prepared = ready[unique];
-  const auto order = std::make_shared<const mount_order>(
+  const auto order = std::make_shared<mount_order>(
       mount_order{config.home, config.node, use, by, prepared.rules, prepared.attached, secrets, context});
-  pool->submit(unique, [this, order, done]() -> std::function<std::function<void()>()> {
+  pool->submit(unique, [this, order, done, queued = env->now()]() -> std::function<std::function<void()>()> {
     // If the pod has released its volumes in the meantime, nothing would unpublish this one.
-    if (!published.contains(directory_of(*order->use))) {
-      done(tl::unexpected(std::string("the pod has terminated")));
+    if (const auto reason = reason_to_skip(*order->use, queued); !reason.empty()) {
+      done(tl::unexpected(reason));
       return {};
     }
+    order->stop = active_pods.at(order->use->directory).get_token();
     return [order, done]() -> std::function<void()> { return [done, path = publish(*order)] { done(path); }; };
   });
 }
@@ -93,6 +96,7 @@ void drivers_state::renew_one(const std::string& place) {
 
 /// The pod gives its volumes back: nothing of them is renewed any more.
 void drivers_state::forget(const std::string& pod_directory) {
+  if (const auto pod = active_pods.extract(pod_directory)) pod.mapped().request_stop();
   std::erase_if(published, [&](auto& each) { return each.second.use->directory == pod_directory; });
   auto uid = pod_directory.substr(pod_directory.rfind('/') + 1);
   std::erase_if(tokens, [&](auto& each) { return each.first.first == uid; });

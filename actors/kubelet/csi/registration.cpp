@@ -23,7 +23,7 @@ constexpr health::problem_kind plugin_registration_failed{
     std::chrono::seconds(120), true};
 
 constexpr std::chrono::milliseconds first_pause{500};
-constexpr std::chrono::minutes longest_pause{2};
+constexpr std::chrono::seconds longest_pause{15};
 /// The first check of a CSIDriver follows after the shortest period that the API accepts.
 constexpr std::chrono::seconds first_limit_check{10}, limit_check_interval{60};
 constexpr std::uint64_t looks_between_entries = 60;
@@ -34,6 +34,7 @@ std::map<std::string, std::string> sockets_in(const std::string& folder) {
   std::map<std::string, std::string> out;
   std::error_code ignored;
   for (auto& entry : fs::recursive_directory_iterator(folder, ignored)) {
+    if (entry.path().filename().string().starts_with('.')) continue;
     struct stat s{};
     if (::stat(entry.path().c_str(), &s) != 0 || !S_ISSOCK(s.st_mode)) continue;
     out[entry.path().string()] = fmt::format("{}.{}.{}", s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
@@ -58,6 +59,7 @@ void drivers_state::look() {
   if (++looks % looks_between_entries == 0)
     for (auto& [driver_name, d] : known)
       start_task(run_periodic(enter(d, [](const std::string&) {}), driver_name));
+  if (looks % looks_between_entries == 0 && !in_use.empty()) reported.reset();
   for (auto& [driver_name, d] : known)
     if (auto& next = limits[driver_name].next_check; next <= env->now()) {
       next = env->now() + limit_check_interval;
@@ -65,51 +67,48 @@ void drivers_state::look() {
     }
   for (auto& [socket, identity] : there) {
     auto& each = doors[socket];
-    if (each.busy || each.identity == identity || each.next > env->now()) continue;
+    if (each.busy || each.registered || each.next > env->now()) continue;
     each.busy = true;
-    pool->submit(socket, [this, socket = socket, identity = identity] {
-      return [this, socket, identity]() -> std::function<void()> {
-        auto found = meet(socket);
-        return
-            [this, socket, identity, found = std::move(found)]() mutable { met(socket, identity, std::move(found)); };
+    each.identity = identity;
+    pool->submit(socket, [this, socket = socket] {
+      return [this, socket]() -> std::function<void()> {
+        return [this, socket, found = meet(socket)]() mutable { met(socket, std::move(found)); };
       };
     });
   }
 }
 
-void drivers_state::met(const std::string& socket, const std::string& identity, outcome<std::optional<driver>> found) {
-  auto done = [this, socket, identity](const std::string& problem) {
-    auto& each = doors[socket];
-    each.busy = false;
-    plugin_registration_failed.set(*self, socket, problem);
-    if (problem.empty()) {
-      each.identity = identity;
-      each.pause = {};
-      return;
-    }
-    spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config.node, socket, problem);
-    each.pause = std::clamp<caf::timespan>(2 * each.pause, first_pause, longest_pause);
-    each.next = env->now() + std::chrono::duration_cast<api::duration>(each.pause);
-  };
-  if (!found) return done(found.error());
+void drivers_state::finish_registration(const std::string& socket, const std::string& problem) {
+  auto& each = doors[socket];
+  each.busy = false;
+  each.registered = problem.empty();
+  plugin_registration_failed.set(*self, socket, problem);
+  if (each.registered) return;
+  spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config.node, socket, problem);
+  each.pause = std::clamp<caf::timespan>(2 * each.pause, first_pause, longest_pause);
+  each.next = env->now() + std::chrono::duration_cast<api::duration>(each.pause);
+}
+
+void drivers_state::met(const std::string& socket, outcome<std::optional<driver>> found) {
+  if (!found) return finish_registration(socket, found.error());
   auto& identified = *found;
   if (!identified) { // Another kind of plugin.
     if (config.others) config.others(socket, true);
-    return done({});
+    return finish_registration(socket, {});
   }
   auto d = std::make_shared<const driver>(std::move(*identified));
-  const auto finish = [this, socket, d, done](const std::string& problem) {
+  const auto finish = [this, socket, d](const std::string& problem) {
     if (problem.empty()) {
       known[d->about.name] = d;
       limits[d->about.name] = {env->now(), env->now() + first_limit_check};
-      doors[socket].driver = d->about.name;
+      doors[socket].driver = d;
       spdlog::info("drivers: registered node={} driver={}", config.node, d->about.name);
     }
-    done(problem);
-    pool->submit(socket, [socket, problem] {
-      return [socket, problem]() -> std::function<void()> {
-        welcome(socket, problem);
-        return {};
+    pool->submit(socket, [this, socket, problem] {
+      return [this, socket, problem]() -> std::function<void()> {
+        const auto notified = welcome(socket, problem);
+        const auto error = notified || !problem.empty() ? problem : notified.error();
+        return [this, socket, error] { finish_registration(socket, error); };
       };
     });
   };
@@ -120,18 +119,27 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
 task<> drivers_state::enter(driver_ptr d, failure done) {
   const auto get_node = apiserver::get(who(), nodes_path, {"", config.node});
   const auto node = co_await call_api_checked(get_node);
+  if (const auto error = volumes::registration_error(*node->object, d->about); !error.empty()) throw step_error(error);
   if (const auto changes = volumes::node_changes(*node->object, d->about); !changes.empty()) {
     const auto patch = apiserver::merge_patch(who(), nodes_path, node->object->key(), changes);
     co_await call_api_checked(patch);
   }
   const auto get_csi_node = apiserver::get(who(), csi_nodes_path, {"", config.node});
-  const auto present = co_await call_api(get_csi_node);
-  if (!present->ok() && present->code != 404) throw step_error(std::string(present->message()));
-  const auto body = volumes::with_driver(present->ok() ? &*present->object : nullptr, *node->object, d->about);
-  if (!present->ok() || body != present->object->body()) {
+  // Drivers that register at the same time conflict, and a registrar exits if it is notified of an error.
+  for (int attempts_left = 5;; --attempts_left) {
+    const auto present = co_await call_api(get_csi_node);
+    if (!present->ok() && present->code != 404) throw step_error(std::string(present->message()));
+    const auto* stored = present->ok() ? &*present->object : nullptr;
+    const bool outdated = stored && volumes::has_outdated_entry(*stored, d->about);
+    const auto body = outdated ? volumes::without_driver(*stored, d->about.name)
+                               : volumes::with_driver(stored, *node->object, d->about);
+    if (stored && body == stored->body()) break;
     const auto write =
-        present->ok() ? apiserver::update(who(), csi_nodes_path, body) : apiserver::create(who(), csi_nodes_path, body);
-    co_await call_api_checked(write);
+        stored ? apiserver::update(who(), csi_nodes_path, body) : apiserver::create(who(), csi_nodes_path, body);
+    const auto reply = co_await call_api(write);
+    if (reply->ok() && !outdated) break;
+    if (!reply->ok() && reply->code != 409) throw step_error(std::string(reply->message()));
+    if (attempts_left == 0) throw step_error("the CSINode keeps changing");
   }
   done(std::string());
 }
@@ -140,16 +148,21 @@ void drivers_state::leave(const std::string& socket) {
   auto gone = std::move(doors[socket]);
   doors.erase(socket);
   if (config.others) config.others(socket, false);
-  auto found = known.find(gone.driver);
-  if (found == known.end()) return;
-  known.erase(found);
-  limits.erase(gone.driver);
-  for (const auto& subject : {gone.driver, "csidrivers/" + gone.driver})
+  if (!gone.driver) return;
+  const auto removed = gone.driver->about.name;
+  // During an upgrade, two instances of a driver can have their own sockets.
+  for (const auto& [path, other] : doors)
+    if (other.driver && other.driver->about.name == removed) {
+      known[removed] = other.driver;
+      return;
+    }
+  known.erase(removed);
+  limits.erase(removed);
+  for (const auto& subject : {removed, "csidrivers/" + removed})
     health::reporter(*self).clear("CSISyncFailed", subject);
-  spdlog::info("drivers: left node={} driver={}", config.node, gone.driver);
-  start_steps(remove_from_csi_node(gone.driver), [this, removed = gone.driver](const std::string& error) {
-    csi_node_outdated.record(*self, removed, error);
-  });
+  spdlog::info("drivers: left node={} driver={}", config.node, removed);
+  start_steps(remove_from_csi_node(removed),
+              [this, removed](const std::string& error) { csi_node_outdated.record(*self, removed, error); });
 }
 
 task<> drivers_state::remove_from_csi_node(std::string driver_name) {
@@ -158,6 +171,13 @@ task<> drivers_state::remove_from_csi_node(std::string driver_name) {
   if (known.contains(driver_name)) co_return;
   const auto write = apiserver::update(who(), csi_nodes_path, volumes::without_driver(*present->object, driver_name));
   co_await call_api_checked(write);
+  const auto get_node = apiserver::get(who(), nodes_path, {"", config.node});
+  const auto node = co_await call_api_checked(get_node);
+  const auto changes = volumes::node_changes_without(*node->object, driver_name);
+  const bool is_registering = std::ranges::any_of(doors, [](const auto& each) { return each.second.busy; });
+  if (changes.empty() || is_registering || known.contains(driver_name)) co_return;
+  const auto patch = apiserver::merge_patch(who(), nodes_path, node->object->key(), changes);
+  co_await call_api_checked(patch);
 }
 
 task<> drivers_state::check_limit(driver_ptr d) {

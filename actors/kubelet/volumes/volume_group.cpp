@@ -19,7 +19,8 @@ net::owned::outcome give(const net::owned::file& file, std::int64_t group) {
 
 } // namespace
 
-void give_to_group(const std::string& root, std::int64_t group, policies::node::group_change change) {
+void give_to_group(const std::string& root, std::int64_t group, policies::node::group_change change,
+                   const std::stop_token& stop) {
   using policies::node::group_change;
   if (change == group_change::none) return;
   const net::owned::directory volume(root);
@@ -36,8 +37,9 @@ void give_to_group(const std::string& root, std::int64_t group, policies::node::
   };
   const auto walked = volume.walk([&](const net::owned::entry& e) {
     apply(e.self);
-    return true;
+    return !stop.stop_requested();
   });
+  if (stop.stop_requested()) throw std::runtime_error("the pod has terminated");
   if (!walked) throw std::runtime_error(walked.error());
   apply(*top); // The root changes last, because its state says that the rest is done.
   // A share such as NFS with root_squash rejects the change, and can still be usable.
@@ -45,13 +47,14 @@ void give_to_group(const std::string& root, std::int64_t group, policies::node::
     spdlog::warn("kubelet: fs_group_not_applied volume={} files={} error={:?}", root, failures, first_error);
 }
 
-void give_to_group(const std::string& root, const volume_use& use, std::chrono::seconds slow) {
+void give_to_group(const std::string& root, const volume_use& use, const std::stop_token& stop,
+                   std::chrono::seconds slow) {
   if (use.change == policies::node::group_change::none) return;
   const auto record = fmt::format("{}/fs-group/{}", use.directory, use.what.name);
   if (std::filesystem::exists(record)) return;
   if (!use.directory.empty()) std::filesystem::create_directories(use.directory);
   const auto started = std::chrono::steady_clock::now();
-  give_to_group(root, use.group, use.change);
+  give_to_group(root, use.group, use.change, stop);
   // The pod may have been deleted in the meantime.
   if (std::chrono::steady_clock::now() - started >= slow && std::filesystem::exists(use.directory))
     write_file(record, "", 0600);

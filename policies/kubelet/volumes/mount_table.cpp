@@ -1,6 +1,7 @@
 #include "policies/kubelet/volumes/mount_table.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 #include <sstream>
 
 namespace troupe::policies::volumes {
@@ -41,15 +42,19 @@ std::vector<mount_entry> parse_mount_table(std::string_view text) {
 
 std::vector<std::string> mounts_of_pod(const std::vector<mount_entry>& all, std::string_view directory) {
   std::vector<std::string> out;
-  for (auto each = all.rbegin(); each != all.rend(); ++each) {
-    if (!each->path.starts_with(fmt::format("{}/", directory))) continue;
-    auto rest = std::string_view(each->path).substr(directory.size());
+  std::set<std::string_view> disks; // A subPath keeps the file system of its disk mounted.
+  for (const auto& each : all) {
+    if (!each.path.starts_with(fmt::format("{}/", directory))) continue;
+    auto rest = std::string_view(each.path).substr(directory.size());
     bool ours =
         std::ranges::any_of(std::initializer_list<std::string_view>{"nfs", "iscsi", "local-volume"}, [&](auto kind) {
           return rest.starts_with(fmt::format("/volumes/kubernetes.io~{}/", kind));
         });
-    if (ours || each->type.starts_with("nfs")) out.push_back(each->path);
+    if (ours) disks.insert(each.device);
+    const bool is_sub_path = rest.substr(0, rest.rfind('/')).ends_with("/subpaths") && disks.contains(each.device);
+    if (ours || is_sub_path || each.type.starts_with("nfs")) out.push_back(each.path);
   }
+  std::ranges::reverse(out);
   return out;
 }
 

@@ -31,4 +31,13 @@ struct node_driver {
 /// The error of a volume that a driver with such a period cannot attach because the node is full.
 inline constexpr std::string_view attach_limit_error = "the node has reached its volume attachment limit";
 
+/// Why the driver cannot register on the node; empty if it can.
+[[nodiscard]] std::string registration_error(const api::object& node, const node_driver& driver);
+/// A merge patch that removes the driver's ID from the Node; empty if it is not there.
+[[nodiscard]] api::json::object node_changes_without(const api::object& node, std::string_view name);
+/// Whether the CSINode lists the driver with other immutable fields. That entry must be removed first.
+[[nodiscard]] bool has_outdated_entry(const api::object& known, const node_driver& driver);
+/// Whether the error of a CSI call shows that the driver has stopped working on it.
+[[nodiscard]] bool is_final_error(std::string_view error);
+
 } // namespace troupe::policies::volumes

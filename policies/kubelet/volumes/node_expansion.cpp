@@ -2,6 +2,7 @@
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/framework/controller/condition.hpp"
+#include "policies/kubelet/volumes/node_drivers.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -31,9 +32,7 @@ api::json::object expansion_started(const api::object& claim) {
 
 api::json::object expansion_failed(const api::object& claim, std::string_view error, api::time_point now) {
   api::json::object body(claim.body(), api::json::storage_ptr());
-  if (!has_resize_status(claim) ||
-      has_code(error, {"Canceled", "DeadlineExceeded", "Unavailable", "ResourceExhausted", "Aborted"}))
-    return body;
+  if (!has_resize_status(claim) || !volumes::is_final_error(error)) return body;
   const auto status = corev1::persistent_volume_claim_editor(body).status();
   // The resizer turns to a changed request only after the node has given up on the current one.
   const bool superseded = status.view().allocated_resources()["storage"] != volumes::request_of(claim);

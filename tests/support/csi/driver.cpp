@@ -28,7 +28,12 @@ struct book {
   std::map<std::string, std::string> failures;
   std::string registered;
 
+  [[nodiscard]] Status fault(const std::string& verb) const {
+    const int code = o.on_call ? o.on_call(verb) : 0;
+    return code == 0 ? Status::OK : Status(static_cast<grpc::StatusCode>(code), "injected fault");
+  }
   Status note(const std::string& verb, const std::string& rest) {
+    if (auto injected = fault(verb); !injected.ok()) return injected;
     std::lock_guard guard(lock);
     calls.push_back(verb + " " + rest);
     std::ofstream(o.home + "/calls", std::ios::app) << calls.back() << "\n";
@@ -86,6 +91,7 @@ public:
   explicit node_service(book& b) : book_(b) {}
 
   Status NodeGetInfo(grpc::ServerContext*, const v1::NodeGetInfoRequest*, v1::NodeGetInfoResponse* out) override {
+    if (auto injected = book_.fault("node_info"); !injected.ok()) return injected;
     std::lock_guard guard(book_.lock);
     out->set_node_id(book_.o.node_id);
     out->set_max_volumes_per_node(book_.o.volumes_max);
@@ -94,6 +100,7 @@ public:
   }
   Status NodeGetCapabilities(grpc::ServerContext*, const v1::NodeGetCapabilitiesRequest*,
                              v1::NodeGetCapabilitiesResponse* out) override {
+    if (auto injected = book_.fault("capabilities"); !injected.ok()) return injected;
     using rpc = v1::NodeServiceCapability::RPC;
     out->add_capabilities()->mutable_rpc()->set_type(rpc::EXPAND_VOLUME);
     if (book_.o.stages) out->add_capabilities()->mutable_rpc()->set_type(rpc::STAGE_UNSTAGE_VOLUME);
@@ -149,6 +156,7 @@ public:
   explicit registration_service(book& b) : book_(b) {}
 
   Status GetInfo(grpc::ServerContext*, const registration::InfoRequest*, registration::PluginInfo* out) override {
+    if (auto injected = book_.fault("plugin_info"); !injected.ok()) return injected;
     out->set_type("CSIPlugin");
     out->set_name(book_.o.name);
     out->set_endpoint(book_.o.home + "/csi.sock");
@@ -157,6 +165,7 @@ public:
   }
   Status NotifyRegistrationStatus(grpc::ServerContext*, const registration::RegistrationStatus* r,
                                   registration::RegistrationStatusResponse*) override {
+    if (auto injected = book_.fault("notify"); !injected.ok()) return injected;
     std::lock_guard guard(book_.lock);
     book_.registered = r->plugin_registered() ? "yes" : r->error();
     return Status::OK;
@@ -187,8 +196,9 @@ struct csi_driver::services {
 
 csi_driver::csi_driver(options o) : services_(std::make_unique<services>(std::move(o))) {}
 csi_driver::~csi_driver() {
-  services_->door->Shutdown();
-  services_->volumes->Shutdown();
+  // Without a deadline, a server waits for its idle clients.
+  services_->door->Shutdown(std::chrono::system_clock::now());
+  services_->volumes->Shutdown(std::chrono::system_clock::now());
 }
 
 std::vector<std::string> csi_driver::calls() const {

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,6 +19,8 @@ public:
     bool stages = true, mounts = true;
     std::int64_t volumes_max = 0;
     std::map<std::string, std::string> topology;
+    /// Runs at the start of each call, with its verb. Returns the gRPC status code for the call to fail with, or 0.
+    std::function<int(const std::string&)> on_call = nullptr;
   };
   /// Answers until its end.
   explicit csi_driver(options o);

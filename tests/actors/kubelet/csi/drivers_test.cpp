@@ -1,3 +1,4 @@
+#include "actors/kubelet/pod/pod_files.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "world.hpp"
 
@@ -27,6 +28,7 @@ TEST_F(drivers_test, a_driver_registers_and_leaves) {
   driver.reset();
   advance(2);
   EXPECT_TRUE(cluster.objects.at("csinodes/n1")->body().at("spec").at("drivers").as_array().empty());
+  EXPECT_FALSE(cluster.objects.at("nodes/n1")->annotations().contains("csi.volume.kubernetes.io/nodeid"));
   EXPECT_EQ(prepare(use("p")), "error: driver name test.csi not found in the list of registered CSI drivers");
   begin_driver();
   advance(2);
@@ -44,8 +46,8 @@ TEST_F(drivers_test, a_volume_leaves_the_node_with_its_last_pod) {
   end(); // Another process knows what is left to do.
   begin();
   EXPECT_EQ(release("p2"), "");
-  EXPECT_EQ(driver->calls(), (calls{"stage vol-1 fs= mode=1", "publish vol-1", "stage vol-1 fs= mode=1",
-                                    "publish vol-1", "unpublish vol-1", "unpublish vol-1", "unstage vol-1"}));
+  EXPECT_EQ(driver->calls(), (calls{"stage vol-1 fs= mode=1", "publish vol-1", "publish vol-1", "unpublish vol-1",
+                                    "unpublish vol-1", "unstage vol-1"}));
   EXPECT_TRUE(std::filesystem::is_empty(home + "/plugins/kubernetes.io/csi/test.csi"));
 }
 
@@ -55,6 +57,7 @@ TEST_F(drivers_test, a_raw_volume_is_published_as_a_file) {
   ASSERT_EQ(prepare(wanted), "");
   auto path = publish(wanted);
   EXPECT_TRUE(std::filesystem::is_regular_file(path)) << path;
+  EXPECT_TRUE(std::filesystem::equivalent(path, home + "/pods/p/volumeDevices/kubernetes.io~csi/v"));
   EXPECT_EQ(release("p"), "");
   EXPECT_FALSE(std::filesystem::exists(path));
   EXPECT_EQ(driver->calls(), (calls{"stage vol-1 block mode=1", "publish vol-1", "unpublish vol-1", "unstage vol-1"}));
@@ -123,7 +126,8 @@ TEST_F(drivers_test, a_driver_gets_its_secrets) {
 }
 
 TEST_F(drivers_test, a_volume_of_one_pod_needs_a_driver_that_makes_such) {
-  auto spec = R"({"csi":{"driver":"test.csi","volumeHandle":"csi-1"}})";
+  auto spec = R"({"csi":{"driver":"test.csi","volumeHandle":"csi-1",
+    "volumeAttributes":{"csi.storage.k8s.io/pod.namespace":"other"}}})";
   auto wanted = use_of(home, "p", spec, false);
   EXPECT_EQ(prepare(wanted), "error: volume mode \"Ephemeral\" not supported by driver test.csi (no CSIDriver object)");
   describe_driver(R"({"attachRequired":true,"podInfoOnMount":true,"volumeLifecycleModes":["Ephemeral"]})");
@@ -231,6 +235,82 @@ TEST_F(drivers_test, an_attachment_that_fails_on_a_full_node_updates_the_limit) 
   describe_driver(R"({"nodeAllocatableUpdatePeriodSeconds":3600})");
   EXPECT_EQ(prepare(use("p")), "error: the node has reached its volume attachment limit");
   EXPECT_EQ(limit(), 5);
+}
+
+TEST_F(drivers_test, a_volume_that_the_driver_has_rejected_is_released_without_the_driver) {
+  describe_driver(R"({"attachRequired":false})");
+  driver->fail("stage", "no such volume");
+  EXPECT_NE(prepare(use("p")), "");
+  driver.reset();
+  advance(2);
+  EXPECT_EQ(release("p"), "");
+  EXPECT_TRUE(held_here(home).empty());
+}
+
+TEST_F(drivers_test, a_volume_is_unpublished_even_if_its_last_publication_failed) {
+  describe_driver(R"({"attachRequired":false})");
+  prepare(use("p"));
+  publish(use("p"));
+  driver->fail("publish", "sealed");
+  publish(use("p"));
+  EXPECT_EQ(release("p"), "");
+  EXPECT_EQ(std::ranges::count(driver->calls(), "unpublish vol-1"), 1);
+}
+
+TEST_F(drivers_test, a_pod_can_take_over_a_volume_that_is_being_unstaged) {
+  cluster.put("volumeattachments",
+              {{"metadata", {{"name", policies::volumes::attachment_name("vol-1", "test.csi", "n1")}}},
+               {"status", {{"attached", true}, {"attachmentMetadata", {{"device", "x"}}}}}});
+  ASSERT_EQ(prepare(use("old"), 10), "");
+  on_call = [&](const std::string& verb) {
+    if (verb != "unstage") return 0;
+    actors::notify(plugin, kubelet::prepare_atom::value, use("new"));
+    advance(10);
+    return 0;
+  };
+  EXPECT_EQ(release("old"), "");
+  publish(use("new"));
+  EXPECT_EQ(driver->calls().back(), "publish vol-1 attached.device=x");
+  EXPECT_NE(in_use(), "none");
+}
+
+TEST_F(drivers_test, sub_paths_are_unmounted_before_their_volume) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root to mount";
+  describe_driver(R"({"attachRequired":false})");
+  prepare(use("p"));
+  publish(use("p"));
+  const auto sub_path = home + "/pods/p/containers/app/subpaths/0";
+  kubelet::bind_directory(home + "/driver/volumes", sub_path);
+  on_call = [&](const std::string& verb) {
+    EXPECT_TRUE(std::filesystem::is_empty(sub_path)) << verb;
+    return 0;
+  };
+  EXPECT_EQ(release("p"), "");
+}
+
+TEST_F(drivers_test, a_driver_stays_registered_when_its_old_instance_stops) {
+  describe_driver(R"({"attachRequired":false})");
+  const support::csi_driver successor({.name = "test.csi",
+                                       .node_id = "renamed",
+                                       .home = home + "/new",
+                                       .registry = home + "/plugins_registry/new",
+                                       .mounts = false});
+  advance(2);
+  driver.reset();
+  advance(2);
+  EXPECT_EQ(prepare(use("p")), "");
+  EXPECT_EQ(successor.calls().size(), 1U);
+  EXPECT_EQ(cluster.count(apiserver::verb::update, "csinodes"), 2) << "the ID of an entry is immutable";
+}
+
+TEST_F(drivers_test, a_failed_registration_is_reported_to_the_plugin_and_backs_off) {
+  int attempts = 0;
+  on_call = [&](const std::string& verb) { return verb == "node_info" && ++attempts > 0 ? 13 : 0; };
+  end();
+  begin();
+  advance(30);
+  EXPECT_EQ(driver->registered(), "rpc error: code = Internal desc = injected fault");
+  EXPECT_LT(attempts, 10);
 }
 
 } // namespace

@@ -50,6 +50,8 @@ struct csi_world : ::testing::Test {
       },
       &events);
   drivers_actor plugin;
+  /// Runs on the driver's thread. The test's thread is blocked in the call, so this function may run the other actors.
+  std::function<int(const std::string&)> on_call = [](const std::string&) { return 0; };
   std::unique_ptr<support::csi_driver> driver;
 
   csi_world() {
@@ -70,12 +72,14 @@ struct csi_world : ::testing::Test {
     std::filesystem::remove_all(home);
   }
   void begin_driver() {
-    driver = std::make_unique<support::csi_driver>(support::csi_driver::options{.name = "test.csi",
-                                                                                .home = home + "/driver",
-                                                                                .registry = home + "/plugins_registry",
-                                                                                .mounts = false,
-                                                                                .volumes_max = 7,
-                                                                                .topology = {{"zone.test", "one"}}});
+    driver = std::make_unique<support::csi_driver>(
+        support::csi_driver::options{.name = "test.csi",
+                                     .home = home + "/driver",
+                                     .registry = home + "/plugins_registry",
+                                     .mounts = false,
+                                     .volumes_max = 7,
+                                     .topology = {{"zone.test", "one"}},
+                                     .on_call = [this](const std::string& verb) { return on_call(verb); }});
   }
   void begin() {
     plugin = sys.spawn(drivers, env, dir, drivers_config{.node = "n1", .home = home, .recorder = recorder});

@@ -29,5 +29,16 @@ TEST(mount_table, tells_what_a_pod_has_to_give_back) {
       << "the last one first, and nothing of other pods or plugins";
 }
 
+TEST(mount_table, the_sub_paths_of_a_disk_are_unmounted_before_it) {
+  const std::vector<std::string> paths{"/p/volumes/kubernetes.io~iscsi/v", "/p/containers/c/subpaths/0",
+                                       "/p/containers/c/subpaths/1"};
+  std::vector<mount_entry> all;
+  for (const auto& path : paths) {
+    all.emplace_back().path = path;
+    all.back().device = path == paths[2] ? "8:1" : "8:16";
+  }
+  EXPECT_EQ(mounts_of_pod(all, "/p"), (std::vector{paths[1], paths[0]}));
+}
+
 } // namespace
 } // namespace troupe::policies::volumes

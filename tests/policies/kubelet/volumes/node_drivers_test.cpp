@@ -26,5 +26,17 @@ TEST(node_drivers, a_node_is_only_changed_where_it_says_something_else) {
   EXPECT_TRUE(node_changes(*changed, about).empty());
 }
 
+TEST(node_drivers, a_driver_needs_an_id_and_cannot_move_its_node_to_another_zone) {
+  const auto node = api::object::parse(R"({"metadata":{"labels":{"zone":"a"}}})");
+  EXPECT_EQ(registration_error(*node, {.name = "d", .node_id = "1", .topology = {{"zone", "a"}, {"rack", "1"}}}), "");
+  EXPECT_NE(registration_error(*node, {.name = "d", .node_id = "1", .topology = {{"zone", "b"}}}), "");
+  EXPECT_NE(registration_error(*node, {.name = "d"}), "");
+}
+
+TEST(node_drivers, a_huge_volume_limit_fits_the_api) {
+  const auto body = with_driver(nullptr, *api::object::parse("{}"), {.name = "d", .volumes_max = INT64_MAX});
+  EXPECT_EQ(api::int_at(body.at("spec").at("drivers").at(0), {"allocatable", "count"}), INT32_MAX);
+}
+
 } // namespace
 } // namespace troupe::policies::volumes
