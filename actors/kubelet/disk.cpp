@@ -26,13 +26,15 @@ constexpr health::problem_kind log_not_removed{"LogNotRemoved", "Check the node'
 bool is_host_path(const volume_order& volume) { return volume.place.kind == policies::node::volume_kind::host_path; }
 
 void make_volumes(const pod_order& order, bool host_paths) {
+  std::string error; // A volume that fails must not keep the others from being updated.
   for (auto& v : order.volumes) {
     try {
       if (is_host_path(v) == host_paths) make_volume(v, order.group, order.now);
     } catch (const std::exception& e) {
-      throw std::runtime_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", v.place.name, e.what()));
+      if (error.empty()) error = fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", v.place.name, e.what());
     }
   }
+  if (!error.empty()) throw std::runtime_error(error);
 }
 
 /// The pod's own files are written in the actor, so that they cannot reappear after the pod's removal.
@@ -53,16 +55,21 @@ caf::result<shared<resolved_mounts>> make_container(const volume_workers& worker
   const std::string pins =
       order->termination_file.empty() ? fs::path() : fs::path(order->termination_file).replace_filename("subpaths");
   const auto resolve = [order, pins] { return share(resolve_mounts(order->mounts, pins)); };
-  const bool has_sub_path = std::ranges::any_of(order->mounts, [](auto& each) { return !each.sub_path.empty(); });
-  if (!has_sub_path && policies::node::nested_mounts(order->mounts).empty()) return respond_with(resolve);
+  const bool reads_volumes = std::ranges::any_of(order->mounts, [](auto& each) {
+    return !each.sub_path.empty() || each.mount.spread == policies::oci::propagation::bidirectional;
+  });
+  if (!reads_volumes && policies::node::nested_mounts(order->mounts).empty()) return respond_with(resolve);
   return workers.run(pins, resolve, 1);
 }
 
+/// Includes deleted logs, which the runtime must reopen.
 std::vector<std::string> large_logs(const log_order& order) {
   std::vector<std::string> out;
   struct stat s {};
   for (auto& [id, path] : order.logs)
-    if (::stat(path.c_str(), &s) == 0 && static_cast<std::uint64_t>(s.st_size) > order.bytes_max) out.push_back(id);
+    if (::stat(path.c_str(), &s) == 0 ? static_cast<std::uint64_t>(s.st_size) > order.bytes_max
+                                      : errno == ENOENT && !path.empty())
+      out.push_back(id);
   return out;
 }
 
@@ -70,7 +77,8 @@ std::vector<std::string> large_logs(const log_order& order) {
 std::int64_t use_of(const policies::node::disk_limit& limit) {
   std::int64_t used = 0;
   auto add = [&](const std::string& directory) {
-    if (!directory.empty() && used <= limit.bytes_max) used += disk_use(directory, limit.bytes_max - used);
+    if (!directory.empty() && used <= limit.bytes_max)
+      used += disk_use(directory, limit.bytes_max - used, limit.counts_inodes);
   };
   for (auto& directory : limit.directories) add(directory);
   for (auto process : limit.processes) {

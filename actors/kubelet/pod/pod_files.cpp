@@ -1,13 +1,17 @@
 #include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/machine.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/kubelet/volumes/atomic_layout.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <iterator>
+#include <mutex>
 #include <set>
 #include <sstream>
 #include <stdexcept>
@@ -52,7 +56,9 @@ void require(const net::owned::outcome& done) {
 }
 
 /// Makes what is missing of a path that containers of any user walk, whatever the umask.
-void make_open_directories(const fs::path& path) { require(net::owned::make_directories(path, 0755)); }
+void make_open_directories(const fs::path& path, std::int64_t group = -1) {
+  require(net::owned::make_directories(path, group < 0 ? 0755 : 02755));
+}
 
 /// Every user of every container may write into an emptyDir.
 void open_to_all(const std::string& path, std::int64_t group) {
@@ -63,22 +69,8 @@ void open_to_all(const std::string& path, std::int64_t group) {
   require(volume->set_mode(group < 0 ? 0777 : 02777));
 }
 
-/// Makes the top level of a content volume match its files. This also completes an update that a crash interrupted.
-void settle_links(const fs::path& root, const volume_files& files) {
-  auto wanted = policies::node::linked_names(files);
-  const auto current = fs::read_symlink(root / "..data");
-  const net::owned::directory volume(root);
-  for (auto& entry : fs::directory_iterator(root)) {
-    const auto name = entry.path().filename().string();
-    if (name == "..data" || name == current || (entry.is_symlink() && wanted.erase(name) > 0)) continue;
-    // Other entries are mount points of volumes that a container nests in this one.
-    if (name.starts_with("..") || entry.is_symlink() || wanted.contains(name)) (void)volume.remove(name);
-  }
-  for (auto& name : wanted) fs::create_symlink(fs::path("..data") / name, root / name);
-}
-
 void write_new(const fs::path& path, const volume_file& file, std::int64_t group) {
-  make_open_directories(path.parent_path());
+  make_open_directories(path.parent_path(), group);
   const net::process::fd out(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!out) fail("open", path.string());
   for (std::string_view rest = file.bytes; !rest.empty();) {
@@ -89,6 +81,76 @@ void write_new(const fs::path& path, const volume_file& file, std::int64_t group
   if (::fchown(out.number(), static_cast<uid_t>(file.owner), static_cast<gid_t>(group)) != 0 && errno != EPERM)
     fail("chown", path.string());
   if (::fchmod(out.number(), group >= 0 ? file.mode | group_readable : file.mode) != 0) fail("chmod", path.string());
+}
+
+/// Serializes the updates of content volumes with the workers that create mount points in them.
+std::mutex content_mutex;
+
+/// Keeps the inode of `to`, and so the mounts on it.
+void copy_in_place(const fs::path& from, const fs::path& to) {
+  struct stat source{};
+  if (::stat(from.c_str(), &source) != 0) fail("stat", from.string());
+  const auto bytes = text_of_file(from);
+  if (fs::exists(to) && text_of_file(to) == bytes) return;
+  write_new(to, {bytes, source.st_mode & 0777U, source.st_uid}, -1);
+  const auto file = net::owned::directory(to.parent_path()).open(to.filename().string());
+  require(file.and_then([&](const auto& opened) { return opened.set_owner(-1, source.st_gid); }));
+}
+
+/// Makes `directory` show "..data/<path>" of the volume, with one link for each entry. Entries that are not links lead
+/// to mount points, so they stay. This also completes an update that a crash interrupted.
+void settle_links(const fs::path& root, const fs::path& path, const fs::path& directory) {
+  const auto data = root / "..data" / path;
+  for (const auto& entry : fs::directory_iterator(directory)) {
+    const auto name = entry.path().filename();
+    if (path.empty() && name.string().starts_with("..")) continue;
+    if (entry.is_symlink()) {
+      if (!fs::exists(data / name)) fs::remove(entry);
+    } else if (entry.is_directory()) {
+      settle_links(root, path / name, entry);
+    } else if (fs::is_regular_file(data / name)) {
+      copy_in_place(data / name, entry);
+    } else if (entry.file_size() > 0) {
+      fs::resize_file(entry, 0);
+    }
+  }
+  if (!fs::is_directory(data)) return;
+  for (const auto& entry : fs::directory_iterator(data))
+    if (const auto link = directory / entry.path().filename(); !fs::exists(fs::symlink_status(link)))
+      fs::create_symlink(entry.path().lexically_relative(root / path), link);
+}
+
+void remove_old_versions(const fs::path& root) {
+  std::error_code before_first_write;
+  const auto current = fs::read_symlink(root / "..data", before_first_write);
+  for (const auto& entry : fs::directory_iterator(root, before_first_write))
+    if (const auto name = entry.path().filename().string();
+        name.starts_with("..") && name != "..data" && name != current)
+      require(net::owned::directory(root).remove(name));
+}
+
+/// The fsGroup of a volume, or -1.
+std::int64_t inherited_group(const fs::path& root) {
+  struct stat status{};
+  if (::stat(root.c_str(), &status) != 0) fail("stat", root.string());
+  return (status.st_mode & S_ISGID) != 0 ? std::int64_t{status.st_gid} : -1;
+}
+
+/// Replaces a link into "..data" with a file or directory that shows the same, without a gap for readers.
+void replace_link(const fs::path& root, const fs::path& path) {
+  const auto draft = root / "..draft";
+  remove_old_versions(root);
+  if (fs::is_directory(root / path)) {
+    make_open_directories(draft, inherited_group(root));
+    settle_links(root, path, draft);
+  } else {
+    copy_in_place(root / path, draft);
+  }
+  if (::renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD, (root / path).c_str(), RENAME_EXCHANGE) != 0) {
+    fs::remove(root / path); // Some file systems cannot exchange names.
+    fs::rename(draft, root / path);
+  }
+  fs::remove(draft);
 }
 
 void make_host_path(const policies::node::volume_place& place) {
@@ -130,6 +192,7 @@ void write_file(const std::string& path, const std::string& bytes, std::uint32_t
 }
 
 void write_content(const std::string& root_path, const volume_files& files, std::int64_t group, api::time_point now) {
+  const std::lock_guard guard(content_mutex);
   fs::path root(root_path);
   auto present = present_files(root);
   auto wanted = files;
@@ -139,8 +202,9 @@ void write_content(const std::string& root_path, const volume_files& files, std:
   }
   auto plan = policies::node::plan_atomic_write(present.value_or(volume_files{}), wanted, !present, now);
   if (plan) {
+    remove_old_versions(root); // A write that keeps failing must not fill the volume.
     auto directory = root / plan->directory;
-    make_open_directories(directory);
+    make_open_directories(directory, group);
     for (auto& [path, file] : files) write_new(directory / path, file, group);
     std::error_code ignored;
     auto fresh = root / "..data_tmp";
@@ -148,7 +212,23 @@ void write_content(const std::string& root_path, const volume_files& files, std:
     fs::create_symlink(plan->directory, fresh);
     fs::rename(fresh, root / "..data");
   }
-  settle_links(root, files);
+  settle_links(root, {}, root);
+  remove_old_versions(root);
+}
+
+void create_content_mount_point(const std::string& root, const std::string& path, bool is_directory) {
+  if (const auto error = policies::node::content_path_error(path); !error.empty())
+    throw std::runtime_error("cannot create a nested mount point: " + error);
+  const std::lock_guard guard(content_mutex);
+  if (!fs::exists(root)) throw std::runtime_error("the pod has terminated");
+  // A mount behind a link would land in the current version of the files, which the next update deletes.
+  fs::path prefix;
+  for (const auto& name : fs::path(path))
+    if (prefix /= name; fs::is_symlink(root / prefix)) replace_link(root, prefix);
+  const auto target = root / prefix;
+  if (fs::exists(target)) return;
+  make_open_directories(is_directory ? target : target.parent_path(), inherited_group(root));
+  if (!is_directory) write_file(target, "", 0644);
 }
 
 void make_volume(const volume_order& order, std::int64_t group, api::time_point now) {
@@ -161,33 +241,31 @@ void make_volume(const volume_order& order, std::int64_t group, api::time_point 
     // The directory gets its name last, so that a crash cannot leave a volume with the wrong mode.
     const fs::path path(place.path), draft = path.parent_path() / (".new-" + path.filename().string());
     fs::create_directories(draft);
-    if (place.kind == volume_kind::content)
-      require(net::owned::directory(draft).set_mode(0755));
-    else
-      open_to_all(draft, group);
+    open_to_all(draft, group);
     fs::rename(draft, path);
   }
+  // An earlier release may have written the files to disk, where running containers use them.
+  const bool needs_tmpfs = place.in_memory && !fs::exists(place.path + "/..data");
   if (!place.page_size.empty())
     mount_huge_pages(place.path, place.page_size, place.size_limit);
-  else if (place.kind == volume_kind::memory)
+  else if (place.kind == volume_kind::memory || needs_tmpfs)
     mount_tmpfs(place.path, place.size_limit, group < 0 ? "mode=1777" : fmt::format("mode=3777,gid={}", group));
-  else if (place.kind == volume_kind::content && place.in_memory)
-    mount_tmpfs(place.path, 0);
   if (place.kind == volume_kind::content)
     write_content(place.path, order.files, group, now);
   else if (!place.page_size.empty())
     open_to_all(place.path, group);
 }
 
-std::int64_t disk_use(const std::string& directory, std::int64_t enough) {
+std::int64_t disk_use(const std::string& directory, std::int64_t enough, bool counts_inodes) {
   constexpr std::int64_t block = 512; // Of st_blocks, whatever the file system's own is.
   struct stat top {};
   if (::lstat(directory.c_str(), &top) != 0) return 0;
-  std::int64_t used = top.st_blocks * block;
+  std::int64_t used = counts_inodes ? 1 : top.st_blocks * block;
   std::set<ino_t> linked;
   (void)net::owned::directory(directory).walk([&](const net::owned::entry& e) {
     auto& s = e.self.status();
-    if (s.st_nlink <= 1 || S_ISDIR(s.st_mode) || linked.insert(s.st_ino).second) used += s.st_blocks * block;
+    if (s.st_nlink <= 1 || S_ISDIR(s.st_mode) || linked.insert(s.st_ino).second)
+      used += counts_inodes ? 1 : s.st_blocks * block;
     return used <= enough;
   });
   return used;

@@ -26,6 +26,8 @@ void make_volume(const volume_order& order, std::int64_t group, api::time_point 
 /// Replaces the files of a content volume by the steps of policies/kubelet/volumes/atomic_layout.
 void write_content(const std::string& root, const policies::node::volume_files& files, std::int64_t group,
                    api::time_point now);
+/// Creates a mount point in a content volume that survives the updates of its files.
+void create_content_mount_point(const std::string& root, const std::string& path, bool is_directory);
 /// Resolves the sub paths of a container's mounts, making directories that are missing. Where the process may mount, a
 /// sub path is pinned by a bind mount below `pins`, so that a container cannot swap it for a link afterwards.
 [[nodiscard]] resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>& mounts,
@@ -39,7 +41,7 @@ void bind_directory(const std::string& source, const std::string& target);
 void mount_huge_pages(const std::string& path, const std::string& page_size, std::int64_t size_limit);
 /// Bytes that the files below a directory take on the disk. Stops when it has found more than `enough`; does not cross
 /// into mounts and counts a file with several names once.
-[[nodiscard]] std::int64_t disk_use(const std::string& directory, std::int64_t enough);
+[[nodiscard]] std::int64_t disk_use(const std::string& directory, std::int64_t enough, bool counts_inodes = false);
 /// Where the container of a process writes what it changes of its image; empty: not known.
 [[nodiscard]] std::string writable_layer(std::uint32_t process);
 /// Reads files in volumes; links lead nowhere but into the same volume.

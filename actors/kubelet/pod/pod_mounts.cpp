@@ -85,15 +85,20 @@ bool is_mount_point(const std::string& path) {
          directory.st_dev != parent.st_dev;
 }
 
-void create_mount_point(const std::string& volume, const fs::path& path, const policies::oci::mount_point& inner) {
-  const auto target = volume / path;
-  if (fs::exists(target)) return;
-  const bool is_directory = inner.host_path.empty() || fs::is_directory(inner.host_path);
-  // An extra file among the volume's own would cause a rewrite, which would detach the mount.
-  if (!is_directory && fs::is_symlink(volume / *path.begin())) return;
-  if (const auto made = net::owned::make_directories(is_directory ? target : target.parent_path(), 0755); !made)
-    throw std::runtime_error(made.error());
-  if (!is_directory) write_file(target, "", 0644);
+/// Returns the path to open below the volume.
+std::string path_in_volume(const policies::node::planned_mount& m) {
+  const fs::path root(m.mount.host_path);
+  // The top level of a content volume may hold mount points instead of its files.
+  if (m.has_content && fs::exists(root / "..data" / m.sub_path) && !policies::node::clean_path(m.sub_path).empty())
+    return "..data/" + m.sub_path;
+  return m.sub_path;
+}
+
+/// The kernel rejects every absolute link, but one that leads into the same volume is valid.
+int open_sub_path(int root, const policies::node::planned_mount& m) {
+  const int fd = open_or_make(root, path_in_volume(m));
+  if (fd >= 0 || errno != EXDEV) return fd;
+  return open_or_make(root, fs::relative(fs::path(m.mount.host_path) / m.sub_path, m.mount.host_path));
 }
 
 } // namespace
@@ -135,7 +140,7 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     if (m.sub_path.empty()) continue;
     descriptor root(::open(m.mount.host_path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
     if (!root) throw std::runtime_error(fmt::format("open {}: {}", m.mount.host_path, std::strerror(errno)));
-    descriptor target(open_or_make(root.number(), m.sub_path));
+    descriptor target(open_sub_path(root.number(), m));
     if (!target)
       throw std::runtime_error(fmt::format("failed to prepare subPath for volumeMount of \"{}\": {}",
                                            m.mount.container_path, std::strerror(errno)));
@@ -144,9 +149,10 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
   }
   for (const auto& nested : policies::node::nested_mounts(mounts))
-    if (mounts[nested.outer].sub_path.empty())
-      create_mount_point(out[nested.outer].host_path, nested.path, out[nested.inner]);
-  return out;
+    if (const auto& source = out[nested.inner].host_path; mounts[nested.outer].sub_path.empty())
+      create_content_mount_point(out[nested.outer].host_path, nested.path, source.empty() || fs::is_directory(source));
+  return policies::node::without_redundant_mounts(out,
+                                                  [](const auto& path) { return fs::weakly_canonical(path).string(); });
 }
 
 } // namespace troupe::actors::kubelet

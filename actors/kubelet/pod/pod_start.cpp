@@ -87,6 +87,8 @@ private:
     const bool is_ephemeral = node::container_named(*context_.pod, name_).kind == node::container_kind::ephemeral;
     if (is_ephemeral && !spec().volume_mounts().empty()) co_await services_.volumes.mount();
     const auto claims = services_.claims.published();
+    if (!claims.empty())
+      volume_groups_ = node::groups_of_volumes(*context_.pod_with_used_volumes(), source_of(sources));
     const auto places = checked(node::volume_places(*context_.pod_with_used_volumes(), context_.directory(), claims));
     co_await resolve_environment(sources, places);
     inputs_.devices = checked(node::volume_devices(spec(), claims));
@@ -109,7 +111,8 @@ private:
 
   task<> resolve_mounts(const std::vector<node::volume_place>& places) {
     const auto order = files_to_create(places);
-    const auto mounts = co_await context_.request(config_.disk, config_.runtime_timeout, start_atom::value, order);
+    const auto resolving = context_.request(config_.disk, config_.runtime_timeout, start_atom::value, order);
+    const auto mounts = co_await context_.abandon_on_deletion(resolving);
     inputs_.mounts = *mounts;
     if (!order->hosts_file.empty()) inputs_.mounts.push_back({order->hosts_file, "/etc/hosts", false});
     inputs_.termination_message = order->termination_file;
@@ -118,6 +121,7 @@ private:
 
   task<runtime::container_id> create() {
     auto config = runtime_config();
+    std::ranges::copy(volume_groups_, std::back_inserter(config.secure.supplemental_groups));
     runtime::container_id id;
     try {
       id = co_await context_.cri().create_container(sandbox_, std::move(config));
@@ -235,6 +239,7 @@ private:
   std::string sandbox_;
   std::uint32_t attempt_;
   node::container_inputs inputs_;
+  std::vector<std::int64_t> volume_groups_;
   bool cancellable_ = true;
 };
 

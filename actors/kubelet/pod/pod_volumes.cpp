@@ -124,11 +124,24 @@ task<> pod_volumes::update() {
   try {
     const auto found = co_await sources_.read();
     co_await publish_claims(found);
-    for (auto needs = node::tokens_needed(*context_.pod_with_used_volumes()); !needs.empty(); needs.pop_back())
-      co_await fetch_token(needs.back());
+    // In a running pod, a deleted ConfigMap must not keep a token from being renewed, nor the reverse.
+    std::vector<volume_error> errors;
+    for (auto needs = node::tokens_needed(*context_.pod_with_used_volumes()); !needs.empty(); needs.pop_back()) {
+      try {
+        co_await fetch_token(needs.back());
+      } catch (const volume_error& error) {
+        errors.push_back(error);
+      }
+    }
     require_trust_bundles();
-    const auto order = share(files_to_write(found));
-    co_await context_.request(config.disk, config.runtime_timeout, write_atom::value, order);
+    const auto order = share(files_to_write(found, errors));
+    if (!mounted_ && !errors.empty()) throw volume_error(errors.front());
+    const auto writing = context_.request(config.disk, config.runtime_timeout, write_atom::value, order);
+    if (mounted_)
+      co_await writing;
+    else
+      co_await context_.abandon_on_deletion(writing);
+    if (!errors.empty()) throw volume_error(errors.front());
   } catch (const request_error& error) {
     throw back_off(user_text(error.cause()));
   } catch (const volume_error& error) {
@@ -197,7 +210,7 @@ bool pod_volumes::use_saved_token(const node::token_need& need) {
   return true;
 }
 
-pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const {
+pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::vector<volume_error>& errors) const {
   const auto& pod = *context_.pod;
   const auto places = node::volume_places(*context_.pod_with_used_volumes(), context_.directory(), claims_.published());
   if (!places) throw volume_error(places.error());
@@ -216,10 +229,13 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const 
       volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, context_.ctx->allocatable);
     if (place.kind == node::volume_kind::content) {
       auto content = node::volume_content(pod, volumes[place.name], source, context_.facts(), tokens, bytes_left);
-      if (!content) throw set_up_failed(place.name, content.error());
-      if (trust_bundles_)
+      if (content && trust_bundles_)
         if (auto filled = node::fill_trust_bundles(*content, volumes[place.name], *trust_bundles_, bytes_left); !filled)
-          throw set_up_failed(place.name, filled.error());
+          content = tl::unexpected(filled.error());
+      if (!content) {
+        errors.push_back(set_up_failed(place.name, content.error()));
+        continue;
+      }
       volume.files = std::move(*content);
       for (const auto& [path, file] : volume.files)
         bytes_left -= std::min(bytes_left, node::cost_of_file(path, file.bytes));

@@ -57,7 +57,8 @@ private:
   task<> fetch_token(policies::node::token_need need);
   /// Returns false if the checkpoint has no such token.
   bool use_saved_token(const policies::node::token_need& need);
-  [[nodiscard]] pod_order files_to_write(const shared<found_objects>& found) const;
+  /// Leaves out the volumes whose content is not available, and adds the reasons to `errors`.
+  [[nodiscard]] pod_order files_to_write(const shared<found_objects>& found, std::vector<volume_error>& errors) const;
   void schedule_token_check();
   [[nodiscard]] sandbox_failure back_off(const std::string& message);
 

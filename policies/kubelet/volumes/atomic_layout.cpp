@@ -4,12 +4,6 @@
 
 namespace troupe::policies::node {
 
-std::set<std::string> linked_names(const volume_files& files) {
-  std::set<std::string> out;
-  for (auto& [path, file] : files) out.insert(path.substr(0, path.find('/')));
-  return out;
-}
-
 std::optional<atomic_write> plan_atomic_write(const volume_files& present, const volume_files& wanted, bool first,
                                               api::time_point now) {
   if (!first && present == wanted) return std::nullopt;

@@ -1,7 +1,6 @@
 #pragma once
 #include "policies/api/time.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
-#include <set>
 #include <string>
 
 namespace troupe::policies::node {
@@ -12,9 +11,6 @@ namespace troupe::policies::node {
 struct atomic_write {
   std::string directory; ///< name of the new one: "..2026_11_22_16_00_00.123456000"
 };
-
-/// The names at the top of the volume, which are links into "..data".
-[[nodiscard]] std::set<std::string> linked_names(const volume_files& files);
 
 /// The steps from the files that are there to those that shall be; empty if they are equal.
 [[nodiscard]] std::optional<atomic_write> plan_atomic_write(const volume_files& present, const volume_files& wanted,

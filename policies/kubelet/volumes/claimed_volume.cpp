@@ -7,6 +7,7 @@
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
@@ -120,7 +121,7 @@ group_change group_change_of(corev1::pod pod, const claimed_volume& volume) {
 }
 
 bool waits_for_growth(const claimed_volume& volume) {
-  if (!volume.claim) return false;
+  if (!volume.claim || volume.read_only) return false;
   const corev1::persistent_volume_claim_status status(volume.claim->status());
   const auto stage = status.allocated_resource_statuses()["storage"];
   // The condition remains after an expansion has failed, so it applies only if the resizer reports no resize status.
@@ -128,7 +129,7 @@ bool waits_for_growth(const claimed_volume& volume) {
                                      : stage == "NodeResizePending" || stage == "NodeResizeInProgress";
   if (volumes::has_driver(*volume.volume)) return pending;
   const corev1::persistent_volume persistent(*volume.volume);
-  if (!persistent.spec().local() || !volumes::is_mounted_by_host(persistent) || volume.read_only) return false;
+  if (!persistent.spec().local() || !volumes::is_mounted_by_host(persistent)) return false;
   // A local volume has no resizer: the administrator enlarges the disk and then the PersistentVolume.
   const auto capacity = volumes::capacity_of(*volume.volume), reported = status.capacity()["storage"];
   return (!reported.zero() && capacity > reported) || (pending && capacity >= volumes::request_of(*volume.claim));
@@ -144,6 +145,17 @@ api::json::object grown_status(const claimed_volume& volume) {
       kept.push_back(condition.document());
   if (!edit.view().conditions().empty()) edit.set_conditions(kept);
   return status;
+}
+
+std::vector<std::int64_t> groups_of_volumes(corev1::pod pod, const object_source& source) {
+  std::vector<std::int64_t> out;
+  for (const auto& each : claimed_volumes(pod, source).value_or(std::vector<claimed_volume>())) {
+    const std::string text(corev1::persistent_volume(*each.volume).annotations()["pv.beta.kubernetes.io/gid"]);
+    std::uint32_t group = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), group);
+    if (error == std::errc() && end == text.data() + text.size()) out.push_back(group);
+  }
+  return out;
 }
 
 } // namespace troupe::policies::node

@@ -33,4 +33,7 @@ enum class group_change { none, always, on_root_mismatch };
 /// The status of the claim once it has.
 [[nodiscard]] api::json::object grown_status(const claimed_volume& volume);
 
+/// The supplemental groups that the annotations of the pod's PersistentVolumes grant to its containers.
+[[nodiscard]] std::vector<std::int64_t> groups_of_volumes(corev1::pod pod, const object_source& source);
+
 } // namespace troupe::policies::node

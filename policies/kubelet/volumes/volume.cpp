@@ -198,6 +198,8 @@ or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, con
   else
     done = c.projected(volume.projected());
   if (!done) return tl::unexpected(done.error());
+  for (const auto& [path, file] : c.out)
+    if (auto error = content_path_error(path); !error.empty()) return tl::unexpected(std::move(error));
   return std::move(c.out);
 }
 

@@ -26,19 +26,13 @@ or_text<std::string> expand_sub_path(std::string_view expression, const variable
   std::string missing;
   const auto note_missing = [&](std::string_view variable) {
     auto value = lookup(variable);
-    if (!value) missing = variable;
+    if (!value || value->empty()) missing = variable; // An empty value could expose the whole volume.
     return value;
   };
   auto path = expand(expression, note_missing, path_bytes_max);
   if (!missing.empty()) return tl::unexpected(fmt::format("missing value for \"{}\"", missing));
   if (!path) return tl::unexpected(fmt::format("the path is longer than {} bytes", path_bytes_max));
   return std::move(*path);
-}
-
-bool holds_secrets(corev1::volume volume) {
-  if (volume.secret()) return true;
-  return std::ranges::any_of(volume.projected().sources(),
-                             [](auto source) { return source.secret() || source.service_account_token(); });
 }
 
 } // namespace
@@ -55,7 +49,7 @@ or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_vi
     p.name = v.name();
     p.path = fmt::format("{}/volumes/{}/{}", pod_dir, plugin_of(v), p.name);
     if (has_content(v)) {
-      p.in_memory = holds_secrets(v);
+      p.in_memory = !v.config_map();
     } else if (const auto host = v.host_path()) {
       p.kind = volume_kind::host_path;
       p.path = host.path();

@@ -1,7 +1,8 @@
 #include "policies/kubelet/volumes/volume_usage.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
-#include "policies/text/strings.hpp"
 #include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::node {
@@ -28,12 +29,35 @@ api::object_ptr without_unused_volumes(const api::object_ptr& pod) {
 }
 
 std::string clean_path(std::string_view path) {
-  std::vector<std::string> names;
-  for (const auto name : text::split(path, '/')) {
-    if (name == ".." && !names.empty()) names.pop_back();
-    if (!name.empty() && name != "." && name != "..") names.emplace_back(name);
-  }
-  return text::join(names, "/");
+  auto clean = std::filesystem::path(fmt::format("/./{}/", path)).lexically_normal().relative_path().string();
+  if (clean.ends_with('/')) clean.pop_back();
+  return clean;
+}
+
+std::string content_path_error(std::string_view clean) {
+  if (clean.empty()) return "invalid path: it names the volume itself";
+  return clean.starts_with("..") ? fmt::format("invalid path: must not start with '..': {}", clean) : std::string();
+}
+
+std::vector<oci::mount_point>
+without_redundant_mounts(const std::vector<oci::mount_point>& mounts,
+                         const std::function<std::string(const std::string&)>& real_path) {
+  std::map<std::string, const oci::mount_point*> by_path;
+  for (const auto& mount : mounts)
+    by_path[clean_path(mount.container_path)] = &mount;
+  auto out = mounts;
+  std::erase_if(out, [&](const oci::mount_point& inner) {
+    const auto path = clean_path(inner.container_path);
+    for (auto end = path.rfind('/'); end != std::string::npos; end = path.rfind('/', end - 1)) {
+      const auto found = by_path.find(path.substr(0, end));
+      if (found == by_path.end()) continue;
+      const auto& outer = *found->second;
+      return outer.spread == oci::propagation::bidirectional && !outer.read_only && !inner.read_only &&
+             clean_path(real_path(inner.host_path)) == clean_path(real_path(outer.host_path) + path.substr(end));
+    }
+    return false;
+  });
+  return out;
 }
 
 std::vector<nested_mount> nested_mounts(const std::vector<planned_mount>& mounts) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/kubelet/volumes/volume_place.hpp"
+#include <functional>
 
 /// How the containers of a pod use its volumes.
 namespace troupe::policies::node {
@@ -9,6 +10,14 @@ namespace troupe::policies::node {
 
 /// Removes empty and "." components, and resolves "..". The result has no leading or trailing slash.
 [[nodiscard]] std::string clean_path(std::string_view path);
+/// Why a cleaned path cannot be used in a volume whose files the kubelet writes; empty if it can.
+[[nodiscard]] std::string content_path_error(std::string_view clean);
+
+/// Drops each mount that shows what an enclosing Bidirectional mount already shows at that path. It would propagate to
+/// the host, where the number of mounts would double with each start of the container. `real_path` resolves links.
+[[nodiscard]] std::vector<oci::mount_point>
+without_redundant_mounts(const std::vector<oci::mount_point>& mounts,
+                         const std::function<std::string(const std::string&)>& real_path);
 
 struct nested_mount {
   std::size_t outer = 0, inner = 0; ///< Indexes into the container's mounts.

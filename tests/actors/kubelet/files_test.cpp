@@ -110,7 +110,7 @@ TEST_F(pod_files, only_a_slow_change_of_the_group_is_not_repeated) {
   use.change = policies::node::group_change::always;
   for (const auto& [slow, expected] : {std::pair{600, 0660U}, {0, 0660U}, {0, 0600U}}) {
     write_file(root / "v/file", "", 0600);
-    give_to_group(root / "v", use, std::chrono::seconds(slow));
+    give_to_group(root / "v", use, {}, std::chrono::seconds(slow));
     EXPECT_EQ(mode(root / "v/file"), expected);
   }
 }
@@ -130,7 +130,9 @@ TEST_F(pod_files, volumes_are_open_to_all_users_of_containers_whatever_the_umask
   make_volume({place("new/host", volume_kind::host_path), {}}, -1, noon);
   make_volume({place("e", volume_kind::empty), {}}, -1, noon);
   ::umask(before);
-  for (auto path : {"c", "c/deep", "c/deep/down", "new", "new/host"}) EXPECT_EQ(mode(root / path), 0755u) << path;
+  EXPECT_EQ(mode(root / "c"), 0777u);
+  for (auto path : {"c/deep", "c/deep/down", "new", "new/host"})
+    EXPECT_EQ(mode(root / path), 0755u) << path;
   EXPECT_EQ(mode(root / "c/deep/down/x"), 0644u);
   EXPECT_EQ(mode(root / "e"), 0777u);
 }
@@ -253,6 +255,44 @@ TEST_F(pod_files, node_logs_serve_nothing_outside_their_directory) {
   for (const auto* path : {"/../secret", "/%2e%2e%2fsecret", "/absolute", "/up", "/up/secret", "/fifo", "/missing"})
     EXPECT_EQ(read_node_log(logs, path).code, 404U) << path;
   EXPECT_EQ(read_node_log(logs, "/a%00").code, 400U);
+}
+
+TEST_F(pod_files, mount_points_among_the_files_of_a_volume_survive_its_updates) {
+  const auto volume = root / "v";
+  write_content(volume, {{"a", {"1"}}, {"d/x", {"1"}}, {"d/old", {"1"}}}, -1, noon);
+  const std::vector<std::string> mount_points{"a", "d/x", "d/extra"};
+  for (const auto& path : mount_points) {
+    create_content_mount_point(volume, path, false);
+    fs::create_hard_link(fs::canonical(volume / path), root / fs::path(path).filename());
+  }
+  EXPECT_EQ(read(volume / "d/old"), "1");
+  write_content(volume, {{"a", {"2"}}, {"d/new", {"2"}}}, -1, noon + std::chrono::seconds(1));
+  for (const auto& path : mount_points)
+    EXPECT_TRUE(fs::equivalent(volume / path, root / fs::path(path).filename())) << path;
+  EXPECT_EQ(read(volume / "a") + read(volume / "d/new") + read(volume / "d/x"), "22") << "as other containers see it";
+  EXPECT_FALSE(fs::is_symlink(volume / "d/old"));
+  EXPECT_THROW(create_content_mount_point(volume, "..data/x", true), std::runtime_error);
+}
+
+TEST_F(pod_files, a_write_that_keeps_failing_does_not_fill_the_volume) {
+  for (int second = 0; second < 3; ++second)
+    EXPECT_ANY_THROW(write_content(root, {{"a", {"1"}}, {"a/b", {"2"}}}, -1, noon + std::chrono::seconds(second)));
+  EXPECT_EQ(disk_use(root, 100, true), 3);
+}
+
+TEST_F(pod_files, a_sub_path_may_be_an_absolute_link_into_its_volume) {
+  fs::create_directories(root / "v/real");
+  fs::create_symlink(root / "v/real", root / "v/link");
+  const policies::node::planned_mount mount{{root / "v", "/data"}, "link/new"};
+  EXPECT_TRUE(fs::equivalent(resolve_mounts({mount}, "")[0].host_path, root / "v/real/new"));
+}
+
+TEST_F(pod_files, an_interrupted_change_of_ownership_leaves_the_root_unchanged) {
+  write_file(root / "file", "", 0600);
+  const std::stop_source deleted;
+  deleted.request_stop();
+  EXPECT_ANY_THROW(give_to_group(root, ::getgid(), policies::node::group_change::always, deleted.get_token()));
+  EXPECT_EQ(mode(root) & 02000, 0U);
 }
 
 } // namespace

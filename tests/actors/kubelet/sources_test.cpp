@@ -147,5 +147,17 @@ TEST_F(pod_objects, services_are_in_the_environment) {
             env_list.end());
 }
 
+TEST_F(pod_objects, a_deleted_config_map_does_not_stop_the_updates_of_other_volumes) {
+  start();
+  config_map("cm", "1");
+  create_pod_with_mounts(R"({"volumes":[{"name":"v","configMap":{"name":"cm"}},
+      {"name":"t","projected":{"sources":[{"serviceAccountToken":{"path":"token"}}]}}]})");
+  cluster.remove("configmaps", {"default", "cm"});
+  advance(55min);
+  EXPECT_EQ(volumes["t"].back().at("token").bytes, "token-2");
+  EXPECT_EQ(volumes["v"].back().at("k").bytes, "1");
+  EXPECT_TRUE(saw_event(R"(FailedMount: MountVolume.SetUp failed for volume "v" : configmap "cm" not found)"));
+}
+
 } // namespace
 } // namespace troupe::actors::kubelet::testing

@@ -5,11 +5,10 @@ namespace troupe::policies::node {
 namespace {
 using namespace std::chrono_literals;
 
-TEST(atomic_layout, a_first_write_links_every_top_name) {
+TEST(atomic_layout, a_first_write_gets_a_directory_named_by_its_time) {
   auto p = plan_atomic_write({}, {{"a", {"1"}}, {"d/x", {"2"}}, {"d/y", {"3"}}}, true, noon + 123456us);
   ASSERT_TRUE(p);
   EXPECT_EQ(p->directory, "..2026_11_22_12_00_00.123456000");
-  EXPECT_EQ(linked_names({{"a", {"1"}}, {"d/x", {"2"}}, {"d/y", {"3"}}}), (std::set<std::string>{"a", "d"}));
 }
 
 TEST(atomic_layout, equal_files_are_not_written) {

@@ -110,5 +110,17 @@ TEST(claimed_volume, a_local_volume_grows_with_its_persistent_volume) {
   EXPECT_FALSE(waits("2Gi", true));
 }
 
+TEST(claimed_volume, an_annotation_grants_a_supplemental_group) {
+  const auto groups = [](const std::string& value) {
+    const auto volume = R"({"spec":{"claimRef":{"name":"c","namespace":"default","uid":"u"}},
+      "metadata":{"name":"v","annotations":{"pv.beta.kubernetes.io/gid":")" +
+                        value + R"("}}})";
+    return groups_of_volumes(*claimant, source_with(bound, volume));
+  };
+  EXPECT_EQ(groups("1234"), std::vector<std::int64_t>{1234});
+  for (const auto* invalid : {"", "-1", "12x"})
+    EXPECT_TRUE(groups(invalid).empty()) << invalid;
+}
+
 } // namespace
 } // namespace troupe::policies::node

@@ -38,6 +38,7 @@ TEST(volume_place, mounts) {
   EXPECT_EQ(m[2].sub_path, "logs/web");
   EXPECT_FALSE(m[2].mount.read_only);
   EXPECT_FALSE(volume_mounts(c, places, nothing)) << "an unknown variable in subPathExpr";
+  EXPECT_FALSE(volume_mounts(c, places, [](std::string_view) { return std::optional<std::string_view>(""); }));
   EXPECT_FALSE(volume_mounts(parse_object(R"({"volumeMounts":[{"name":"none","mountPath":"/x"}]})"), places, nothing));
   EXPECT_FALSE(volume_mounts(parse_object(R"({"volumeMounts":[{"name":"e","mountPath":"/x","subPath":"../../etc"}]})"),
                              places, nothing));

@@ -96,5 +96,14 @@ TEST(volume, only_some_types_have_content) {
   EXPECT_FALSE(has_content(parse_object(R"({"emptyDir":{}})")));
 }
 
+TEST(volume, a_path_must_not_become_empty_or_reserved_when_it_is_cleaned) {
+  const auto with_path = [](const std::string& path) {
+    return run(R"({"configMap":{"name":"cm","items":[{"key":"a","path":")" + path + R"("}]}})");
+  };
+  for (const auto* path : {".", "./", "./..data", ".//..x/y"})
+    EXPECT_TRUE(with_path(path).starts_with("error: invalid path")) << path;
+  EXPECT_EQ(with_path("./d//..x/"), "d/..x:644:1;");
+}
+
 } // namespace
 } // namespace troupe::policies::node

@@ -24,5 +24,17 @@ TEST(volume_usage, a_mount_point_belongs_to_the_innermost_enclosing_volume) {
   EXPECT_EQ(nested_mounts(mounts), (std::vector<nested_mount>{{0, 2, "a/b"}, {0, 5, "z"}}));
 }
 
+TEST(volume_usage, a_mount_that_a_bidirectional_mount_already_shows_is_dropped) {
+  constexpr auto both = oci::propagation::bidirectional;
+  const std::vector<oci::mount_point> mounts{{"/k", "/c/", false, both}, {"/k/pods", "/c/pods", false, both},
+                                             {"/k/ro", "/c/ro", true},   {"/k/ro/rw", "/c/ro/rw"},
+                                             {"/k/link", "/c/link"},     {"/other", "/c/other"}};
+  std::string kept;
+  for (const auto& mount :
+       without_redundant_mounts(mounts, [](const std::string& path) { return path == "/k/link" ? "/far" : path; }))
+    kept += mount.host_path + " ";
+  EXPECT_EQ(kept, "/k /k/ro /k/ro/rw /k/link /other ");
+}
+
 } // namespace
 } // namespace troupe::policies::node
