@@ -6,7 +6,7 @@ from random import Random
 from generated_containers import some
 
 from .generated_volumes import KEYS, mounts, resource_field, volume
-from .workload import HOST_PATHS, IMAGE, PROBES, Workload, add_variables, api_object
+from .workload import HOST_PATHS, IMAGE, PROBES, Workload, add_variables, api_object, containers_of
 
 RESOURCES = [
     {},
@@ -61,10 +61,11 @@ def add_probes_and_hooks(random, container, port):
     container["lifecycle"] = some(random, 0.3, postStart=[post_start, sleep], preStop=pre_stop)
 
 
-def probe_localhost(container):
+def use_localhost(container):
     """The name has an IPv6 address too, on which the stub does not listen."""
-    for probe in (container[name] for name in PROBES if name in container):
-        probe.get("httpGet", probe.get("tcpSocket", {}))["host"] = "localhost"
+    # Known difference: in the host's network, the kubelet fails an HTTP hook that names no host.
+    for handler in [*(container[name] for name in PROBES if name in container), *container.get("lifecycle", {}).values()]:
+        handler.get("httpGet", handler.get("tcpSocket", {}))["host"] = "localhost"
 
 
 def container(random, name, volumes, resources):
@@ -101,8 +102,9 @@ def add_failure(random, workload, port):
     main = spec["containers"][0]
     spec |= {"containers": [main], "restartPolicy": "Never"}
     # The log must not depend on how many probes run before the failure.
-    for key in (*PROBES, "lifecycle"):
-        main.pop(key, None)
+    for each in containers_of(spec):
+        for key in (*PROBES, "lifecycle"):
+            each.pop(key, None)
     probe = random.choice([FAILING, {"httpGet": {"port": port, "path": "/status/503"}}, {"tcpSocket": {"port": 9}}])
     probe = probe | {"initialDelaySeconds": 8, "periodSeconds": 3, "timeoutSeconds": 30, "failureThreshold": 1}
     broken_volumes = [
@@ -178,7 +180,8 @@ def generate(seed):
         **network(random),
     }
     if workload.pod["spec"].get("hostNetwork"):
-        probe_localhost(containers["main"])
+        for each in containers.values():
+            use_localhost(each)
     if random.random() < 0.2:
         add_failure(random, workload, port)
     elif random.random() < 0.5:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 ABSENT, ANY = "<absent>", ".*"
 CONTAINER, STATUS = r"container \S+", r"status\.(initC|c)ontainerStatuses\.[^.]+"
+UNLIMITED = r"\['(-1|max.*|\d{19})']"
 FINISHED = "status.phase=(Succeeded|Failed)"
 
 
@@ -45,7 +46,7 @@ KNOWN = [
     Edited(f"{CONTAINER} mount /", ", 'master'"),
     # Volumes in memory have stricter options. Those that only the kubelet writes to have no size of their own.
     Edited(f"{CONTAINER} mount .*", "(?<='tmpfs', 'r[ow],)(nosuid,nodev,)?noatime", "relatime"),
-    Edited(f"{CONTAINER} mount .*", r"(?<='tmpfs', 'ro,relatime')((, 'master')?), 'size=\d+k'", r"\1"),
+    Edited(f"{CONTAINER} mount .*", r"(?<='tmpfs', 'ro,relatime')((, 'master'|, 'shared')*), 'size=\d+k'", r"\1"),
     # Only root can enter a pod's directory, and the kubelet's own files there have other names.
     Accepted(r"directory file /((containers|volumes)(/[^/]+)?)?", r"\['drwx------', 0, 0, 0]", r"\['drwxr-x.-.', 0, 0, 0]"),
     Moved(r"(?<=^directory file /)volume-subpaths/[^/]+/([^/]+)/", r"containers/\1/subpaths/"),
@@ -56,8 +57,14 @@ KNOWN = [
     Accepted(r"directory file /volumes/kubernetes.io~local-volume.*", ABSENT, ANY),
     # Without pod-level resources, the field would only repeat the sums of the containers.
     Accepted(r"status\.resources.*", ABSENT, ANY),
-    # Troupe creates a pod's directory when it can write all volumes, and deletes it when the pod has finished.
+    # Troupe creates a pod's directory when it first writes to it, and deletes it when the pod has finished.
     Accepted("directory file .*", ABSENT, ANY, given=f"{FINISHED}|event Warning FailedMount"),
+    Accepted("directory file /", ABSENT, ANY, given="status.phase=Pending"),
+    # The kubelet limits a pod even though an init container has no limit, if that container follows a limited sidecar.
+    *(
+        Accepted(f"{CONTAINER} pod cgroup {file}", UNLIMITED, ANY, given=f"{CONTAINER} cgroup {file}={UNLIMITED}")
+        for file in ("cpu.cfs_quota_us", "cpu.max", "memory.limit_in_bytes", "memory.max")
+    ),
     # Troupe updates the status of a finished pod once more, and prepares more for a container that it cannot create.
     Accepted(r"status\..*observedGeneration", "2", "1", given=FINISHED),
     Accepted(r"status.conditions.(Containers)?Ready.reason", "PodFailed", "ContainersNotReady", given="status.phase=Failed"),
