@@ -239,7 +239,7 @@ child_spec real_node(const cluster_config& c, const node_parts& p) {
                     return bound(helpers->runtime = spawn_runtime(system, env, c));
                   })),
                   helper("prober", [=, env = p.env](caf::actor_system& system) {
-                    return caf::actor_cast<caf::actor>(helpers->prober = kubelet::spawn_socket_prober(system, *env));
+                    return caf::actor_cast<caf::actor>(helpers->prober = kubelet::spawn_socket_prober(system, env));
                   }),
                   helper("disk", [=, env = p.env](caf::actor_system& system) {
                     helpers->disk = spawn_blocking(system, *env, kubelet::disk, env, pods_dir_of(c), logs_dir_of(c));

@@ -154,7 +154,7 @@ void pod_containers::run_post_start(const std::string& container) {
   if (hook.sleep())
     return context_.set_timer(std::chrono::seconds(hook.sleep().seconds()), start_atom::value, container, id);
   prober_.run_check(
-      node::check_of(hook.document(), spec), id.value, hook.exec() ? hook_command_timeout : hook_request_timeout,
+      node::hook_check(hook, spec), id.value, hook.exec() ? hook_command_timeout : hook_request_timeout,
       [this, container, id](bool success, bool, const std::string&) { on_post_start_done(container, id, success); });
 }
 
@@ -183,7 +183,7 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
     const auto delay = std::min(grace, hook.sleep().seconds());
     return context_.set_timer(std::chrono::seconds(delay), stop_atom::value, container, id, grace - delay);
   }
-  prober_.run_check(node::check_of(hook.document(), spec), id.value, std::chrono::seconds(grace),
+  prober_.run_check(node::hook_check(hook, spec), id.value, std::chrono::seconds(grace),
                     [this, container, id, grace, started = context_.now()](bool success, bool, const std::string&) {
                       if (!success) context_.event(true, "FailedPreStopHook", "PreStopHook failed", container);
                       kill_container(container, id, node::stop_grace(grace, context_.now() - started));

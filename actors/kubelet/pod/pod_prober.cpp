@@ -22,6 +22,7 @@ network_check network_of(const node::check& what, const std::string& pod_ip, api
     out.port = http->port;
     out.path = http->path;
     out.headers = http->headers;
+    out.is_hook = http->is_hook;
   } else if (auto* tcp = std::get_if<node::tcp_check>(&what)) {
     out.host = tcp->host.empty() ? pod_ip : tcp->host;
     out.port = tcp->port;
@@ -103,8 +104,7 @@ void pod_prober::on_result(probe_job& job, bool success, bool errored, const std
   context_.ctx->probes->count({std::string(object.ns()), std::string(object.name()), std::string(object.uid()),
                                job.container, std::string(node::probe_name(job.kind)), result});
   if (!success)
-    context_.event(true, errored ? "ProbeError" : "Unhealthy", node::unhealthy_text(job.kind, errored, output),
-                   job.container);
+    context_.event(true, "Unhealthy", node::unhealthy_text(job.kind, errored, output), job.container);
   else if (!output.empty())
     context_.event(true, "ProbeWarning", fmt::format("{} probe warning: {}", node::probe_name(job.kind), output),
                    job.container);

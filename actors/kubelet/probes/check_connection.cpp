@@ -1,7 +1,6 @@
 #include "actors/kubelet/probes/check_connection.hpp"
 #include <algorithm>
 #include <cerrno>
-#include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -34,12 +33,18 @@ int check_connection::open(const std::string& host, std::uint16_t port) {
   hints.ai_socktype = SOCK_STREAM;
   if (::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) return EADDRNOTAVAIL;
   std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> guard(found, &::freeaddrinfo);
-  fd_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  // "localhost" has two addresses, and many servers listen on only one.
+  int problem = EADDRNOTAVAIL;
+  for (const auto* address = found; address && problem != 0 && problem != ETIMEDOUT; address = address->ai_next)
+    problem = connect_to(*address);
+  return problem;
+}
+
+int check_connection::connect_to(const addrinfo& address) {
+  if (fd_ >= 0) ::close(fd_);
+  fd_ = ::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd_ < 0) return errno;
-  // A probe that leaves nothing in TIME_WAIT does not use up the ports of a busy node.
-  linger off{1, 0};
-  ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &off, sizeof off);
-  if (::connect(fd_, found->ai_addr, found->ai_addrlen) == 0) return 0;
+  if (::connect(fd_, address.ai_addr, address.ai_addrlen) == 0) return 0;
   if (errno != EINPROGRESS) return errno;
   if (!wait(POLLOUT)) return ETIMEDOUT;
   int problem = 0;

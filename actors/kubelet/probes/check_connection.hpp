@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <netdb.h>
 #include <openssl/ssl.h>
 #include <string>
 #include <string_view>
@@ -26,6 +27,7 @@ public:
   int read(char* into, int size);
 
 private:
+  int connect_to(const addrinfo& address);
   bool wait(short events);
   template <class Step> int tls(Step step);
 

@@ -48,15 +48,20 @@ answer parse(std::string_view text) {
   return a;
 }
 
-std::string request_text(const network_check& c, const std::string& path) {
+std::string request_text(const network_check& c, const std::string& path, const std::string& referer) {
   std::string text = fmt::format("GET {} HTTP/1.1\r\n", path);
   std::set<std::string> given;
   for (auto& [name, value] : c.headers) {
-    given.insert(text::lower(name));
+    const auto key = text::lower(name);
+    if (value.empty() && key == "host") continue;
+    given.insert(key);
+    if (value.empty() && (key == "user-agent" || key == "accept")) continue; // An empty value removes the default.
     text += fmt::format("{}: {}\r\n", name, value);
   }
   if (!given.contains("host")) text += fmt::format("Host: {}\r\n", text::join_host_port(c.host, c.port));
-  if (!given.contains("user-agent")) text += "User-Agent: kube-probe/" TROUPE_KUBERNETES_RELEASE "\r\n";
+  if (!given.contains("user-agent"))
+    text += fmt::format("User-Agent: kube-{}/" TROUPE_KUBERNETES_RELEASE "\r\n", c.is_hook ? "lifecycle" : "probe");
+  if (!given.contains("referer") && !referer.empty()) text += fmt::format("Referer: {}\r\n", referer);
   if (!given.contains("accept")) text += "Accept: */*\r\n";
   return text + "Connection: close\r\n\r\n";
 }
@@ -64,7 +69,7 @@ std::string request_text(const network_check& c, const std::string& path) {
 check_result fetch(network_check c, steady::time_point deadline) {
   bool tls = c.what == network_check::kind::https;
   auto path = c.path.empty() ? std::string("/") : c.path;
-  std::string url;
+  std::string url, referer;
   for (int hop = 0; hop <= redirects_max; ++hop) {
     url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
     auto fail = [&](std::string_view why) {
@@ -78,7 +83,7 @@ check_result fetch(network_check c, steady::time_point deadline) {
                       : fmt::format("dial tcp {}: connect: {}", text::join_host_port(c.host, c.port),
                                     errno_text(problem)));
     if (tls && !wire.start_tls(c.host)) return fail("tls: handshake failure");
-    if (!wire.write(request_text(c, path))) return fail(timed_out);
+    if (!wire.write(request_text(c, path, referer))) return fail(timed_out);
     std::string text;
     char block[4096];
     int n = 0;
@@ -87,11 +92,12 @@ check_result fetch(network_check c, steady::time_point deadline) {
     auto a = parse(text);
     if (a.code == 0) return fail(text.empty() && n == 0 ? "EOF" : text.empty() ? timed_out : "malformed HTTP response");
     if (a.code < 200 || a.code >= 400)
-      return {false, fmt::format("HTTP probe failed with statuscode: {}", a.code)};
+      return {c.is_hook, fmt::format("HTTP probe failed with statuscode: {}", a.code)};
     if (a.code < 300) return {true, a.body};
     auto next = policies::node::local_redirect({tls ? "https" : "http", c.host, path, c.port, {}}, a.location);
     // Redirects elsewhere count as success: the container did answer.
     if (!next) return {true, "Probe terminated redirects, Response body: " + a.body, true};
+    referer = tls && next->scheme == "http" ? "" : url + path;
     tls = next->scheme == "https";
     c.port = next->port;
     path = std::move(next->path);

@@ -19,6 +19,7 @@ struct network_check {
   std::uint16_t port = 0;
   std::vector<std::pair<std::string, std::string>> headers;
   std::int64_t timeout_us = 1'000'000;
+  bool is_hook = false; ///< A lifecycle hook succeeds with any HTTP status.
 };
 struct check_result {
   bool success = false;
@@ -29,15 +30,16 @@ struct check_result {
 /// Carries out network checks. Always answered.
 using prober_actor = caf::typed_actor<caf::replies_to<http_atom, shared<network_check>>::with<check_result>>;
 
-/// With real sockets, on `workers` threads of its own. Follows Kubernetes: 200 to 399 is success, up to 10 redirects to
-/// the same host are followed, certificates are not verified.
-[[nodiscard]] prober_actor spawn_socket_prober(caf::actor_system& system, const environment& env,
-                                               std::size_t workers = 4);
+/// Uses real sockets, with a thread for each concurrent check, so that a slow pod does not delay the probes of others.
+/// Follows Kubernetes: 200 to 399 is success, up to 10 redirects to the same host are followed, and certificates are
+/// not verified.
+[[nodiscard]] prober_actor spawn_socket_prober(caf::actor_system& system, environment_ptr env,
+                                               std::size_t workers_max = 256);
 /// Answers every check with success at once: for nodes that run nothing.
 [[nodiscard]] prober_actor spawn_hollow_prober(caf::actor_system& system);
 
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, network_check& x) {
-  return f(caf::meta::type_name("check"), x.what, x.host, x.path, x.port, x.headers, x.timeout_us);
+  return f(caf::meta::type_name("check"), x.what, x.host, x.path, x.port, x.headers, x.timeout_us, x.is_hook);
 }
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, check_result& x) {
   return f(caf::meta::type_name("checked"), x.success, x.output, x.warning);

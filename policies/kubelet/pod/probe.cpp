@@ -1,5 +1,9 @@
 #include "policies/kubelet/pod/probe.hpp"
+#include "policies/kubelet/pod/expansion.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
+#include <cctype>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
@@ -15,19 +19,53 @@ std::uint16_t port_of(api::int_or_string port, corev1::container container) {
   return valid_port(text::parse_integer<std::int64_t>(port.string()).value_or(0));
 }
 
+bool is_allowed_in_url(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+         std::string_view("-._~!$&'()*+,;=:@/[]%").find(c) != std::string_view::npos;
+}
+
+/// Drops the fragment, and escapes what cannot appear in a request line.
+std::string request_target(std::string_view url) {
+  url = url.substr(0, url.find('#'));
+  const auto path = url.substr(0, url.find('?'));
+  return (path.starts_with('/') ? "" : "/") + text::percent_encode(path, is_allowed_in_url) +
+         text::percent_encode(url.substr(path.size()), [](char c) { return static_cast<unsigned char>(c) > ' '; });
+}
+
+/// "x-api-KEY" becomes "X-Api-Key".
+std::string canonical_header(std::string_view name) {
+  auto out = text::lower(name);
+  for (std::size_t i = 0; i < out.size(); ++i)
+    if (i == 0 || out[i - 1] == '-') out[i] = static_cast<char>(std::toupper(static_cast<unsigned char>(out[i])));
+  return out;
+}
+
+/// As in Kubernetes, only the literal values in `env` apply. A variable with `valueFrom` expands to nothing.
+void expand_literal_variables(std::vector<std::string>& command, corev1::container container) {
+  std::vector<std::pair<std::string, std::string>> variables;
+  for (const auto variable : container.env())
+    variables.emplace_back(variable.name(), variable.value());
+  std::ranges::reverse(variables); // The last definition wins.
+  const auto lookup = lookup_in(variables);
+  std::size_t bytes_left = 128 << 10; // Arguments beyond this limit stay as they are written.
+  for (auto& word : command) {
+    auto expanded = expand(word, lookup, bytes_left);
+    if (!expanded) return;
+    bytes_left -= expanded->size();
+    word = std::move(*expanded);
+  }
+}
+
 http_check http_of(corev1::http_get_action get, corev1::container container) {
   http_check c;
   c.scheme = get.scheme() == "HTTPS" ? "https" : "http";
   c.host = get.host();
-  c.path = get.path();
-  if (!c.path.starts_with('/')) c.path.insert(0, "/");
+  c.path = request_target(get.path());
   c.port = port_of(get.port(), container);
   for (auto h : get.http_headers())
-    c.headers.emplace_back(h.name(), h.value());
+    c.headers.emplace_back(canonical_header(h.name()), h.value());
   return c;
 }
-
-} // namespace
 
 check check_of(corev1::probe handler, corev1::container container) {
   if (const auto exec = handler.exec())
@@ -37,6 +75,14 @@ check check_of(corev1::probe handler, corev1::container container) {
   if (const auto grpc = handler.grpc())
     return grpc_check{valid_port(grpc.port()), std::string(grpc.service().value_or(""))};
   return std::monostate{};
+}
+
+} // namespace
+
+check hook_check(corev1::lifecycle_handler hook, corev1::container container) {
+  auto action = check_of(hook.document(), container); // A hook has the same fields as a probe.
+  if (auto* http = std::get_if<http_check>(&action)) http->is_hook = true;
+  return action;
 }
 
 std::optional<http_check> local_redirect(http_check from, std::string_view location) {
@@ -76,6 +122,7 @@ std::optional<probe_spec> probe_of(corev1::container container, probe_kind kind)
   if (!probe) return std::nullopt;
   probe_spec p;
   p.what = check_of(probe, container);
+  if (auto* exec = std::get_if<exec_check>(&p.what)) expand_literal_variables(exec->command, container);
   if (const auto n = probe.initial_delay_seconds(); n > 0) p.initial_delay = std::chrono::seconds(n);
   if (const auto n = probe.timeout_seconds(); n > 0) p.timeout = std::chrono::seconds(n);
   if (const auto n = probe.period_seconds(); n > 0) p.period = std::chrono::seconds(n);

@@ -20,6 +20,7 @@ struct http_check {
   std::string scheme, host, path; ///< scheme "http" or "https"; host empty: the pod's address
   std::uint16_t port = 0;
   std::vector<std::pair<std::string, std::string>> headers;
+  bool is_hook = false;
 };
 struct tcp_check {
   std::string host; ///< empty: the pod's address
@@ -32,9 +33,8 @@ struct grpc_check {
 /// What a probe or a lifecycle hook does; `monostate`: nothing.
 using check = std::variant<std::monostate, exec_check, http_check, tcp_check, grpc_check>;
 
-/// Reads `exec`, `httpGet`, `tcpSocket` or `grpc` of a probe, or of a lifecycle handler, which has the same fields.
-/// Port names are looked up in the container; an unknown port becomes 0.
-[[nodiscard]] check check_of(corev1::probe handler, corev1::container container);
+/// Reads the action of a lifecycle hook. Port names are looked up in the container; an unknown port becomes 0.
+[[nodiscard]] check hook_check(corev1::lifecycle_handler hook, corev1::container container);
 
 /// The request that follows a redirect. Empty if `location` is missing or invalid, or names another host.
 [[nodiscard]] std::optional<http_check> local_redirect(http_check from, std::string_view location);

@@ -1,5 +1,8 @@
 #include "actors/kubelet/probes/http_fetch.hpp"
 #include <arpa/inet.h>
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
+#include <caf/scoped_actor.hpp>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -104,6 +107,49 @@ TEST(http_fetch, an_answer_that_is_no_http_or_none_at_all_fails_in_time) {
   auto check = get(silent.port);
   check.timeout_us = 50'000;
   EXPECT_FALSE(carry_out(check).success);
+}
+
+TEST(http_fetch, a_hook_succeeds_with_any_status) {
+  listener l("HTTP/1.1 404 Not Found\r\n\r\n", 1);
+  auto check = get(l.port);
+  check.is_hook = true;
+  EXPECT_TRUE(carry_out(check).success);
+  EXPECT_NE(l.heard.find("User-Agent: kube-lifecycle/"), std::string::npos);
+}
+
+TEST(http_fetch, empty_values_remove_default_headers) {
+  listener l("HTTP/1.1 200 OK\r\n\r\n", 1);
+  auto check = get(l.port);
+  check.headers = {{"User-Agent", ""}, {"Accept", ""}, {"Host", "web"}};
+  EXPECT_TRUE(carry_out(check).success);
+  EXPECT_EQ(l.heard, "GET / HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n");
+}
+
+TEST(http_fetch, a_tcp_probe_closes_without_a_reset) {
+  listener l("", 0);
+  auto check = get(l.port);
+  check.what = network_check::kind::tcp;
+  check.host = "localhost";
+  ASSERT_TRUE(carry_out(check).success);
+  const int connection = ::accept(l.fd, nullptr, nullptr);
+  char byte = 0;
+  EXPECT_EQ(::recv(connection, &byte, 1, 0), 0);
+  ::close(connection);
+}
+
+TEST(http_fetch, hanging_checks_do_not_delay_others) {
+  caf::actor_system_config config;
+  caf::actor_system system(config);
+  const auto prober = spawn_socket_prober(system, environment::production());
+  const caf::scoped_actor self(system);
+  const listener silent("", 0), healthy("HTTP/1.1 200 OK\r\n\r\n", 1);
+  auto hanging = get(silent.port), quick = get(healthy.port);
+  hanging.timeout_us = quick.timeout_us = 60'000'000;
+  for (int i = 0; i < 6; ++i)
+    self->send(prober, http_atom::value, share(network_check(hanging)));
+  self->request(prober, std::chrono::seconds(30), http_atom::value, share(std::move(quick)))
+      .receive([](const check_result& result) { EXPECT_TRUE(result.success); }, [](caf::error&) { ADD_FAILURE(); });
+  self->send_exit(prober, caf::exit_reason::user_shutdown);
 }
 
 } // namespace

@@ -77,7 +77,7 @@ struct embedded : runtime::machine_fixture {
     k.logs_dir = machine_fixture::directory + "/logs";
     k.seccomp_dir = machine_fixture::directory + "/seccomp";
     configure();
-    k.prober = keep(spawn_socket_prober(*system, *env, 1));
+    k.prober = keep(spawn_socket_prober(*system, env, 1));
     k.disk = keep(spawn_blocking(*system, *env, disk, env, k.pods_dir, k.logs_dir));
     k.sources = keep(system->spawn(sources, dir));
     start();

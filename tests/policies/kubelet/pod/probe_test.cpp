@@ -83,5 +83,21 @@ TEST(probe, follows_redirects_only_to_the_same_host) {
     EXPECT_EQ(next(other), "") << other;
 }
 
+TEST(probe, commands_expand_literal_variables_but_hooks_do_not) {
+  const auto spec = parse_object(R"x({"env":[{"name":"A","value":"1"},{"name":"A","value":"2"},
+      {"name":"B","valueFrom":{}}],"livenessProbe":{"exec":{"command":["$(A)-$(B)-$(C)-$$(A)"]}}})x");
+  EXPECT_EQ(std::get<exec_check>(probe_of(spec, probe_kind::liveness)->what).command[0], "2--$(C)-$(A)");
+  const auto hook = parse_object(R"x({"exec":{"command":["$(A)"]}})x");
+  EXPECT_EQ(std::get<exec_check>(hook_check(hook, spec)).command[0], "$(A)");
+}
+
+TEST(probe, paths_are_escaped_and_header_names_are_canonical) {
+  const auto hook = parse_object(R"({"httpGet":{"path":"a b%2F?c={d}\n#e","httpHeaders":[{"name":"x-api-KEY"}]}})");
+  const auto http = std::get<http_check>(hook_check(hook, container));
+  EXPECT_EQ(http.path, "/a%20b%2F?c={d}%0A");
+  EXPECT_EQ(http.headers[0].first, "X-Api-Key");
+  EXPECT_TRUE(http.is_hook);
+}
+
 } // namespace
 } // namespace troupe::policies::node
