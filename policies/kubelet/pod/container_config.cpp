@@ -85,6 +85,33 @@ std::string root_complaint(corev1::pod pod, const container_ref& c, const contai
   return {};
 }
 
+/// An explicit request of zero stays zero. Only a missing one defaults to the limit.
+std::int64_t milli_cpu_request(corev1::resource_requirements resources, const api::quantity& limit) {
+  return (resources.requests().document().contains("cpu") ? resources.requests()["cpu"] : limit).milli();
+}
+
+/// The largest sum over containers that run together. An init container runs beside the sidecars that precede it.
+template <class Amount> std::int64_t peak_amount(corev1::pod pod, Amount amount_of) {
+  std::int64_t running = 0, peak = 0;
+  for (auto& c : containers_of(pod)) {
+    if (c.kind == container_kind::ephemeral) continue;
+    const auto sum = running + amount_of(c.spec.resources());
+    peak = std::max(peak, sum);
+    if (c.kind != container_kind::init) running = sum;
+  }
+  return peak;
+}
+
+/// The limit of the pod's cgroup, or 0 if a container is unlimited.
+template <class Amount> std::int64_t pod_limit(corev1::pod pod, Amount amount_in) {
+  const auto limit_of = [&](corev1::resource_requirements resources) { return amount_in(resources.limits()); };
+  const auto overhead = amount_in(pod.spec().overhead());
+  if (const auto whole = limit_of(pod.spec().resources()); whole > 0) return whole + overhead;
+  for (auto& c : containers_of(pod))
+    if (c.kind != container_kind::ephemeral && limit_of(c.spec.resources()) <= 0) return 0;
+  return peak_amount(pod, limit_of) + overhead;
+}
+
 } // namespace
 
 std::optional<std::int64_t> volume_group(corev1::pod pod) {
@@ -99,9 +126,8 @@ std::string termination_message_path(corev1::container container) {
 
 oci::resources container_limits(corev1::pod pod, corev1::container container, const node_memory& node) {
   oci::resources r;
-  auto request = container.resources().requests()["cpu"];
   auto limit = effective_limit(container.resources(), pod.spec().resources(), "cpu");
-  r.cpu_shares = cpu_shares(request.zero() ? limit.milli() : request.milli());
+  r.cpu_shares = cpu_shares(milli_cpu_request(container.resources(), limit));
   r.cpu_period_us = 100'000;
   r.cpu_quota_us = cpu_quota_us(limit.milli(), r.cpu_period_us);
   r.memory_limit_bytes = effective_limit(container.resources(), pod.spec().resources(), "memory").value();
@@ -112,36 +138,13 @@ oci::resources container_limits(corev1::pod pod, corev1::container container, co
 }
 
 oci::resources pod_limits(corev1::pod pod) {
-  std::int64_t request = 0, limit = 0, memory = 0;
-  bool all_cpu = true, all_memory = true;
-  for (auto& c : containers_of(pod)) {
-    // A regular init container is gone before the others run: the pod needs the larger of the two.
-    if (c.kind == container_kind::ephemeral) continue;
-    auto l = c.spec.resources().limits()["cpu"].milli(), m = c.spec.resources().limits()["memory"].value();
-    auto q = c.spec.resources().requests()["cpu"].milli();
-    all_cpu = all_cpu && l > 0;
-    all_memory = all_memory && m > 0;
-    if (c.kind == container_kind::init) continue;
-    request += q > 0 ? q : l;
-    limit += l;
-    memory += m;
-  }
-  for (auto& c : containers_of(pod)) {
-    if (c.kind != container_kind::init) continue;
-    request = std::max(request, c.spec.resources().requests()["cpu"].milli());
-    limit = std::max(limit, c.spec.resources().limits()["cpu"].milli());
-    memory = std::max(memory, c.spec.resources().limits()["memory"].value());
-  }
-  // What the pod has as a whole goes before the sums.
-  const auto whole = pod.spec().resources();
-  if (auto q = whole.requests()["cpu"].milli(); q > 0) request = q;
-  if (auto l = whole.limits()["cpu"].milli(); l > 0) limit = l, all_cpu = true;
-  if (auto m = whole.limits()["memory"].value(); m > 0) memory = m, all_memory = true;
+  auto request = pod.spec().resources().requests()["cpu"].milli();
+  if (request <= 0) request = peak_amount(pod, [](auto each) { return milli_cpu_request(each, each.limits()["cpu"]); });
   oci::resources r;
-  r.cpu_shares = cpu_shares(request);
+  r.cpu_shares = cpu_shares(request > 0 ? request + pod.spec().overhead()["cpu"].milli() : 0);
   r.cpu_period_us = 100'000;
-  if (all_cpu) r.cpu_quota_us = cpu_quota_us(limit);
-  if (all_memory) r.memory_limit_bytes = memory;
+  r.cpu_quota_us = cpu_quota_us(pod_limit(pod, [](auto amounts) { return amounts["cpu"].milli(); }));
+  r.memory_limit_bytes = pod_limit(pod, [](auto amounts) { return amounts["memory"].value(); });
   return r;
 }
 

@@ -115,5 +115,22 @@ TEST(container_config, termination_message) {
   EXPECT_EQ(termination_message_path(parse_object(R"({"terminationMessagePath":"/t"})")), "/t");
 }
 
+TEST(container_config, the_pod_has_room_for_an_init_container_beside_sidecars_and_overhead) {
+  const auto limits = pod_limits(*make_pod(R"({"overhead":{"memory":"16Mi"},"initContainers":[
+      {"name":"s","restartPolicy":"Always","resources":{"limits":{"cpu":"1","memory":"2Mi"}}},
+      {"name":"i","resources":{"limits":{"cpu":"2","memory":"8Mi"}}}],
+      "containers":[{"name":"a","resources":{"limits":{"cpu":"1","memory":"1Mi"}}}]})"));
+  EXPECT_EQ(limits.cpu_shares, 3072);
+  EXPECT_EQ(limits.cpu_quota_us, 300000);
+  EXPECT_EQ(limits.memory_limit_bytes, 26 << 20);
+}
+
+TEST(container_config, a_cpu_request_of_zero_does_not_default_to_the_limit) {
+  const auto pod =
+      make_pod(R"({"containers":[{"name":"a","resources":{"requests":{"cpu":"0"},"limits":{"cpu":"2"}}}]})");
+  EXPECT_EQ(pod_limits(*pod).cpu_shares, 2);
+  EXPECT_EQ(container_limits(*pod, container_named(*pod, "a").spec, node_memory(1 << 30)).cpu_shares, 2);
+}
+
 } // namespace
 } // namespace troupe::policies::node
