@@ -172,9 +172,12 @@ api::json::object node_object(const node_facts& f, const node_health& health, ap
     if (equals < colon) taint.set_value(t.substr(equals + 1, colon - equals - 1));
     taint.set_effect(colon == std::string::npos ? "NoSchedule" : t.substr(colon + 1));
   }
+  // Kubernetes' controller manager attaches volumes only to nodes with this annotation.
+  api::json::object annotations;
+  annotations["volumes.kubernetes.io/controller-managed-attach-detach"] = "true";
   return {{"apiVersion", "v1"},
           {"kind", "Node"},
-          {"metadata", {{"name", f.name}, {"labels", std::move(labels)}}},
+          {"metadata", {{"name", f.name}, {"labels", std::move(labels)}, {"annotations", std::move(annotations)}}},
           {"spec", std::move(spec)},
           {"status", node_status(f, health, {}, {}, now)}};
 }

@@ -36,6 +36,10 @@ api::json::object allocated_requests(corev1::pod pod, const pod_record& record) 
   add("ephemeral-storage", total.ephemeral_storage);
   for (const auto& [name, amount] : total.scalars)
     add(name, amount);
+  // A resource that is requested with an amount of zero is listed too.
+  for (const auto& container : containers_of(pod))
+    for (const auto& request : container.spec.resources().requests().document())
+      if (request.value() == "0") out.emplace(request.key(), "0");
   return out;
 }
 

@@ -61,13 +61,13 @@ std::vector<std::string_view> names_where(corev1::pod pod, const pod_record& rec
 condition initialized(corev1::pod pod, const pod_record& record, std::string_view phase) {
   if (phase == "Succeeded") return {"Initialized", true, "PodCompleted", ""};
   if (is_initialized(pod, record)) return {"Initialized", true, "", ""};
-  // It was once; that its containers begin anew takes nothing back.
-  if (could_restart_all(pod) && api::is_condition_true(pod.status().conditions(), "Initialized"))
-    return {"Initialized", true, "", ""};
+  // A pod stays initialized when its containers restart or its sandbox is replaced.
+  if (api::is_condition_true(pod.status().conditions(), "Initialized")) return {"Initialized", true, "", ""};
   auto open = names_where(pod, record, [](const container_ref& c, const container_record& r) {
     if (c.kind == container_kind::sidecar) return !(r.running() && r.started);
     return c.kind == container_kind::init && !(r.exited() && r.current->exit_code == 0);
   });
+  if (open.empty()) return {"Initialized", true, "", ""};
   return {"Initialized", false, "ContainersNotInitialized",
           fmt::format("containers with incomplete status: [{}]", fmt::join(open, " "))};
 }

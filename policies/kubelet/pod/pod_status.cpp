@@ -3,6 +3,7 @@
 #include "policies/api/stored_json.hpp"
 #include "policies/kubelet/pod/allocated_requests.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
+#include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -76,9 +77,12 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
   api::json::object s{{"name", container.name()}};
   const corev1::container_status_editor out(s);
   const container_run* shown = r.current ? &*r.current : nullptr;
+  // A container that could not start and will not be restarted has nothing to wait for.
+  const bool gave_up = r.waiting_reason == "RunContainerError" && r.exited() && !restarts(pod, container, *r.current);
+  const bool waits = !r.waiting_reason.empty() && !gave_up;
   if (r.running() && !r.hooked) {
     out.state().running().set_started_at(r.current->started);
-  } else if (!r.waiting_reason.empty()) {
+  } else if (waits) {
     out.state().waiting().set_reason(r.waiting_reason);
     if (!r.waiting_message.empty()) out.state().waiting().set_message(r.waiting_message);
   } else if (r.exited()) {
@@ -87,7 +91,7 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
     out.state().waiting().set_reason(default_waiting(pod, container.kind));
   }
   const auto last_state = out.last_state();
-  if (r.exited() && !r.waiting_reason.empty())
+  if (r.exited() && waits)
     set_terminated(last_state, *r.current, runtime);
   else if (r.previous)
     set_terminated(last_state, *r.previous, runtime);
@@ -157,8 +161,10 @@ api::json::object pod_status(corev1::pod pod, const pod_record& present, api::ti
   for (auto& ip : record.host_ips)
     out.add_to_host_ips().set_ip(ip);
   // A pod that ended keeps the address that it had.
-  if (!record.ips.empty()) out.set_pod_ip(record.ips.front()).clear_pod_ips();
-  for (auto& ip : record.ips)
+  const bool has_node_ips = record.ips.empty() && pod.spec().host_network() && !was_refused(record);
+  const auto& ips = has_node_ips ? record.host_ips : record.ips;
+  if (!ips.empty()) out.set_pod_ip(ips.front()).clear_pod_ips();
+  for (auto& ip : ips)
     out.add_to_pod_ips().set_ip(ip);
   if (record.start_time != api::time_point{}) out.set_start_time(record.start_time);
   set_container_statuses(pod, record, out);

@@ -98,5 +98,10 @@ TEST(node_object, labels_that_differ_and_the_lease) {
   EXPECT_EQ(api::string_at((*api::array_at(lease, {"metadata", "ownerReferences"}))[0], {"uid"}), "u");
 }
 
+TEST(node_object, leaves_attachment_to_the_controller) {
+  const auto node = node_object(facts(), {}, {});
+  EXPECT_EQ(corev1::node(node).annotations().find("volumes.kubernetes.io/controller-managed-attach-detach"), "true");
+}
+
 } // namespace
 } // namespace troupe::policies::node

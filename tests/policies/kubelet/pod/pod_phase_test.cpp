@@ -116,5 +116,12 @@ TEST(pod_phase, an_evicted_pod_says_that_it_was_disrupted) {
   EXPECT_EQ(api::string_at(find(all, "DisruptionTarget"), {"message"}), "too much");
 }
 
+TEST(pod_phase, a_pod_stays_initialized_without_its_sandbox) {
+  auto pod = make_pod(R"({"initContainers":[{"name":"i"}],"containers":[{"name":"a"}]})", "{}",
+                      R"({"conditions":[{"type":"Initialized","status":"True"}]})");
+  const auto all = pod_conditions(*pod, {}, "Pending", noon);
+  EXPECT_EQ(api::string_at(find(all, "Initialized"), {"status"}), "True");
+}
+
 } // namespace
 } // namespace troupe::policies::node

@@ -121,5 +121,29 @@ TEST(pod_status, containers_behind_a_failed_init_container_still_wait_after_dele
   EXPECT_EQ(states(), "TTT");
 }
 
+TEST(pod_status, a_pod_in_the_host_network_has_its_address_before_its_sandbox) {
+  pod_record record;
+  record.host_ips = {"192.0.2.1"};
+  const auto status = pod_status(*make_pod(R"({"hostNetwork":true,"containers":[{"name":"a"}]})"), record, noon);
+  EXPECT_EQ(api::string_at(status, {"podIP"}), "192.0.2.1");
+  EXPECT_FALSE(pod_status(*make_pod(), record, noon).contains("podIP"));
+}
+
+TEST(pod_status, a_request_of_zero_is_allocated) {
+  const auto pod = make_pod(R"({"containers":[{"name":"a","resources":{"requests":{"cpu":"0"}}}]})");
+  const auto status = pod_status(*pod, {}, noon);
+  EXPECT_EQ(api::string_at(status, {"allocatedResources", "cpu"}), "0");
+}
+
+TEST(pod_status, a_start_error_is_final_without_restarts) {
+  container_record r;
+  r.current = ran(0, 128);
+  r.waiting_reason = "RunContainerError";
+  const auto final = status_of(r, R"({"restartPolicy":"Never","containers":[{"name":"app"}]})");
+  EXPECT_EQ(api::int_at(final, {"state", "terminated", "exitCode"}), 128);
+  const auto retried = status_of(r);
+  EXPECT_EQ(api::string_at(retried, {"state", "waiting", "reason"}), "RunContainerError");
+}
+
 } // namespace
 } // namespace troupe::policies::node
