@@ -44,7 +44,7 @@ struct mount_order {
   policies::volumes::driver_rules rules;
   text_map attached; ///< what its attachment says
   text_map secrets;
-  text_map about = {}; ///< what else the driver is told of the volume
+  text_map about = {};       ///< what else the driver is told of the volume
   std::stop_token stop = {}; ///< Interrupts the change of ownership.
 };
 /// Where the volume lies below the pod's directory.
