@@ -84,6 +84,8 @@ KNOWN = [
     Edited(f"({CONTAINER}|directory) file .*", r"(?<=^\['lrwxrwxrwx', )\d+, \d+(?=, 0, b'\.\.(data/|<time>))", "0, 0"),
     # Nodes declare no features.
     Accepted("node.status.declaredFeatures", ABSENT, ANY),
+    # Test setup: on a busy machine, containerd can lose the connection to the shim of a container that it is stopping.
+    Accepted("event Warning FailedKillPod pod", ABSENT, '.*: ttrpc: closed"'),
     # Test setup: Troupe's node also runs the control plane and DNS, and containerd has a pause image and a second handler.
     Accepted("node.metadata.labels.node-role.kubernetes.io/control-plane", "", ABSENT),
     Accepted("node.metadata.annotations.troupe.dev/(dns-port|not-serving)", ANY, ANY),
