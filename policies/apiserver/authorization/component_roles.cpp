@@ -53,7 +53,7 @@ json::array controller_manager() {
           rule({"create"}, {"coordination.k8s.io"}, {"leases"}),
           rule({"create"}, {"storage.k8s.io"}, {"volumeattachments"}),
           rule({"create"}, {"resource.k8s.io"}, {"resourceclaims"}),
-          rule({"create"}, {"networking.k8s.io"}, {"ipaddresses", "ingressclasses"}),
+          rule({"create"}, {"networking.k8s.io"}, {"ipaddresses", "ingressclasses", "networkpolicies"}),
           rule({"create"}, {"authentication.k8s.io"}, {"tokenreviews"}),
           rule({"create"}, {"authorization.k8s.io"}, {"subjectaccessreviews"}),
           rule({"sign"}, {"certificates.k8s.io"}, {"signers"},

@@ -115,7 +115,9 @@ controllers::plan plan_dns_access(const dns_access_view& view, const api::object
   if (protocols.empty()) {
     if (existing && !existing->deleting()) out.then(controllers::remove(network_policies_type, *existing));
   } else if (auto wanted = companion_of(*policy, protocols, view); !existing) {
-    out.then(controllers::create(network_policies_type, std::move(wanted)));
+    auto creation = controllers::create(network_policies_type, std::move(wanted));
+    creation.on_failure = {policy, true, "FailedCreate", "Cannot create the policy that allows cluster DNS: {error}"};
+    out.then(std::move(creation));
   } else if (auto body = controllers::editable(*existing); body["spec"] != wanted["spec"]) {
     body["spec"] = wanted["spec"];
     out.then(controllers::update(network_policies_type, std::move(body)));
