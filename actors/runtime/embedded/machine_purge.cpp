@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <future>
 #include <map>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::runtime {
 
@@ -77,9 +78,17 @@ std::vector<std::string> machine::purge_everything(bool images) {
     if (!conmon.wait(kill_timeout)) kill_and_wait(conmon);
   for (auto& error : in_parallel(found.containers, [this](const auto& c) { return remove_container(c); }))
     left.push_back(error);
-  for (auto& error : external_.detach_orphans(true)) left.push_back("a CNI attachment: " + error);
-  for (auto& error : in_parallel(found.sandboxes, [this](const auto& s) { return stop_sandbox(s); }))
-    left.push_back(error);
+  // A plugin such as Calico needs the API, which may have stopped with this node. The pod's interface is deleted with
+  // its namespace, and the next start repeats DEL unless the data is purged.
+  const auto warn = [](const std::string& error) { spdlog::warn("runtime: pod_ip_not_released error=\"{}\"", error); };
+  std::ranges::for_each(external_.detach_orphans(true), warn);
+  const auto stop = [&](const auto& s) {
+    const auto stopped = stop_sandbox(s);
+    if (stopped || !files::exists(where_.attachment(s.status.id))) return stopped;
+    warn(stopped.error());
+    return outcome();
+  };
+  for (auto& error : in_parallel(found.sandboxes, stop)) left.push_back(error);
   for (auto& s : found.sandboxes) note(remove_sandbox(s));
   note(published_.withdraw(images));
   for (auto& stay : network_.remove()) left.push_back(stay);
@@ -92,7 +101,6 @@ std::vector<std::string> machine::purge_everything(bool images) {
     note(directory.remove_self());
   }
   if (images) note(net::owned::directory(where_.images()).remove_self());
-  // A plugin whose DEL always fails is reported once, and must not prevent the next purge.
   if (images) note(net::owned::directory(where_.attachments()).remove_self());
   return left;
 }

@@ -92,12 +92,14 @@ void wait_for_plugins(const layout& where) {
     return any_name || program.ends_with("/bridge") || program.ends_with("/host-local") ||
            program.ends_with("/portmap");
   };
+  const auto deadline = std::chrono::steady_clock::now() + kill_timeout;
   for (int pid : owned::find_processes(is_plugin)) {
     auto is_ours = [&] {
       const auto variables = files::read("/proc/" + std::to_string(pid) + "/environ").value_or("");
       return std::ranges::any_of(marks, [&](const auto& mark) { return variables.find(mark) != std::string::npos; });
     };
-    if (auto plugin = owned::process::verified(pid, is_ours); plugin && !plugin->wait(kill_timeout))
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (auto plugin = owned::process::verified(pid, is_ours); plugin && !plugin->wait(std::max(left, left.zero())))
       kill_and_wait(*plugin);
   }
 }

@@ -108,6 +108,10 @@ tl::expected<published_network::extension, std::string> published_network::sync(
   }
   auto chain = cni::load_network_file(file);
   if (!chain) return tl::unexpected(fmt::format("{}: {}", file, chain.error()));
+  for (const auto& plugin : *chain)
+    if (const auto type = api::string_at(plugin, {"type"}); cni::find_plugin(config_.cni_bin_dir, type).empty())
+      return tl::unexpected(
+          fmt::format("{} needs the plugin \"{}\", which is not in {}", file, type, config_.cni_bin_dir));
   return extension{std::move(file), std::move(*chain)};
 }
 

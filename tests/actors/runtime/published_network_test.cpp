@@ -48,6 +48,10 @@ TEST_F(published_network_test, an_appended_plugin_survives_a_restart_and_a_new_c
 
   network.subnet = "10.2.0.0/24";
   published_network second(config);
+  write("bin/bridge", "");
+  write("bin/portmap", "");
+  EXPECT_EQ(chain_of(second), "error") << "the plugin is not installed";
+  write("bin/mesh", "");
   EXPECT_EQ(chain_of(second), "bridge portmap mesh ");
   EXPECT_NE(read(own).find(network.subnet), std::string::npos);
   ASSERT_TRUE(second.withdraw(true));
@@ -58,6 +62,7 @@ TEST_F(published_network_test, only_a_file_that_refers_to_the_network_is_used) {
   write("lib/bridge", "packaged");
   write("lib/portmap", "packaged");
   write("bin/portmap", "installed");
+  write("bin/wrapper", "");
   write("net.d/00-leftover.conf", R"({"cniVersion":"1.0.0","name":"n","type":"leftover"})");
   published_network published(config);
   EXPECT_EQ(chain_of(published), "");
