@@ -66,6 +66,7 @@ bool bind(int fd, const std::string& pins, const std::string& name) {
   if (!fs::exists(fs::path(pins).parent_path())) throw std::runtime_error("the pod has terminated");
   // The mount of an earlier attempt goes first: creating the pin would otherwise truncate the file in the volume.
   if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error());
+  fs::remove(pin); // The subPath may have changed between a file and a directory.
   struct stat st {};
   if (::fstat(fd, &st) != 0) return false;
   if (S_ISDIR(st.st_mode))

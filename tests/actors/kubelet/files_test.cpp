@@ -214,7 +214,7 @@ TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {
   if (resolved[0].host_path != pins + "/0") GTEST_SKIP() << "this machine does not let us mount";
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data");
   m.sub_path = "keep/file";
-  for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins + "2")[0].host_path), "data");
+  for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins)[0].host_path), "data");
   EXPECT_TRUE(removes(root, "", root / "pod", ""));
   EXPECT_FALSE(fs::exists(root / "pod"));
   EXPECT_EQ(read(root / "outside/keep/file"), "data") << "nothing is deleted through a mount";
