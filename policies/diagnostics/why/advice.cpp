@@ -77,6 +77,7 @@ constexpr advice_rule advice_rules[] = {
      "Create the Secret with 'kubectl create secret docker-registry', or correct imagePullSecrets."},
     {"CreateContainerConfigError", "runAsNonRoot", depth::cause, non_root_fix},
     {"CreateContainerConfigError", "non-root policy", depth::cause, non_root_fix},
+    {"CreateContainerConfigError", "device plugin", depth::cause, "Check that the device plugin runs on the node."},
     {"CreateContainerConfigError", "", depth::cause,
      "Create the ConfigMap, Secret or key, correct the reference, or mark it optional."},
     {"FailedMount", "", depth::cause, "Create what the volume refers to, or correct the volume in the pod template."},
