@@ -199,6 +199,25 @@ def test_failures_leak_no_addresses(c):
         only_lease_is_the_pods()
         run(fleet, host, "down", "--purge")
         expect_equal(leases(host), set())
+        expect_equal(pathlib.Path(host.data, "external-network").exists(), False)
+
+
+def test_down_succeeds_although_the_plugin_needs_the_api(c):
+    with Hosts(1) as hosts:
+        (host,) = hosts
+        fleet = Fleet(c, hosts, "embedded")
+        plugin = pathlib.Path(host.folder, "online")
+        plugin.write_text(f'#!/bin/sh\n[ $CNI_COMMAND = ADD ] && exec {PLUGINS}/tuning\necho "no API" >&2; exit 1\n')
+        plugin.chmod(0o755)
+        conf_dir(host).mkdir()
+        (conf_dir(host) / "a.conflist").write_text(bridge_network(host, "10.244.0.0/24", {"type": "online"}))
+        start(fleet, host, "up", *DISABLE, plugins=f"{host.folder}:{PLUGINS}")
+        k = fleet.kubectl(host)
+        k.apply(server("web", host))
+        k.ready("web")
+        down = host.start(c.troupe, "down", "--force", "--data-dir", host.data)
+        expect(down.wait(180) == 0 and "no API" in down.text(), down.text())
+        expect_equal(len(list(pathlib.Path(host.data, "cni").iterdir())), 1)
 
 
 def switch_both_ways(fleet, host):
