@@ -106,6 +106,15 @@ access::Mode mode_of(const api::object& volume, bool counts_writers) {
   return first == "ReadWriteOncePod" ? access::SINGLE_NODE_SINGLE_WRITER : access::SINGLE_NODE_MULTI_WRITER;
 }
 
+/// The scheduler enforces ReadWriteOncePod too, but not for a pod that names its node or follows a force-deleted pod.
+bool is_reserved_by_another_pod(const mount_order& o, const fs::path& holders) {
+  if (corev1::persistent_volume(*o.use->what.volume).spec().access_modes()[0] != "ReadWriteOncePod") return false;
+  if (fs::exists(holders / o.use->pod->uid())) return false;
+  return std::ranges::any_of(fs::directory_iterator(holders), [&](const auto& holder) {
+    return fs::exists(fs::path(o.home) / "pods" / holder.path().filename());
+  });
+}
+
 bool group_by_driver(const mount_order& o) { return o.by->mounts_group && o.use->group >= 0; }
 
 void describe(v1::VolumeCapability& to, const mount_order& o) {
@@ -227,6 +236,8 @@ outcome<void> stage(const mount_order& o, bool already_staged) {
     auto place = place_of(o.home, name, handle);
     create_record(place, stage_of(place), {{"driverName", name}, {"volumeHandle", handle}});
     fs::create_directories(holders_of(place));
+    if (is_reserved_by_another_pod(o, holders_of(place)))
+      return tl::make_unexpected("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
     kubelet::write_file(fmt::format("{}/{}", holders_of(place), o.use->pod->uid()), "", 0600);
     if (!o.by->stages || already_staged) return {};
     fs::create_directories(stage_of(place));

@@ -51,6 +51,19 @@ TEST_F(drivers_test, a_volume_leaves_the_node_with_its_last_pod) {
   EXPECT_TRUE(std::filesystem::is_empty(home + "/plugins/kubernetes.io/csi/test.csi"));
 }
 
+TEST_F(drivers_test, a_read_write_once_pod_volume_serves_one_pod_at_a_time) {
+  describe_driver(R"({"attachRequired":false})");
+  const auto* spec = R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},"accessModes":["ReadWriteOncePod"]})";
+  ASSERT_EQ(prepare(use_of(home, "p1", spec)), "");
+  for (const auto* pod : {"p2", "p3"})
+    EXPECT_TRUE(prepare(use_of(home, pod, spec)).ends_with("already in use by another pod"));
+  EXPECT_EQ(release("p3"), "");
+  EXPECT_EQ(prepare(use_of(home, "p1", spec)), "");
+  EXPECT_EQ(release("p1"), "");
+  EXPECT_EQ(prepare(use_of(home, "p2", spec)), "");
+  EXPECT_EQ(driver->calls(), (calls{"stage vol-1 fs= mode=1", "unstage vol-1", "stage vol-1 fs= mode=1"}));
+}
+
 TEST_F(drivers_test, a_raw_volume_is_published_as_a_file) {
   describe_driver(R"({"attachRequired":false,"fsGroupPolicy":"File"})");
   auto wanted = use_of(home, "p", R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},"volumeMode":"Block"})");
