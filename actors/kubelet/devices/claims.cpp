@@ -45,7 +45,10 @@ std::string prepare_at(const net::devices::dra_client& driver, const net::device
     for (auto& each : entry.result().devices())
       out.push_back({{each.request_names().begin(), each.request_names().end()},
                      {each.cdi_device_ids().begin(), each.cdi_device_ids().end()},
-                     driver_name, each.pool_name(), each.device_name(), each.share_id()});
+                     driver_name,
+                     each.pool_name(),
+                     each.device_name(),
+                     each.share_id()});
     return {};
   }
   return "NodePrepareResources skipped 1 ResourceClaims";

@@ -115,8 +115,8 @@ void manager_state::prepare() {
 }
 
 void manager_state::discover(const std::string& socket) {
-  if (pool->jobs_in(socket) > 1) return;
-  pool->submit(socket, [=, this] {
+  if (pool.value().jobs_in(socket) > 1) return;
+  pool.value().submit(socket, [=, this] {
     return [=, this]() -> std::function<void()> {
       return [=, this, found = register_from_registry(socket)] {
         if (!undiscovered.contains(socket)) return;
@@ -212,7 +212,7 @@ caf::result<void> manager_state::allocate_one(const shared<device_request>& requ
     return nullptr;
   };
   const auto deadline = self->clock().now() + allocation_timeout;
-  pool->submit(request->resource, [=, this]() -> std::function<std::function<void()>()> {
+  pool.value().submit(request->resource, [=, this]() -> std::function<std::function<void()>()> {
     if (!living_pods.contains(request->who.pod)) return fail("the pod has terminated");
     if (self->clock().now() >= deadline) return fail("the plugin of " + request->resource + " is not responding");
     const auto choice = ledger.choose(request->who, request->resource, request->count);
@@ -273,10 +273,10 @@ caf::result<shared<kubelet::device_grant>> manager_state::start(const std::strin
     if (is_ready && found->second.options.pre_start_required())
       to_prepare.emplace_back(found->second.client, allocated->devices);
   }
-  const auto grant = share(std::move(all));
+  auto grant = share(std::move(all));
   if (to_prepare.empty()) return grant;
   const auto response = self->make_promise<shared<kubelet::device_grant>>();
-  pool->submit(pod + " " + container, [=] {
+  pool.value().submit(pod + " " + container, [=] {
     return [=]() -> std::function<void()> {
       for (const auto& [client, ids] : to_prepare)
         if (const auto done = pre_start(*client, ids); !done)
@@ -313,7 +313,7 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
       [self](read_atom) { return share(rules::ledger(self->state.ledger)); },
       [self](make_atom, const shared<device_request>& request) { return self->state.allocate_one(request); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
-        self->state.pool->done(worker, lane, next);
+        self->state.pool.value().done(worker, lane, next);
       },
       [self](offer_atom, const std::string& socket, bool exists) {
         device_plugin_not_ready.set(*self, socket, "");

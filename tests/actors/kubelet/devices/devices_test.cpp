@@ -230,7 +230,8 @@ TEST_F(device_plugins, a_plugin_from_the_registry_is_reported_with_its_topology)
   const auto user = api::object::make(api::json::parse(R"({"metadata": {"name": "web", "uid": "p1"}, "spec": {
     "resourceClaims": [{"name": "gpu", "resourceClaimName": "shared"}],
     "initContainers": [{"name": "init"}, {"name": "sidecar", "restartPolicy": "Always"}],
-    "containers": [{"name": "app", "resources": {"claims": [{"name": "gpu"}]}}]}})").as_object());
+    "containers": [{"name": "app", "resources": {"claims": [{"name": "gpu"}]}}]}})")
+                                          .as_object());
   policies::dra::held_claim claim{"default", "shared", "c1", {"driver"}, {"p1"}, true};
   claim.devices.push_back({{}, {"example.com/gpu=0"}, "driver", "pool", "gpu-0"});
   const auto report = report_pod(*user, ledger, {{"c1", policies::dra::held_claim::read(claim.document())}});
