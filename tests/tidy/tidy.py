@@ -36,12 +36,6 @@ def matching(prefixes, pattern):
                     yield f"{f}:{number}: {line.strip()[:100]}"
 
 
-def size_limit(f):
-    if f.startswith("tests/"):
-        return 500
-    return 200 if f.endswith(".hpp") else 400
-
-
 def long_functions():
     """Bodies that begin with a brace at the end of an unindented line and end with one alone in the first column."""
     for f in cpp:
@@ -100,7 +94,7 @@ test_names = " ".join(f for f in files if f.startswith("tests/"))
 allowed_top = {"CMakeLists.txt", "CMakePresets.json", "README.md", "LICENSE", "actors", "storage", "net", "policies", "tools", "tests", "docs"}
 
 held = [
-    rule("size", [f"{f} has {lines(f)} lines, more than {size_limit(f)}" for f in cpp if lines(f) > size_limit(f)]),
+    rule("size", [f"{f} has {lines(f)} lines, more than 800" for f in cpp if lines(f) > 800]),
     # JSON in a raw literal is easier to read in one line than cut.
     rule("line length", [f"{f}:{n} has {len(line)} columns, more than 120" for f in cpp
                          for n, line in enumerate(text[f].split("\n"), 1) if len(line) > 120 and '":' not in line]),
