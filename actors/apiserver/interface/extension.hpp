@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "policies/api/status.hpp"
 #include <caf/typed_actor.hpp>
 #include <string_view>
@@ -19,3 +20,8 @@ using extension_actor = caf::typed_actor<
 [[nodiscard]] api::status wrong_method();
 
 } // namespace troupe::actors::apiserver
+
+namespace troupe::actors::roles {
+inline const typed_role<apiserver::extension_actor> registrar_routes{"registrar"}, inspector_routes{"inspector"},
+    backup_routes{"backup"};
+} // namespace troupe::actors::roles

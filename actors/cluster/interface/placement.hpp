@@ -1,5 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
+#include "actors/framework/directory/role.hpp"
 #include <caf/typed_actor.hpp>
 #include <cstdint>
 #include <string>
@@ -14,4 +16,16 @@ using placement_actor = caf::typed_actor<
 
 [[nodiscard]] inline std::string placement_role(std::uint64_t node) { return "placement/" + std::to_string(node); }
 
+class placement_client : public basic_client<placement_actor> {
+public:
+  using basic_client::basic_client;
+  auto status() const { return request(status_atom::value); }
+};
+
 } // namespace troupe::actors::cluster
+
+namespace troupe::actors::roles {
+inline auto placement_of(std::uint64_t node) {
+  return typed_role<cluster::placement_actor>("placement/" + std::to_string(node));
+}
+} // namespace troupe::actors::roles

@@ -3,6 +3,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "net/link/endpoint.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
@@ -59,3 +60,8 @@ using links_actor = caf::typed_actor<
 // These never leave the process.
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::link::channel_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::link::credential)
+
+namespace troupe::actors::roles {
+/// Publishes `(nodes_atom, shared<node_list>)` with the nodes that this host has saved.
+inline const typed_role<publisher_actor> saved_roster{"roster"};
+} // namespace troupe::actors::roles

@@ -1,4 +1,5 @@
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -20,6 +21,8 @@ api::object_key key_of(const api::json::object& object) {
   return {std::string(api::string_at(object, {"metadata", "namespace"})),
           std::string(api::string_at(object, {"metadata", "name"}))};
 }
+
+api::object_key key_of(std::string_view ns, std::string_view name) { return {std::string(ns), std::string(name)}; }
 
 call_ptr patch(std::string_view content_type, const user& who, const resource_path& at, const api::object_key& key,
                const api::json::object& document, std::string_view subresource) {
@@ -86,6 +89,40 @@ call_ptr remove(const user& who, const resource_path& at, const api::object_key&
     c.body = api::json::serialize(options);
   }
   return share(std::move(c));
+}
+
+std::string failure_text(const response_or_error<shared<reply>>& response) {
+  if (!response) return text_of(response.error());
+  const reply& result = **response;
+  if (result.ok()) return {};
+  return result.message().empty() ? "status " + std::to_string(result.code) : std::string(result.message());
+}
+
+pending_reply client::execute(call_ptr prepared) const { return request(call_atom::value, std::move(prepared)); }
+
+pending_reply resource_client::get(std::string_view ns, std::string_view name) const {
+  return request(call_atom::value, apiserver::get(identity_, type_, key_of(ns, name)));
+}
+
+pending_reply resource_client::list(std::string_view ns) const {
+  return request(call_atom::value, apiserver::list(identity_, type_, ns));
+}
+
+pending_reply resource_client::create(api::json::object object) const {
+  return request(call_atom::value, apiserver::create(identity_, type_, std::move(object)));
+}
+
+pending_reply resource_client::update(api::json::object object, std::string_view subresource) const {
+  return request(call_atom::value, apiserver::update(identity_, type_, std::move(object), subresource));
+}
+
+pending_reply resource_client::merge_patch(std::string_view ns, std::string_view name, const api::json::object& patch,
+                                           std::string_view subresource) const {
+  return request(call_atom::value, apiserver::merge_patch(identity_, type_, key_of(ns, name), patch, subresource));
+}
+
+pending_reply resource_client::remove(std::string_view ns, std::string_view name) const {
+  return request(call_atom::value, apiserver::remove(identity_, type_, key_of(ns, name)));
 }
 
 } // namespace troupe::actors::apiserver

@@ -1,10 +1,10 @@
 #pragma once
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/client.hpp"
 #include <string>
 #include <string_view>
 
-/// Calls that components inside the process make of the API, under an identity of their own. Send them with
-/// `self->request(apiserver, timeout, call_atom::value, create(...)).then([](shared<reply>&) …, [](caf::error&) …)`.
+/// API requests of components. The free functions build a request, and `client` sends one.
 namespace troupe::actors::apiserver {
 
 /// Where a call goes: group, version and plural of a resource, as `{"apps", "v1", "deployments"}`.
@@ -40,5 +40,51 @@ using call_ptr = shared<call>;
 /// `options` is a meta/v1 DeleteOptions document: gracePeriodSeconds, preconditions, propagationPolicy.
 [[nodiscard]] call_ptr remove(const user& who, const resource_path& at, const api::object_key& key,
                               api::json::object options = {});
+
+/// An HTTP error is a `reply` too. The request itself fails only if no API server responds.
+using pending_reply = response_of<shared<reply>>;
+
+/// Returns why a request did not succeed, or an empty string if it did.
+[[nodiscard]] std::string failure_text(const response_or_error<shared<reply>>& response);
+
+/// Sends requests for one resource type. The free functions of the same names document the arguments.
+class resource_client : public basic_client<apiserver_actor> {
+public:
+  resource_client(basic_client connection, user identity, resource_path type)
+      : basic_client(std::move(connection)), identity_(std::move(identity)), type_(std::move(type)) {}
+
+  pending_reply get(std::string_view ns, std::string_view name) const;
+  pending_reply list(std::string_view ns = "") const;
+  pending_reply create(api::json::object object) const;
+  pending_reply update(api::json::object object, std::string_view subresource = "") const;
+  pending_reply merge_patch(std::string_view ns, std::string_view name, const api::json::object& patch,
+                            std::string_view subresource = "") const;
+  pending_reply remove(std::string_view ns, std::string_view name) const;
+
+private:
+  user identity_;
+  resource_path type_;
+};
+
+/// Sends API requests as one user: `co_await api.nodes().list()`.
+class client : public basic_client<apiserver_actor> {
+public:
+  /// Without an identity, only `execute` is useful.
+  client(actor_core& self, apiserver_actor server, caf::timespan timeout)
+      : basic_client(self, std::move(server), timeout) {}
+  client(actor_core& self, apiserver_actor server, caf::timespan timeout, user identity)
+      : basic_client(self, std::move(server), timeout), identity_(std::move(identity)) {}
+
+  /// Sends a prepared request, which names its own user.
+  pending_reply execute(call_ptr prepared) const;
+
+  [[nodiscard]] resource_client resource(const resource_path& type) const { return {*this, identity_, type}; }
+  [[nodiscard]] resource_client nodes() const { return resource({"", "v1", "nodes"}); }
+  [[nodiscard]] resource_client secrets() const { return resource({"", "v1", "secrets"}); }
+  [[nodiscard]] resource_client leases() const { return resource({"coordination.k8s.io", "v1", "leases"}); }
+
+private:
+  user identity_;
+};
 
 } // namespace troupe::actors::apiserver

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "policies/api/status.hpp"
 #include <caf/typed_actor.hpp>
 #include <map>
@@ -68,3 +69,7 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
 }
 
 } // namespace troupe::actors::apiserver
+
+namespace troupe::actors::roles {
+inline const typed_role<apiserver::apiserver_actor> api_server{"apiserver"};
+} // namespace troupe::actors::roles

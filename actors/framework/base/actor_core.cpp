@@ -38,6 +38,8 @@ actor_core::actor_core(caf::scheduled_actor& self, const insight& inside) : self
 
 actor_core::~actor_core() = default;
 
+caf::actor actor_core::subscriber() const { return caf::actor_cast<caf::actor>(self_.ctrl()); }
+
 caf::error actor_core::crash(std::exception_ptr& thrown) {
   crashed_ = true;
   return on_exception(&self_, thrown);
@@ -105,6 +107,14 @@ caf::message_id actor_core::request(caf::abstract_actor* to, caf::timespan timeo
   }
   deadlines_.add(self_, id.response_id(), self_.clock().now() + timeout, remote ? to : nullptr);
   return id.response_id();
+}
+
+caf::message_id actor_core::timer(caf::timespan delay) {
+  const auto id = self_.new_request_id(caf::message_priority::normal).response_id();
+  auto& clock = self_.clock();
+  clock.schedule_message(clock.now() + delay, self_.ctrl(),
+                         caf::make_mailbox_element(self_.ctrl(), id, {}, caf::message()));
+  return id;
 }
 
 void actor_core::delegate(caf::abstract_actor* to, caf::message message) {

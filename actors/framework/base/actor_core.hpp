@@ -22,6 +22,8 @@ public:
   ~actor_core();
 
   [[nodiscard]] caf::scheduled_actor& self() const { return self_; }
+  /// This actor as the untyped handle that subscription messages carry.
+  [[nodiscard]] caf::actor subscriber() const;
   [[nodiscard]] probe& stats() { return probe_; }
   /// Whether an exception has stopped the actor.
   [[nodiscard]] bool crashed() const { return crashed_; }
@@ -34,6 +36,8 @@ public:
   /// Returns the ID of the response.
   caf::message_id request(caf::abstract_actor* to, caf::timespan timeout, caf::message_priority priority,
                           caf::message message);
+  /// Returns the ID of an empty response that arrives after `delay`.
+  caf::message_id timer(caf::timespan delay);
   /// Passes the current request on. `to` responds to the original caller.
   void delegate(caf::abstract_actor* to, caf::message message);
 

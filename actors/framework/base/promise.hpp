@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/envelope.hpp"
+#include "actors/framework/base/task.hpp"
 #include <caf/delegated.hpp>
 #include <caf/error.hpp>
 #include <caf/result.hpp>
@@ -56,5 +57,20 @@ public:
     untyped_promise::deliver(std::forward<Us>(values)...);
   }
 };
+
+/// Delivers the result of `work`, or the cause of the `request_error` that it throws.
+template <class T> task<> deliver_result(task<T> work, response_promise<T> promise) {
+  try {
+    if constexpr (std::is_void_v<T>) {
+      co_await work;
+      promise.deliver();
+    } else {
+      auto result = co_await work;
+      promise.deliver(std::move(result));
+    }
+  } catch (const request_error& error) {
+    promise.deliver(error.cause());
+  }
+}
 
 } // namespace troupe::actors

@@ -61,9 +61,13 @@ void response_awaiter_base::suspend(task_frame& waiting) {
   (new resumer(*this))->install(*self_, id_);
 }
 
-const caf::type_erased_tuple& response_awaiter_base::result() const {
+const caf::error* response_awaiter_base::failure() const {
   if (waiting_->cancelled()) throw task_cancelled();
-  if (error_) throw request_error(*error_);
+  return error_;
+}
+
+const caf::type_erased_tuple& response_awaiter_base::result() const {
+  if (const auto* error = failure()) throw request_error(*error);
   return *response_;
 }
 

@@ -7,10 +7,15 @@
 #include <caf/detail/typed_actor_util.hpp>
 #include <caf/fwd.hpp>
 #include <caf/message_id.hpp>
+#include <tl/expected.hpp>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
 namespace troupe::actors {
+
+/// A response, or the reason why there is none.
+template <class T> using response_or_error = tl::expected<T, caf::error>;
 
 namespace internal {
 
@@ -77,6 +82,8 @@ public:
 protected:
   /// Returns the response, or throws `task_cancelled` or `request_error`.
   [[nodiscard]] const caf::type_erased_tuple& result() const;
+  /// Returns the error or null, or throws `task_cancelled`.
+  [[nodiscard]] const caf::error* failure() const;
 
 private:
   class resumer;
@@ -91,21 +98,45 @@ private:
   const caf::error* error_ = nullptr;
 };
 
-template <class T> class response_awaiter : public response_awaiter_base {
+template <class Output> class response_awaiter;
+
+/// Yields nothing, the only value of the response, or a tuple of its values.
+template <class... Ts> class response_awaiter<caf::detail::type_list<Ts...>> : public response_awaiter_base {
 public:
   response_awaiter(caf::scheduled_actor& self, caf::message_id id) : response_awaiter_base(self, id, matches) {}
 
-  T await_resume() const {
-    [[maybe_unused]] const auto& response = result();
-    if constexpr (!std::is_void_v<T>) return response.template get_as<T>(0);
-  }
+  auto await_resume() const { return values(result(), std::index_sequence_for<Ts...>()); }
 
 private:
+  static constexpr bool is_empty = (std::is_void_v<Ts> && ...);
+
+  template <std::size_t... Is>
+  static auto values([[maybe_unused]] const caf::type_erased_tuple& response, std::index_sequence<Is...>) {
+    if constexpr (sizeof...(Ts) > 1)
+      return std::tuple<Ts...>(response.get_as<Ts>(Is)...);
+    else if constexpr (!is_empty)
+      return (response.get_as<Ts>(Is), ...);
+  }
   static bool matches(const caf::type_erased_tuple& response) {
-    if constexpr (std::is_void_v<T>)
+    if constexpr (is_empty)
       return response.empty();
     else
-      return response.match_elements<T>();
+      return response.match_elements<Ts...>();
+  }
+};
+
+template <class Output> class [[nodiscard]] error_awaiter : public response_awaiter<Output> {
+public:
+  using base = response_awaiter<Output>;
+  using value = decltype(std::declval<base>().await_resume());
+  error_awaiter(caf::scheduled_actor& self, caf::message_id id) : base(self, id) {}
+
+  response_or_error<value> await_resume() const {
+    if (const auto* error = this->failure()) return tl::make_unexpected(*error);
+    if constexpr (std::is_void_v<value>)
+      return {};
+    else
+      return base::await_resume();
   }
 };
 
@@ -132,10 +163,9 @@ public:
   /// Declares the type of an untyped receiver's response. Any other type fails the request.
   template <class T> pending_response<caf::detail::type_list<T>> as() const { return {*self_, id_}; }
 
-  auto operator co_await() const {
-    static_assert(caf::detail::tl_size<Output>::value == 1, "only a single value or void can be awaited");
-    return internal::response_awaiter<caf::detail::tl_head_t<Output>>(*self_, id_);
-  }
+  auto operator co_await() const { return internal::response_awaiter<Output>(*self_, id_); }
+  /// Awaiting this yields a `response_or_error` instead of throwing `request_error`.
+  auto or_error() const { return internal::error_awaiter<Output>(*self_, id_); }
 
 private:
   template <class OnResponse, class OnError> static auto* make_handler(OnResponse& success, OnError& failure) {
@@ -151,8 +181,13 @@ private:
   caf::message_id id_;
 };
 
-/// What a function returns that sends a request whose response is a `T`.
-template <class T> using response_of = pending_response<caf::detail::type_list<T>>;
+/// The return type of a function that sends a request whose response has the types `Ts`.
+template <class... Ts> using response_of = pending_response<caf::detail::type_list<Ts...>>;
+
+/// Awaiting this suspends a task for a duration on the actor's clock.
+inline response_of<void> wait_for(actor_core& self, caf::timespan duration) {
+  return {self.self(), self.timer(duration)};
+}
 
 /// Sends a request from the actor that owns `from`. Client classes use this, and actors use `self->request`.
 template <caf::message_priority Priority = caf::message_priority::normal, class Handle, class... Ts>

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/insight.hpp"
 #include "actors/framework/base/observe.hpp"
 #include "actors/framework/base/promise.hpp"
@@ -58,6 +59,12 @@ public:
   /// Defers the response to the current request.
   template <class... Ts> response_promise<Ts...> make_promise() { return response_promise<Ts...>(core_); }
   untyped_promise make_untyped_promise() { return untyped_promise(core_); }
+  /// Responds to the current request with the result of a task. The handler returns what this returns.
+  template <class T> caf::result<T> respond_with(task<T> work) {
+    const auto promise = make_promise<T>();
+    start_task(deliver_result(std::move(work), promise));
+    return promise;
+  }
 
   void launch(caf::execution_unit* unit, bool lazy, bool hide) override {
     probe_table::instance().add(&core_.stats());

@@ -6,6 +6,7 @@
 #include <optional>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 // Coroutines for chains of requests. A task runs only inside its actor's handlers, so it needs no locks, and the
 // simulation stays deterministic. docs/internals/actors.md has the rules for writing one.
@@ -120,5 +121,9 @@ private:
 /// Runs a task until it first waits. From then on the current actor owns it. An exception that leaves the task stops
 /// the actor, as one from a handler does.
 void start_task(task<> root);
+
+/// Runs tasks concurrently, and ends when all have ended. Then rethrows the first exception, if there was one. The
+/// tasks may refer to variables of the caller, and share its `cancel_if` condition.
+task<> when_all(std::vector<task<>> tasks);
 
 } // namespace troupe::actors

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/actor_core.hpp"
-#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/framework/informer/dated.hpp"
 #include <caf/actor_cast.hpp>
 #include <functional>
 #include <string>
@@ -17,33 +18,72 @@ namespace troupe::actors {
 class dependencies {
 public:
   using callback = std::function<void()>;
+  template <class Provider> using provider_callback = std::type_identity_t<std::function<void(const Provider&)>>;
 
   template <class Self>
   dependencies(Self* self, directory::directory_actor directory)
       : self_(self->core()), directory_(std::move(directory)) {}
 
   /// Keeps `handle`, which must be part of the actor's state, set to the provider or to null. Then calls `changed`.
-  template <class Handle> void bind(std::string_view role, Handle& handle, callback changed = {}) const {
-    watch(role, [&handle, changed = std::move(changed)](const caf::strong_actor_ptr& provider) {
-      handle = caf::actor_cast<Handle>(provider);
+  template <class Provider, class Handle>
+    requires implements<Provider, Handle>
+  void bind(const typed_role<Provider>& role, Handle& handle, callback changed = {}) const {
+    watch(role, [&handle, changed = std::move(changed)](const Provider& provider) {
+      handle = provider;
       if (changed) changed();
     });
   }
 
+  /// Calls `changed` with each new provider, and with null when there is none.
+  template <class Provider> void watch(const typed_role<Provider>& role, provider_callback<Provider> changed) const {
+    watch_name(role.name(), untyped<Provider>(std::move(changed)));
+  }
+
+  /// As `watch`, but first sends `(watch_atom, self)` to each new provider.
+  template <class Provider>
+    requires implements<Provider, publisher_actor>
+  void subscribe(const typed_role<Provider>& role, provider_callback<Provider> changed = {}) const {
+    subscribe_name(role.name(), untyped<Provider>(std::move(changed)));
+  }
+
   /// Subscribes to the informer of `type`, such as "pods". With a `node`, only the pods of that node are delivered.
   /// While there is no informer, the actor keeps the objects that it has.
-  void follow(std::string_view type, std::string node = {}, actor_core::provider_callback changed = {}) const;
-
-  /// Sends `(watch_atom, self)` to each new provider.
-  void subscribe(std::string_view role, actor_core::provider_callback changed = {}) const;
-
-  /// Calls `changed` with each new provider, and with null when there is none.
-  void watch(std::string_view role, actor_core::provider_callback changed) const;
+  void follow(std::string_view type, std::string node = {},
+              provider_callback<informer::dated_informer_actor> changed = {}) const;
 
   /// Removes a declaration.
-  void forget(std::string_view role) const;
+  template <class Provider> void forget(const typed_role<Provider>& role) const { forget_name(role.name()); }
+
+  // BEGIN untyped roles, which remain until every component is converted.
+  template <class Handle> void bind(std::string_view role, Handle& handle, callback changed = {}) const {
+    bind(typed_role<Handle>(std::string(role)), handle, std::move(changed));
+  }
+  void follow(std::string_view type, std::string node, std::invocable<caf::strong_actor_ptr> auto changed) const {
+    follow(type, std::move(node), [changed](const informer::dated_informer_actor& provider) {
+      changed(caf::actor_cast<caf::strong_actor_ptr>(provider));
+    });
+  }
+  void subscribe(std::string_view role, actor_core::provider_callback changed = {}) const {
+    subscribe_name(std::string(role), [changed](const auto& provider) {
+      if (changed) changed(provider);
+    });
+  }
+  void watch(std::string_view role, actor_core::provider_callback changed) const {
+    watch_name(std::string(role), std::move(changed));
+  }
+  void forget(std::string_view role) const { forget_name(std::string(role)); }
+  // END untyped roles
 
 private:
+  template <class Provider> static actor_core::provider_callback untyped(provider_callback<Provider> changed) {
+    return [changed = std::move(changed)](const caf::strong_actor_ptr& provider) {
+      if (changed) changed(caf::actor_cast<Provider>(provider));
+    };
+  }
+  void watch_name(const std::string& role, actor_core::provider_callback changed) const;
+  void subscribe_name(const std::string& role, actor_core::provider_callback changed) const;
+  void forget_name(const std::string& role) const;
+
   actor_core& self_;
   directory::directory_actor directory_;
 };

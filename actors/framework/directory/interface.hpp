@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/directory/role.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
 #include <cstdint>

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "policies/framework/node_record.hpp"
 #include <caf/atom.hpp>
 #include <vector>
@@ -21,3 +22,10 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
 }
 
 } // namespace troupe::policies::cluster
+
+namespace troupe::actors::roles {
+/// Publishes `(nodes_atom, shared<node_list>)`.
+inline const typed_role<publisher_actor> membership{"membership"};
+/// Has a provider while this host has a link to that node. The provider accepts no messages.
+inline typed_role<caf::actor> presence(std::uint64_t node) { return typed_role<caf::actor>("node/" + std::to_string(node)); }
+} // namespace troupe::actors::roles

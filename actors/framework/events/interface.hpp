@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "policies/framework/events/event.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
@@ -31,3 +32,7 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
 }
 
 } // namespace troupe::actors::events
+
+namespace troupe::actors::roles {
+inline const typed_role<events::recorder_actor> event_recorder{"events"};
+} // namespace troupe::actors::roles

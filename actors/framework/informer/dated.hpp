@@ -1,4 +1,6 @@
 #pragma once
+#include "actors/framework/base/client.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "actors/framework/informer/interface.hpp"
 
 namespace troupe::actors::informer {
@@ -14,4 +16,17 @@ using dated_informer_actor = informer_actor::extend<
     /// Its own timer: asks for a bookmark.
     caf::reacts_to<tick_atom>>;
 
+class client : public basic_client<dated_informer_actor> {
+public:
+  using basic_client::basic_client;
+  auto wait_for_revision(std::int64_t revision) const { return request(read_atom::value, revision); }
+};
+
 } // namespace troupe::actors::informer
+
+namespace troupe::actors::roles {
+/// `type` is a resource with its group, such as "pods" or "deployments.apps".
+inline auto informer_of(std::string_view type) {
+  return typed_role<informer::dated_informer_actor>("informer/" + std::string(type));
+}
+} // namespace troupe::actors::roles

@@ -1,5 +1,7 @@
 #pragma once
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "actors/framework/streams/interface.hpp"
 #include <caf/typed_actor.hpp>
 #include <cstdint>
@@ -24,4 +26,23 @@ using kubelet_actor = caf::typed_actor<
   /// What the node and its pods use, as objects of metrics.k8s.io (policies/kubelet/stats/api_objects.hpp).
   caf::replies_to<stats_atom>::with<std::string>>;
 
+class kubelet_client : public basic_client<kubelet_actor> {
+public:
+  using basic_client::basic_client;
+  /// The caller becomes the client's end of the session.
+  auto open_session(shared<streams::request> session) const {
+    return request(open_atom::value, std::move(session), caller());
+  }
+  auto create_volume(const std::string& name, std::int64_t size) const { return request(make_atom::value, name, size); }
+  auto remove_volume(const std::string& name) const { return request(remove_atom::value, name); }
+  auto read_page(const std::string& target) const { return request(read_atom::value, target); }
+  auto usage() const { return request(stats_atom::value); }
+};
+
 } // namespace troupe::actors::kubelet
+
+namespace troupe::actors::roles {
+inline auto kubelet_of(std::string_view node) {
+  return typed_role<kubelet::kubelet_actor>("kubelet/" + std::string(node));
+}
+} // namespace troupe::actors::roles

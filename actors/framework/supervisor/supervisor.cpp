@@ -84,7 +84,7 @@ void supervisor_state::start(std::size_t index) {
   c.now = phase::running;
   c.history = supervision::started(c.history, self->clock().now());
   try {
-    c.handle = c.spec.make(self);
+    c.handle = c.spec.make(self).handle();
   } catch (const std::exception& e) {
     return failed(index, supervision::exit_kind::failure, e.what());
   }

@@ -18,7 +18,7 @@ struct child_spec {
   std::string name;
   /// Spawns the child below the supervisor; called at start and for each restart. What the child offers to the
   /// directory it offers itself. A null handle: what it needs is not there yet, which counts as a failure.
-  std::function<caf::actor(caf::event_based_actor* parent)> make;
+  std::function<any_actor(caf::event_based_actor* parent)> make;
   policies::supervision::restart_config restart{.rule = policies::supervision::restart_rule::always};
   /// When the list of children is replaced, a child keeps running if its name and this value stay the same.
   std::string variant{};
@@ -28,7 +28,7 @@ struct child_spec {
 template <class Function, class... Arguments>
 child_spec child_of(std::string name, Function function, Arguments... arguments) {
   return {.name = std::move(name), .make = [function, arguments...](caf::event_based_actor* parent) {
-            return caf::actor_cast<caf::actor>(parent->spawn(function, arguments...));
+            return parent->spawn(function, arguments...);
           }};
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "policies/api/schema/registry.hpp"
 #include <caf/error.hpp>
 #include <caf/fwd.hpp>
@@ -20,3 +21,8 @@ caf::error inspect(caf::serializer& sink, type_set& set);
 caf::error inspect(caf::deserializer& source, type_set& set);
 
 } // namespace troupe::actors::types
+
+namespace troupe::actors::roles {
+/// Publishes `(changed_atom, types::type_set)`.
+inline const typed_role<publisher_actor> resource_types{"types"};
+} // namespace troupe::actors::roles

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
 #include <atomic>
@@ -140,4 +142,22 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   return f(caf::meta::type_name("watch_query"), x.id, x.where.ns, x.where.name, x.after, x.credit);
 }
 
+class client : public basic_client<watch_cache_actor> {
+public:
+  using basic_client::basic_client;
+  auto get(const std::string& ns, const std::string& name, std::int64_t at_least) const {
+    return request(read_atom::value, ns, name, at_least);
+  }
+  auto list(shared<list_query> query) const { return request(list_atom::value, std::move(query)); }
+  auto watch(shared<watch_query> query) const { return request(watch_atom::value, std::move(query), caller()); }
+  void cancel(std::uint64_t id) const { send(cancel_atom::value, id, caller()); }
+  void grant(std::uint64_t id, std::uint32_t batches) const { send(credit_atom::value, id, caller(), batches); }
+};
+
 } // namespace troupe::actors::watch_cache
+
+namespace troupe::actors::roles {
+inline auto watch_cache_of(std::string_view type) {
+  return typed_role<watch_cache::watch_cache_actor>("watch_cache/" + std::string(type));
+}
+} // namespace troupe::actors::roles

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "actors/store/interface/messages.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include <caf/actor.hpp>
@@ -52,4 +54,15 @@ using shards_actor = caf::typed_actor<
 
 inline constexpr std::string_view shards_role = "shards";
 
+class client : public basic_client<shards_actor> {
+public:
+  using basic_client::basic_client;
+  auto current_map() const { return request(read_atom::value); }
+  auto status() const { return request(status_atom::value); }
+};
+
 } // namespace troupe::actors::shards
+
+namespace troupe::actors::roles {
+inline const typed_role<shards::shards_actor> shard_manager{"shards"};
+} // namespace troupe::actors::roles

@@ -21,6 +21,7 @@ caf::behavior doubler(stateful<doubler_state>* self) {
             if (x == 0) return self->state.unanswered.emplace_back(self->make_promise<int>());
             return 2 * x;
           },
+          [](int x, const std::string& text) { return caf::make_message(2 * x, text + text); },
           [](stop_atom) { throw std::runtime_error("without a promise"); },
           [self](start_atom) {
             const auto promise = self->make_promise<int>();
@@ -52,7 +53,7 @@ protected:
     runner_ = system_.spawn([this, make](task_runner self) -> caf::behavior {
       self_ = self;
       start_task(make());
-      return {[](tick_atom) {}};
+      return {[this](int x) { return self_->respond_with(twice(x)); }};
     });
     runner_->attach_functor([this](const caf::error& reason) { exit_reason_ = reason; });
     deliver_all();
@@ -88,6 +89,41 @@ protected:
       const int step = co_await one();
       sum_ += step;
     }
+  }
+
+  task<> add_or_record(std::vector<int> numbers) {
+    for (const int x : numbers) {
+      const auto doubled = co_await self_->request(runner_, timeout, x).as<int>().or_error();
+      if (doubled)
+        sum_ += *doubled;
+      else
+        failure_ = doubled.error();
+    }
+  }
+  task<> double_both(std::string& text) {
+    using pair_doubler = caf::typed_actor<caf::replies_to<int, std::string>::with<int, std::string>>;
+    const auto [number, repeated] = co_await self_->request(caf::actor_cast<pair_doubler>(doubler_), timeout, 2, text);
+    sum_ = number;
+    text = repeated;
+  }
+  task<> add_later(int x) {
+    co_await wait_for(self_->core(), std::chrono::seconds(x));
+    sum_ += x;
+  }
+  task<> negate_after(task<> first, task<> second) {
+    std::vector<task<>> both;
+    both.push_back(std::move(first));
+    both.push_back(std::move(second));
+    co_await when_all(std::move(both));
+    sum_ = -sum_;
+  }
+  task<> hold_during(std::shared_ptr<int> held, task<> work) {
+    co_await work;
+    ++*held;
+  }
+  void advance(int seconds) {
+    scheduler_.advance_time(std::chrono::seconds(seconds));
+    deliver_all();
   }
 
   static constexpr std::chrono::seconds timeout{5};
@@ -144,6 +180,60 @@ TEST_F(tasks, an_actor_that_stops_destroys_its_waiting_tasks) {
   const auto held = std::make_shared<int>(0);
   start([this, &held] { return call(hold_while_waiting(held)); });
   EXPECT_EQ(held.use_count(), 2);
+  caf::anon_send_exit(runner_, caf::exit_reason::kill);
+  deliver_all();
+  EXPECT_EQ(held.use_count(), 1);
+}
+
+TEST_F(tasks, a_task_responds_with_its_result_or_its_error) {
+  start([this] { return add_or_record({1, -1, 3}); });
+  EXPECT_EQ(sum_, 8);
+  EXPECT_EQ(code_of(failure_), errc::invalid_argument);
+}
+
+TEST_F(tasks, a_response_with_several_values_is_a_tuple) {
+  std::string text(40, 'a');
+  start([&] { return double_both(text); });
+  EXPECT_EQ(sum_, 4);
+  EXPECT_EQ(text, std::string(80, 'a'));
+}
+
+TEST_F(tasks, concurrent_tasks_take_as_long_as_the_slowest) {
+  start([this] { return negate_after(add_later(3), add_later(2)); });
+  advance(2);
+  EXPECT_EQ(sum_, 2);
+  advance(1);
+  EXPECT_EQ(sum_, -5);
+}
+
+TEST_F(tasks, concurrent_tasks_need_not_wait) {
+  start([this] { return negate_after(count_without_waiting(2), when_all({})); });
+  EXPECT_EQ(sum_, -2);
+}
+
+TEST_F(tasks, a_failure_is_thrown_after_the_concurrent_tasks_have_ended) {
+  start([this] { return negate_after(add_doubles({-1}), add_later(1)); });
+  EXPECT_FALSE(exit_reason_);
+  advance(1);
+  EXPECT_EQ(sum_, 1);
+  EXPECT_EQ(code_of(exit_reason_), errc::unhandled_exception);
+}
+
+TEST_F(tasks, concurrent_tasks_are_cancelled_with_their_caller) {
+  start([this] {
+    auto work = negate_after(add_doubles({1}), add_later(1));
+    work.cancel_if([this] { return sum_ > 0; });
+    return record_failure(std::move(work));
+  });
+  advance(1);
+  EXPECT_TRUE(cancelled_);
+  EXPECT_EQ(sum_, 2);
+}
+
+TEST_F(tasks, an_actor_that_stops_destroys_concurrent_tasks_and_their_caller) {
+  const auto held = std::make_shared<int>(0);
+  start([&] { return hold_during(held, negate_after(hold_while_waiting(held), hold_during(held, add_later(1)))); });
+  EXPECT_EQ(held.use_count(), 4);
   caf::anon_send_exit(runner_, caf::exit_reason::kill);
   deliver_all();
   EXPECT_EQ(held.use_count(), 1);

@@ -1,12 +1,26 @@
+#include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/directory.hpp"
+#include "actors/framework/directory/nodes.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 #include <gtest/gtest.h>
 
 namespace troupe::actors {
 namespace {
+
+const typed_role<caf::actor> test_role{"store"};
+
+template <class Provider, class Handle>
+constexpr bool can_bind =
+    requires(dependencies needs, typed_role<Provider> role, Handle handle) { needs.bind(role, handle); };
+static_assert(can_bind<informer::dated_informer_actor, informer::informer_actor>);
+static_assert(!can_bind<informer::informer_actor, informer::dated_informer_actor>);
+static_assert(!can_bind<apiserver::apiserver_actor, informer::informer_actor>);
+static_assert(!can_bind<apiserver::apiserver_actor, caf::actor>);
+
+task<> find_provider(directory::client directory, caf::actor& found) { found = co_await directory.find(test_role); }
 
 struct dependent_state {
   static inline const char* name = "dependent";
@@ -30,7 +44,7 @@ protected:
   caf::actor spawn_dependent(const std::function<void(const dependencies&)>& declare) {
     spawned_.push_back(system_.spawn([this, declare](stateful<dependent_state>* self) -> caf::behavior {
       declare(dependencies(self, directory_));
-      return {[this, self](stop_atom) { dependencies(self, directory_).forget("store"); }};
+      return {[this, self](stop_atom) { dependencies(self, directory_).forget(test_role); }};
     }));
     deliver_all();
     return spawned_.back();
@@ -44,7 +58,7 @@ protected:
                 subscriptions_.push_back(role + " on " + node);
               }};
     }));
-    notify(directory_, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(spawned_.back()));
+    directory::offer(directory_, typed_role<caf::actor>(role), spawned_.back());
     deliver_all();
     return spawned_.back();
   }
@@ -67,7 +81,7 @@ protected:
 
 TEST_F(declared_dependencies, a_bound_handle_follows_its_provider) {
   int changes = 0;
-  spawn_dependent([&](const dependencies& needs) { needs.bind("store", store_, [&] { ++changes; }); });
+  spawn_dependent([&](const dependencies& needs) { needs.bind(test_role, store_, [&] { ++changes; }); });
   EXPECT_EQ(changes, 0);
   const auto first = offer("store");
   offer("another role");
@@ -83,7 +97,7 @@ TEST_F(declared_dependencies, each_new_provider_gets_the_subscription) {
   const auto informer = offer("informer/pods");
   spawn_dependent([](const dependencies& needs) {
     needs.follow("pods", "node-1");
-    needs.subscribe("membership");
+    needs.subscribe(roles::membership);
   });
   offer("membership");
   stop(informer);
@@ -92,8 +106,18 @@ TEST_F(declared_dependencies, each_new_provider_gets_the_subscription) {
   EXPECT_EQ(subscriptions_, expected);
 }
 
+TEST_F(declared_dependencies, a_lookup_waits_for_the_provider) {
+  spawned_.push_back(system_.spawn([this](stateful<dependent_state>* self) {
+    start_task(find_provider({self->core(), directory_, std::chrono::seconds(5)}, store_));
+  }));
+  deliver_all();
+  const auto provider = offer("store");
+  EXPECT_EQ(store_, provider);
+  scheduler_.clock().cancel_all();
+}
+
 TEST_F(declared_dependencies, a_forgotten_role_is_no_longer_reported) {
-  const auto dependent = spawn_dependent([this](const dependencies& needs) { needs.bind("store", store_); });
+  const auto dependent = spawn_dependent([this](const dependencies& needs) { needs.bind(test_role, store_); });
   notify(dependent, stop_atom::value);
   offer("store");
   EXPECT_FALSE(store_);
