@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/dependencies.hpp"
 #include "policies/framework/events/component_conditions.hpp"
 #include <functional>
 
@@ -17,6 +17,9 @@ class node_condition {
 public:
   explicit node_condition(std::string type) : type_(std::move(type)) {}
 
+  void bind(const dependencies& needs) {
+    needs.watch(node_conditions_role, [this](const caf::strong_actor_ptr& writer) { connect(writer); });
+  }
   void connect(const caf::strong_actor_ptr& writer);
   /// Only the first line of the message is shown. An empty reason clears the condition.
   void set(std::string reason, std::string_view message);
