@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/interface/extension.hpp"
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/framework/identity.hpp"
@@ -53,3 +54,17 @@ using registrar_actor = apiserver::extension_actor::extend<
 // Questions never leave the process.
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::join::question>)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::join::answer>)
+
+namespace troupe::actors::join {
+
+class registrar_client : public basic_client<registrar_actor> {
+public:
+  using basic_client::basic_client;
+  response_of<shared<answer>> call(shared<question> query) const { return request(call_atom::value, std::move(query)); }
+};
+
+} // namespace troupe::actors::join
+
+namespace troupe::actors::roles {
+inline const typed_role<join::registrar_actor> registrar{"registrar"};
+} // namespace troupe::actors::roles
