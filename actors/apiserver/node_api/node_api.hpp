@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "policies/framework/components.hpp"
 #include <atomic>
@@ -35,6 +36,15 @@ using offer_function = std::function<void(const std::string& role, const caf::st
 /// The role of an actor that replies to `read_atom` with the serialized `types::type_set`, as a string.
 inline constexpr std::string_view type_set_role = "type_set";
 
+/// Responds with the serialized `types::type_set`.
+using type_set_actor = caf::typed_actor<caf::replies_to<read_atom>::with<std::string>>;
+
+class type_set_client : public basic_client<type_set_actor> {
+public:
+  using basic_client::basic_client;
+  auto read() const { return request(read_atom::value); }
+};
+
 /// Spawns the node API for one linked node that has no API server. It offers the node what its components need, and
 /// nothing else of this process (policies/framework/grants.hpp). `(changed_atom, std::string)` sets the components.
 /// The offered actors stop with it.
@@ -43,3 +53,8 @@ inline constexpr std::string_view type_set_role = "type_set";
                                         const node_api_config& config = {});
 
 } // namespace troupe::actors::node_api
+
+namespace troupe::actors::roles {
+/// The provider is replaced at each change of the types.
+inline const typed_role<node_api::type_set_actor> type_set_source{"type_set"};
+} // namespace troupe::actors::roles
