@@ -41,7 +41,7 @@ void controller_state::types_changed(const policies::schema::registry& types) {
       std::erase(what.types, type);
       seen.erase(type);
       view.erase(type);
-      dependencies(self, directory).forget("informer/" + type.text());
+      dependencies(self, directory).forget(roles::informer_of(type.text()));
     }
   for (auto& type : now)
     if (std::ranges::find(what.types, type) == what.types.end()) {
@@ -159,7 +159,7 @@ void controller_state::begin(const api::object_key& key) {
   if (!j.plan.batches.empty())
     spdlog::debug("controller: plan name={} key={} reason=\"{}\"", what.name, key.text(), j.plan.reason);
   jobs[key] = std::move(j);
-  run_next_batch(key);
+  start_task(run_plan(key));
 }
 
 namespace {
@@ -198,15 +198,15 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
   if (s.what.creates_pods_once) s.unconfirmed = std::make_unique<controllers::unconfirmed_pods>(s.env->random()());
   s.queue = policies::queueing::retry_queue<api::object_key>(config.retry);
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.api, [&s] { s.pump(); });
-  needs.bind("events", s.recorder);
+  needs.bind(roles::api_server, s.api, [&s] { s.pump(); });
+  needs.bind(roles::event_recorder, s.recorder);
   s.directory = directory;
   for (auto& type : s.what.types) s.follow(type);
   if (s.what.more_types) {
     s.types_changed(*s.env->types());
-    needs.subscribe(types::types_role);
+    needs.subscribe(roles::resource_types);
   }
-  if (s.what.member_keys) needs.subscribe("membership");
+  if (s.what.member_keys) needs.subscribe(roles::membership);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) {

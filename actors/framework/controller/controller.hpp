@@ -99,11 +99,10 @@ struct controller_state {
   struct job {
     controllers::plan plan;
     api::object_ptr owner;       ///< The object of the key; null if there is none.
-    std::size_t next_batch = 0;
-    controllers::batch unsent;   ///< The rest of the current batch, in reverse order.
     std::size_t open = 0;        ///< steps under way
     std::string error;           ///< of the first failed step
-    bool cleaning_up = false;    ///< the steps after a failure are under way
+    /// The rest of the batch is not sent, because each step would probably wait for its timeout too.
+    bool api_unreachable = false;
     std::vector<echo> echoes;
     std::uint64_t round = 0;     ///< dates the timer of the echoes
     policies::queueing::instant begun{};
@@ -125,14 +124,12 @@ struct controller_state {
   }
 
   // steps.cpp
-  void run_next_batch(const api::object_key& key);
-  void run_batch(const api::object_key& key, controllers::batch steps);
-  void send_steps(const api::object_key& key);
-  void run(const api::object_key& key, controllers::step s);
-  void ask_node(const api::object_key& key, controllers::step s);
+  task<> run_plan(api::object_key key);
+  task<> run_batch(const api::object_key& key, controllers::batch steps);
+  task<> run_on_api(const api::object_key& key, const controllers::step& s);
+  task<> run_on_node(const api::object_key& key, const controllers::step& s);
   void step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r);
   void step_failed(const api::object_key& key, const controllers::step& s, const std::string& why);
-  void batch_done(const api::object_key& key);
   void finish(const api::object_key& key);
   void release(const api::object_key& key);
   void check_echoes();

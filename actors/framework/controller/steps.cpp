@@ -2,13 +2,13 @@
 #include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/controller/controller.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -164,75 +164,64 @@ void controller_state::record(const controllers::event& e, std::string_view obje
                  std::move(message));
 }
 
-void controller_state::run_next_batch(const api::object_key& key) {
-  auto& j = jobs.at(key);
-  auto& batches = j.plan.batches;
-  while (j.next_batch < batches.size() && batches[j.next_batch].empty()) ++j.next_batch;
-  if (!j.error.empty() || j.next_batch >= batches.size()) return finish(key);
-  run_batch(key, std::move(batches[j.next_batch++]));
-}
-
-void controller_state::run_batch(const api::object_key& key, controllers::batch steps) {
-  std::ranges::reverse(steps);
-  jobs.at(key).unsent = std::move(steps);
-  send_steps(key);
-}
-
-void controller_state::send_steps(const api::object_key& key) {
-  auto& j = jobs.at(key);
-  const auto calls_of_key = std::max<std::size_t>(1, config.calls_max / jobs.size());
-  // A step can fail at once and end the job, so the steps leave the job before the first one runs.
-  controllers::batch now;
-  for (; !j.unsent.empty() && j.open < calls_of_key; j.unsent.pop_back(), ++j.open)
-    now.push_back(std::move(j.unsent.back()));
-  for (auto& s : now)
-    run(key, std::move(s));
-}
-
-void controller_state::run(const api::object_key& key, controllers::step s) {
-  if (s.what == controllers::action::make_volume || s.what == controllers::action::remove_volume)
-    return ask_node(key, std::move(s));
-  if (!api) {
-    jobs.at(key).unsent.clear();
-    return step_failed(key, s, "the API server is not available");
+task<> controller_state::run_plan(api::object_key key) {
+  auto& j = jobs.at(key); // A job is erased only after `finish`.
+  for (auto& steps : j.plan.batches) {
+    co_await run_batch(key, std::move(steps));
+    if (!j.error.empty()) break;
   }
-  // The handlers are moved around: one copy that they share costs less than the step's document in each.
-  auto wanted = std::make_shared<const controllers::step>(std::move(s));
-  auto call = call_of(*env->types(), *wanted);
-  const apiserver::call_timer timer(call->what);
-  self->request(api, config.call_timeout, call_atom::value, std::move(call))
-    .then(
-      [=, this, sent = env->now()](const shared<apiserver::reply>& r) {
-        timer.finish(r->code);
-        note(key, *wanted, *r, sent);
-        step_done(key, *wanted, *r);
-      },
-      [=, this](caf::error& e) {
-        timer.finish(0);
-        jobs.at(key).unsent.clear(); // Each of them would probably wait for its timeout, too.
-        step_failed(key, *wanted, text_of(e));
-      });
+  if (!j.error.empty() && j.plan.after_failure) co_await run_batch(key, j.plan.after_failure(j.error));
+  finish(key);
 }
 
-/// A node that is not connected fails the step: what is to be done there is tried again.
-void controller_state::ask_node(const api::object_key& key, controllers::step s) {
-  auto wanted = std::make_shared<const controllers::step>(std::move(s));
-  auto failed = [=, this](caf::error& e) { step_failed(key, *wanted, told_by_node(e)); };
-  auto done = [=, this] {
-    if (wanted->on_success) record(*wanted->on_success, wanted->key.name, {});
-    batch_done(key);
-  };
-  self->request(directory, config.call_timeout, lookup_atom::value, "kubelet/" + wanted->node)
-      .then(
-          [=, this](const caf::strong_actor_ptr& player) {
-            auto kubelet = caf::actor_cast<kubelet::kubelet_actor>(player);
-            if (wanted->what == controllers::action::make_volume)
-              self->request(kubelet, config.call_timeout, make_atom::value, wanted->key.name, wanted->bytes)
-                  .then(done, failed);
-            else
-              self->request(kubelet, config.call_timeout, remove_atom::value, wanted->key.name).then(done, failed);
-          },
-          [=, this](caf::error&) { step_failed(key, *wanted, "node " + wanted->node + " is not connected"); });
+task<> controller_state::run_batch(const api::object_key& key, controllers::batch steps) {
+  auto& j = jobs.at(key);
+  j.api_unreachable = false;
+  // Steps that are sent together are also committed together, and cause fewer passes of other controllers.
+  for (auto next = steps.begin(); next != steps.end() && !j.api_unreachable;) {
+    const auto calls_of_key = std::max<std::size_t>(1, config.calls_max / jobs.size());
+    std::vector<task<>> concurrent;
+    for (; next != steps.end() && j.open < calls_of_key; ++next, ++j.open) {
+      if (next->what == controllers::action::make_volume || next->what == controllers::action::remove_volume)
+        concurrent.push_back(run_on_node(key, *next));
+      else
+        concurrent.push_back(run_on_api(key, *next));
+    }
+    co_await when_all(std::move(concurrent));
+    j.open = 0;
+  }
+}
+
+task<> controller_state::run_on_api(const api::object_key& key, const controllers::step& s) {
+  if (!api) {
+    jobs.at(key).api_unreachable = true;
+    co_return step_failed(key, s, "the API server is not available");
+  }
+  auto call = call_of(*env->types(), s);
+  const apiserver::call_timer timer(call->what);
+  const auto sent = env->now();
+  const apiserver::client server(self->core(), api, config.call_timeout);
+  const auto response = co_await server.execute(std::move(call)).or_error();
+  timer.finish(response ? (*response)->code : 0);
+  if (!response) {
+    jobs.at(key).api_unreachable = true;
+    co_return step_failed(key, s, text_of(response.error()));
+  }
+  note(key, s, **response, sent);
+  step_done(key, s, **response);
+}
+
+task<> controller_state::run_on_node(const api::object_key& key, const controllers::step& s) {
+  kubelet::kubelet_actor handle;
+  try {
+    handle = co_await directory::client(self->core(), directory, config.call_timeout).find(roles::kubelet_of(s.node));
+    const kubelet::kubelet_client node(self->core(), handle, config.call_timeout);
+    if (s.what == controllers::action::make_volume) co_await node.create_volume(s.key.name, s.bytes);
+    else co_await node.remove_volume(s.key.name);
+    if (s.on_success) record(*s.on_success, s.key.name, {});
+  } catch (const request_error& error) {
+    step_failed(key, s, handle ? told_by_node(error.cause()) : "node " + s.node + " is not connected");
+  }
 }
 
 void controller_state::note(const api::object_key& key, const controllers::step& s, const apiserver::reply& r,
@@ -250,7 +239,7 @@ void controller_state::step_done(const api::object_key& key, const controllers::
     if (!r.ok()) return step_failed(key, s, std::string(r.message()));
     return step_failed(key, s, review ? "access is not allowed" : s.type.text() + " still exist");
   }
-  if (review || s.what == controllers::action::confirm_gone) return batch_done(key);
+  if (review || s.what == controllers::action::confirm_gone) return;
   auto& j = jobs.at(key);
   const bool created = s.what == controllers::action::create;
   if (created && unconfirmed) unconfirmed->confirm(key, s.key.name);
@@ -264,7 +253,6 @@ void controller_state::step_done(const api::object_key& key, const controllers::
     j.echoes.push_back({s.type, s.key, s.uid, 0});
   }
   if (s.on_success) record(*s.on_success, object_name, {});
-  batch_done(key);
 }
 
 void controller_state::step_failed(const api::object_key& key, const controllers::step& s, const std::string& why) {
@@ -273,18 +261,6 @@ void controller_state::step_failed(const api::object_key& key, const controllers
                 why);
   if (j.error.empty()) j.error = why.empty() ? "failed" : why;
   if (s.on_failure) record(*s.on_failure, s.key.name, why);
-  batch_done(key);
-}
-
-void controller_state::batch_done(const api::object_key& key) {
-  auto& j = jobs.at(key);
-  if (--j.open > 0) return;
-  // Steps that are sent together are also committed together, and cause fewer passes of other controllers.
-  if (!j.unsent.empty()) return send_steps(key);
-  if (j.error.empty() || j.cleaning_up || !j.plan.after_failure) return run_next_batch(key);
-  j.cleaning_up = true;
-  auto steps = j.plan.after_failure(j.error);
-  steps.empty() ? finish(key) : run_batch(key, std::move(steps));
 }
 
 bool controller_state::shown(const echo& e) const {

@@ -15,7 +15,6 @@ namespace {
 
 using policies::election::election_step;
 
-const apiserver::resource_path leases{"coordination.k8s.io", "v1", "leases"};
 constexpr auto stuck_reason = "ElectionStuck";
 
 } // namespace
@@ -65,7 +64,7 @@ void election_state::members_changed(const std::vector<policies::cluster::node_r
 }
 
 void election_state::watch_node(std::uint64_t id) {
-  dependencies(self, directory).watch(fmt::format("node/{}", id), [this, id](const caf::strong_actor_ptr& presence) {
+  dependencies(self, directory).watch(roles::presence(id), [this, id](const caf::actor& presence) {
     const bool was_present = present.erase(id) > 0;
     if (presence) present.insert(id);
     const auto known = peers.find(id);
@@ -135,7 +134,7 @@ void election_state::turn() {
   }
   if (!elector->informed()) report_stuck("the informer has not delivered the Lease");
   auto step = elector->next(now, env->now());
-  if (step.what != election_step::kind::wait) write(std::move(step));
+  if (step.what != election_step::kind::wait) start_task(write(std::move(step)));
   else arm(step.next);
   follow_elector();
 }
@@ -145,31 +144,21 @@ void election_state::arm(policies::election::instant at) {
   self->delayed_send(self, delay, tick_atom::value, ++timer);
 }
 
-void election_state::write(election_step step) {
-  bool fresh = step.what == election_step::kind::create;
-  auto call = fresh ? apiserver::create(config.who, leases, std::move(step.document))
-                    : apiserver::update(config.who, leases, std::move(step.document));
+task<> election_state::write(election_step step) {
+  const auto leases = apiserver::client(self->core(), api, config.call_timeout, config.who).leases();
   arm(step.next);
-  self->request(api, config.call_timeout, call_atom::value, call)
-    .then(
-      [this](const shared<apiserver::reply>& r) {
-        auto now = self->clock().now();
-        if (r->ok()) {
-          problems.clear_all(stuck_reason);
-          elector->written(r->object, now);
-        } else {
-          spdlog::debug("election: refused lease={} code={} message=\"{}\"", config.rules.lease, r->code, r->message());
-          report_stuck(fmt::format("cannot write the Lease: {}", r->message()));
-          elector->failed(now);
-        }
-        turn();
-      },
-      [this](caf::error& e) {
-        spdlog::debug("election: no_answer lease={} error=\"{}\"", config.rules.lease, text_of(e));
-        report_stuck("cannot write the Lease: " + text_of(e));
-        elector->failed(self->clock().now());
-        turn();
-      });
+  const bool is_new = step.what == election_step::kind::create;
+  const auto pending = is_new ? leases.create(std::move(step.document)) : leases.update(std::move(step.document));
+  const auto response = co_await pending.or_error();
+  if (const auto failure = apiserver::failure_text(response); failure.empty()) {
+    problems.clear_all(stuck_reason);
+    elector->written((*response)->object, self->clock().now());
+  } else {
+    spdlog::debug("election: write_failed lease={} error=\"{}\"", config.rules.lease, failure);
+    report_stuck("cannot write the Lease: " + failure);
+    elector->failed(self->clock().now());
+  }
+  turn();
 }
 
 namespace {
@@ -202,10 +191,10 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
     self->state.stop();
   });
   const dependencies needs(self, directory);
-  const auto turn = [self](const caf::strong_actor_ptr&) { self->state.turn(); };
-  needs.bind("apiserver", self->state.api, [self] { self->state.turn(); });
+  const auto turn = [self](const auto&) { self->state.turn(); };
+  needs.bind(roles::api_server, self->state.api, [self] { self->state.turn(); });
   needs.follow("leases.coordination.k8s.io", {}, turn);
-  needs.subscribe("membership", turn);
+  needs.subscribe(roles::membership, turn);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },

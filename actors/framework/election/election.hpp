@@ -44,7 +44,7 @@ struct election_state {
 
   /// Asks the elector and does what it says.
   void turn();
-  void write(policies::election::election_step step);
+  task<> write(policies::election::election_step step);
   void arm(policies::election::instant at);
   void follow_elector();
   void report_stuck(const std::string& cause) const;

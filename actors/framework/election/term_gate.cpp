@@ -37,7 +37,7 @@ struct term_gate_state {
   explicit term_gate_state(self_pointer s) : self(s) {}
 
   struct gated_role {
-    caf::strong_actor_ptr provider;
+    informer::dated_informer_actor provider;
     caf::strong_actor_ptr revealed; ///< What the subscribers were told.
     std::set<caf::actor> subscribers;
     std::uint64_t attempt = 0; ///< Identifies the request or timer in progress, if any.
@@ -48,7 +48,7 @@ struct term_gate_state {
   void unsubscribe(const std::string& role, const caf::actor& subscriber);
   void reveal(const std::string& role, const caf::strong_actor_ptr& provider);
   void api_changed();
-  void informer_changed(const std::string& role, const caf::strong_actor_ptr& provider);
+  void informer_changed(const std::string& role, const informer::dated_informer_actor& provider);
   task<> fence();
   task<> catch_up(std::string role);
   void forward(const shared<apiserver::call>& request);
@@ -82,7 +82,9 @@ void term_gate_state::subscribe(const std::string& role, const caf::actor& subsc
   entry->second.subscribers.insert(subscriber);
   if (entry->second.revealed) notify(subscriber, peer_atom::value, role, entry->second.revealed);
   if (is_new && role != api_role)
-    dependencies(self, directory).watch(role, [this, role](const auto& provider) { informer_changed(role, provider); });
+    dependencies(self, directory)
+        .watch(roles::informer_of(role.substr(informer_roles.size())),
+               [this, role](const auto& provider) { informer_changed(role, provider); });
 }
 
 void term_gate_state::unsubscribe(const std::string& role, const caf::actor& subscriber) {
@@ -92,7 +94,7 @@ void term_gate_state::unsubscribe(const std::string& role, const caf::actor& sub
   if (!found->second.subscribers.empty() || role == api_role) return;
   roles.erase(found);
   problems.clear(blocked_reason, role.substr(informer_roles.size()));
-  dependencies(self, directory).forget(role);
+  dependencies(self, directory).forget(roles::informer_of(role.substr(informer_roles.size())));
 }
 
 void term_gate_state::reveal(const std::string& role, const caf::strong_actor_ptr& provider) {
@@ -107,13 +109,13 @@ void term_gate_state::api_changed() {
   start_task(fence());
 }
 
-void term_gate_state::informer_changed(const std::string& role, const caf::strong_actor_ptr& provider) {
+void term_gate_state::informer_changed(const std::string& role, const informer::dated_informer_actor& provider) {
   auto& entry = roles.at(role);
   entry.provider = provider;
   entry.attempt = 0;
   entry.failures = 0;
   if (!provider) problems.clear(blocked_reason, role.substr(informer_roles.size()));
-  reveal(role, is_fencing_disabled() ? provider : nullptr);
+  reveal(role, is_fencing_disabled() ? caf::actor_cast<caf::strong_actor_ptr>(provider) : nullptr);
   start_task(catch_up(role));
 }
 
@@ -123,17 +125,12 @@ task<> term_gate_state::fence() {
   auto get_lease = *apiserver::get(holder, {"coordination.k8s.io", "v1", "leases"}, lease);
   get_lease.query[terms::fence_option] = "true";
   const auto request = share(std::move(get_lease));
-  shared<apiserver::reply> response;
-  std::string failure;
-  try {
-    response = co_await self->request(api, fence_timeout, call_atom::value, request);
-    failure = response->message();
-  } catch (const request_error& error) {
-    failure = text_of(error.cause());
-  }
+  const auto result = co_await apiserver::client(self->core(), api, fence_timeout).execute(request).or_error();
   if (attempt != fence_attempt) co_return;
   const auto subject = "leases.coordination.k8s.io/" + lease.text();
-  if (response && response->ok()) {
+  auto failure = apiserver::failure_text(result);
+  if (failure.empty()) {
+    const auto& response = *result;
     if (!std::exchange(fenced, true)) unfenced = response->warnings;
     std::erase_if(unfenced, [&](const auto& type) { return std::ranges::count(response->warnings, type) == 0; });
     for (const auto& [role, entry] : roles)
@@ -151,22 +148,17 @@ task<> term_gate_state::catch_up(std::string role) {
   const auto type = role.substr(informer_roles.size());
   if (std::ranges::count(unfenced, type) > 0) co_return;
   const auto attempt = entry->attempt = ++attempts;
-  const auto source = caf::actor_cast<informer::dated_informer_actor>(entry->provider);
+  const informer::client source(self->core(), entry->provider, catch_up_timeout(entry->timeouts));
   const std::int64_t latest = -1;
-  caf::error failure;
-  try {
-    co_await self->request(source, catch_up_timeout(entry->timeouts), read_atom::value, latest);
-  } catch (const request_error& error) {
-    failure = error.cause();
-  }
+  const auto reached = co_await source.wait_for_revision(latest).or_error();
   if (!is_current(role, attempt)) co_return;
   entry = &roles.at(role);
-  if (!failure) {
+  if (reached) {
     problems.clear(blocked_reason, type);
-    co_return reveal(role, entry->provider);
+    co_return reveal(role, caf::actor_cast<caf::strong_actor_ptr>(entry->provider));
   }
-  if (failure == caf::sec::request_timeout) ++entry->timeouts;
-  report(type, fmt::format("cannot bring its cache of {} up to date: {}", type, text_of(failure)));
+  if (reached.error() == caf::sec::request_timeout) ++entry->timeouts;
+  report(type, fmt::format("cannot bring its cache of {} up to date: {}", type, text_of(reached.error())));
   self->delayed_send(self, gate_backoff(++entry->failures), retry_atom::value, role, attempt);
 }
 
@@ -183,7 +175,8 @@ void term_gate_state::forward(const shared<apiserver::call>& request) {
   if (!is_read && !is_fencing_disabled()) stamped.query[terms::term_option] = term;
   // A delegated request would not fail when the link to a remote API server closes.
   const auto promise = self->make_promise<shared<apiserver::reply>>();
-  self->request(api, std::chrono::minutes(1), call_atom::value, share(std::move(stamped)))
+  apiserver::client(self->core(), api, std::chrono::minutes(1))
+      .execute(share(std::move(stamped)))
       .then([promise](const shared<apiserver::reply>& response) { promise.deliver(response); },
             [promise](caf::error& error) { promise.deliver(std::move(error)); });
 }
@@ -209,7 +202,7 @@ caf::behavior term_gate(term_gate_state::self_pointer self, const directory::dir
     for (auto& [role, entry] : s.roles)
       std::erase_if(entry.subscribers, [&](const auto& each) { return each.address() == down.source; });
   });
-  dependencies(self, directory).bind(api_role, s.api, [&s] { s.api_changed(); });
+  dependencies(self, directory).bind(roles::api_server, s.api, [&s] { s.api_changed(); });
   tell_state(self, [&s] { return describe_gate(s); });
   return {
       [&s](call_atom, const shared<apiserver::call>& request) {

@@ -60,7 +60,8 @@ void annotator_state::write() {
       host.has_node ? apiserver::merge_patch(host.user(), {"", "v1", "nodes"}, {"", host.name}, patch)
                     : apiserver::merge_patch(host.user(), {"coordination.k8s.io", "v1", "leases"},
                                              {std::string(policies::services::host_lease_namespace), host.name}, patch);
-  self->request(server, delay_max, call_atom::value, call)
+  apiserver::client(self->core(), server, delay_max)
+      .execute(call)
       .then(
           [this, value](const shared<apiserver::reply>& r) {
             written(value, r->ok() || (value.empty() && r->code == 404), r->message());
@@ -89,7 +90,7 @@ caf::behavior annotator(annotator_state::self_pointer self, const directory::dir
   s.host = host;
   s.annotation = annotation;
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.server, [&s] { s.write(); });
+  needs.bind(roles::api_server, s.server, [&s] { s.write(); });
   if (host.has_node) needs.follow("nodes");
   tell_state(self, [&s] {
     return api::json::object{

@@ -9,10 +9,10 @@ void host_reporter::start(const dependencies& needs, environment_ptr env, source
   env_ = std::move(env);
   from_ = std::move(from);
   condition_ = node_condition(from_.condition);
-  needs.bind("events", recorder_, [this] {
+  needs.bind(roles::event_recorder, recorder_, [this] {
     if (!recorded_.reason.empty()) report(std::exchange(recorded_, {}));
   });
-  needs.watch(node_conditions_role, [this](const caf::strong_actor_ptr& writer) { condition_.connect(writer); });
+  condition_.bind(needs);
 }
 
 void host_reporter::report(const policies::node::component_failure& problem) {

@@ -53,7 +53,8 @@ void node_conditions_state::write() {
           std::chrono::minutes(1));
     self->delayed_send(self, std::chrono::seconds(ok ? 1 : 5), retry_atom::value);
   };
-  self->request(server, std::chrono::seconds(5), call_atom::value, call)
+  apiserver::client(self->core(), server, std::chrono::seconds(5))
+      .execute(call)
       .then([resume](const shared<apiserver::reply>& r) { resume(r->ok(), r->message()); },
             [resume](caf::error& e) { resume(false, text_of(e)); });
 }
@@ -63,10 +64,9 @@ caf::behavior node_conditions(node_conditions_state::self_pointer self, const di
   self->state.node_name = std::move(node_name);
   self->state.now = std::move(now);
   const dependencies needs(self, directory);
-  needs.bind("apiserver", self->state.server, [self] { self->state.write(); });
+  needs.bind(roles::api_server, self->state.server, [self] { self->state.write(); });
   needs.follow("nodes");
-  self->send(directory, offer_atom::value, std::string(node_conditions_role),
-             caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::condition_writer, self);
   tell_state(self, [self] {
     api::json::object reasons;
     for (auto& [type, failure] : self->state.failures)
@@ -93,8 +93,12 @@ caf::actor spawn_node_conditions(caf::local_actor& parent, const directory::dire
   return parent.spawn(node_conditions, directory, std::move(node_name), std::move(now));
 }
 
+void node_condition::bind(const dependencies& needs) {
+  needs.bind(roles::condition_writer, writer_, [this] { send(); });
+}
+
 void node_condition::connect(const caf::strong_actor_ptr& writer) {
-  writer_ = caf::actor_cast<caf::actor>(writer);
+  writer_ = caf::actor_cast<node_conditions_actor>(writer);
   send();
 }
 

@@ -5,21 +5,21 @@
 
 namespace troupe::actors::events {
 
+/// Accepts the type, reason and message of a condition.
+using node_conditions_actor = caf::typed_actor<caf::reacts_to<status_atom, std::string, std::string, std::string>>;
 inline constexpr const char* node_conditions_role = "node_conditions";
 
 /// Starts the actor that writes the failures of this node's components into the conditions of its Node.
 [[nodiscard]] caf::actor spawn_node_conditions(caf::local_actor& parent, const directory::directory_actor& directory,
                                                std::string node_name, std::function<api::time_point()> now);
 
-/// One condition, held by the component that owns it. The component watches `node_conditions_role` in the directory and
-/// passes each new actor to `connect`.
+/// One condition, held by the component that owns it.
 class node_condition {
 public:
   explicit node_condition(std::string type) : type_(std::move(type)) {}
 
-  void bind(const dependencies& needs) {
-    needs.watch(node_conditions_role, [this](const caf::strong_actor_ptr& writer) { connect(writer); });
-  }
+  /// Sends the condition to each new writer. This object must be part of the actor's state.
+  void bind(const dependencies& needs);
   void connect(const caf::strong_actor_ptr& writer);
   /// Only the first line of the message is shown. An empty reason clears the condition.
   void set(std::string reason, std::string_view message);
@@ -31,7 +31,11 @@ private:
   std::string type_;
   /// Unknown until the first result, so that a restart does not clear a condition that is still true.
   std::optional<policies::node::component_failure> state_;
-  caf::actor writer_;
+  node_conditions_actor writer_;
 };
 
 } // namespace troupe::actors::events
+
+namespace troupe::actors::roles {
+inline const typed_role<events::node_conditions_actor> condition_writer{"node_conditions"};
+} // namespace troupe::actors::roles

@@ -61,7 +61,7 @@ void recorder_state::send(pending p) {
                 ? apiserver::merge_patch(p.who, events_path, key_of(event), policies::node::event_patch(event))
                 : apiserver::create(p.who, events_path, event);
   auto job = std::make_shared<pending>(std::move(p));
-  self->request(api, config.call_timeout, call_atom::value, call)
+  apiserver::client(self->core(), api, config.call_timeout).execute(call)
     .then(
       [this, job](const shared<apiserver::reply>& reply) {
         ended(*job);
@@ -127,7 +127,7 @@ recorder_actor::behavior_type recorder(recorder_state::self_pointer self, enviro
   auto& s = self->state;
   s.env = std::move(env);
   s.config = config;
-  dependencies(self, dir).bind("apiserver", s.api, [&s] { s.push(); });
+  dependencies(self, dir).bind(roles::api_server, s.api, [&s] { s.push(); });
   tell_state(self, [self] { return describe(self->state); });
   return {
     [self](event_atom, const shared<report>& r) { self->state.record(*r); },

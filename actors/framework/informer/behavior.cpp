@@ -49,23 +49,50 @@ bool follows(const watch_cache::cached_event& event, const object_handle& known)
 
 /// A cache that is alive, maybe on another host, would go on sending to the watch before.
 std::uint64_t informer_state::next_watch() {
-  if (cache && watch > 0) self->send(cache, cancel_atom::value, watch, caf::actor_cast<caf::actor>(self));
+  if (cache && watch > 0) cache_client().cancel(watch);
   return ++watch;
 }
 
-void informer_state::cache_changed(const caf::strong_actor_ptr& player) {
+void informer_state::cache_changed(const watch_cache::watch_cache_actor& provider) {
   next_watch();
-  cache = caf::actor_cast<watch_cache::watch_cache_actor>(player);
+  cache = provider;
   failures = 0;
   health.clear_all(stale_reason);
   fail_readers(make_error(errc::unavailable, "the watch cache of " + config.type.text()));
-  if (cache) reconnect();
+  if (cache) start_task(list_and_watch());
 }
 
-void informer_state::reconnect() {
-  if (!resumable) return list();
-  next_watch();
-  follow();
+task<> informer_state::list_and_watch() {
+  const auto number = next_watch();
+  if (!resumable) {
+    try {
+      auto listing = list();
+      listing.cancel_if([this, number] { return number != watch; });
+      const auto fresh = co_await listing;
+      if (!fresh) co_return retry();
+      replace(*fresh);
+    } catch (const request_error& error) {
+      co_return list_failed(error.cause());
+    } catch (const task_cancelled&) {
+      co_return;
+    }
+  }
+
+  watch_cache::watch_query query;
+  query.id = watch;
+  query.after = revision;
+  query.credit = tunable("informer.credit", query.credit, 2);
+  taken = credit_portions(std::max(query.credit / 4, 1U));
+  const auto opened = co_await cache_client().watch(share(std::move(query))).or_error();
+  if (number != watch) co_return;
+  if (!opened) {
+    const auto code = code_of(opened.error());
+    if (code == errc::compacted || code == errc::future_revision) resumable = false;
+    report_failure(opened.error());
+    co_return retry();
+  }
+  health.clear_all(stale_reason);
+  if (!readers.empty()) request_bookmark(); // Their request may have ended with the previous watch.
 }
 
 void informer_state::retry() {
@@ -84,43 +111,34 @@ void informer_state::report_failure(const caf::error& e) {
 void informer_state::rebuild(const std::string& cause) {
   health.record({"InformerInconsistent", config.type.text(), "the informer was rebuilt because " + cause,
                  "Its subscribers receive the missed changes. Report this as a bug, with the node's log."});
-  list();
+  relist();
 }
 
-void informer_state::request_bookmark() {
-  self->send(cache, credit_atom::value, watch, caf::actor_cast<caf::actor>(self), std::uint32_t{0});
-}
+void informer_state::request_bookmark() { cache_client().grant(watch, 0); }
 
-void informer_state::list() {
+void informer_state::relist() {
   resumable = false;
-  auto asked = next_watch();
-  if (config.paged) return list_page(asked, std::make_shared<watch_cache::list_result>());
-  self->request(cache, config.timeout, list_atom::value,
-                share(watch_cache::list_query{.where = {}, .for_informer = true}))
-      .then(
-          [=, this](const shared<watch_cache::list_result>& fresh) {
-            if (asked == watch) replace(*fresh);
-          },
-          [=, this](caf::error& e) { list_failed(asked, e); });
+  start_task(list_and_watch());
 }
 
-void informer_state::list_page(std::uint64_t asked, const std::shared_ptr<watch_cache::list_result>& so_far) {
-  const std::uint64_t position = so_far->items.size();
-  self->request(caf::actor_cast<watch_cache::paged_cache_actor>(cache), config.timeout, list_atom::value, position)
-      .then(
-          [=, this](const shared<watch_cache::list_result>& page) {
-            if (asked != watch) return;
-            if (position > 0 && page->revision != so_far->revision) return retry(); // Another list has replaced it.
-            so_far->revision = page->revision;
-            if (page->items.empty()) return replace(*so_far);
-            so_far->items.insert(so_far->items.end(), page->items.begin(), page->items.end());
-            list_page(asked, so_far);
-          },
-          [=, this](caf::error& e) { list_failed(asked, e); });
+task<shared<watch_cache::list_result>> informer_state::list() {
+  if (!config.paged) {
+    const auto everything = share(watch_cache::list_query{.where = {}, .for_informer = true});
+    co_return co_await cache_client().list(everything);
+  }
+  const auto paged = caf::actor_cast<watch_cache::paged_cache_actor>(cache);
+  watch_cache::list_result all;
+  while (true) {
+    const std::uint64_t position = all.items.size();
+    const auto page = co_await self->request(paged, config.timeout, list_atom::value, position);
+    if (position > 0 && page->revision != all.revision) co_return shared<watch_cache::list_result>();
+    all.revision = page->revision;
+    if (page->items.empty()) co_return share(std::move(all));
+    all.items.insert(all.items.end(), page->items.begin(), page->items.end());
+  }
 }
 
-void informer_state::list_failed(std::uint64_t asked, const caf::error& e) {
-  if (asked != watch) return;
+void informer_state::list_failed(const caf::error& e) {
   // A cache that was just created needs a moment to load.
   if (failures == 1) spdlog::warn("informer: list_failed type={} error=\"{}\"", config.type.text(), text_of(e));
   report_failure(e);
@@ -132,7 +150,7 @@ void informer_state::list_failed(std::uint64_t asked, const caf::error& e) {
 void informer_state::replace(const watch_cache::list_result& fresh) {
   api::object_table next;
   for (auto& o : fresh.items) {
-    if (!o) return list_failed(watch, make_error(errc::storage_failed, "an object from another host can't be decoded"));
+    if (!o) throw request_error(make_error(errc::storage_failed, "an object from another host can't be decoded"));
     next.put(o);
   }
   // Subscribers that have a table already get the difference, which costs them what changed and not the whole type.
@@ -150,7 +168,6 @@ void informer_state::replace(const watch_cache::list_result& fresh) {
     publish(std::move(changes)); // Also if there are none: what came and went in between is known to be told.
   }
   answer_readers();
-  follow();
 }
 
 void informer_state::restore(const update& saved) {
@@ -169,34 +186,12 @@ void informer_state::send_all_objects() {
       subscribe(s, node);
 }
 
-void informer_state::follow() {
-  watch_cache::watch_query query;
-  query.id = watch;
-  query.after = revision;
-  query.credit = tunable("informer.credit", query.credit, 2);
-  taken = credit_portions(std::max(query.credit / 4, 1U));
-  auto asked = watch;
-  self->request(cache, config.timeout, watch_atom::value, share(std::move(query)), caf::actor_cast<caf::actor>(self))
-      .then(
-          [=, this](std::int64_t) {
-            if (asked != watch) return;
-            health.clear_all(stale_reason);
-            if (!readers.empty()) request_bookmark(); // Their request may have ended with the previous watch.
-          },
-          [=, this](caf::error& e) {
-            if (asked != watch) return;
-            if (code_of(e) == errc::compacted || code_of(e) == errc::future_revision) resumable = false;
-            report_failure(e);
-            retry();
-          });
-}
-
 void informer_state::events(const watch_cache::event_batch& batch) {
   if (!cache || !synced) return;
   if (const auto wanted = watch_cache::checksum_in(batch, watch); wanted && *wanted != policies::checksum_of(objects))
     return rebuild("its objects differed from those of the watch cache");
   if (batch.id != watch) return;
-  if (batch.ended != watch_cache::event_batch::end::open) return list();
+  if (batch.ended != watch_cache::event_batch::end::open) return relist();
   const auto previous = std::exchange(revision, std::max(revision, batch.revision));
   if (batch.events.empty()) return answer_readers();
   auto published = objects;
@@ -219,8 +214,7 @@ void informer_state::events(const watch_cache::event_batch& batch) {
     }
     if (pods_by_node) index_by_node(*pods_by_node, changes.back());
   }
-  if (auto credit = taken.taken())
-    self->send(cache, credit_atom::value, watch, caf::actor_cast<caf::actor>(self), credit);
+  if (auto credit = taken.taken()) cache_client().grant(watch, credit);
   publish(std::move(changes));
   answer_readers();
 }
@@ -243,7 +237,7 @@ caf::result<std::int64_t> informer_state::read(std::int64_t at_least) {
   watch_cache::list_query nothing;
   nothing.where = {"-", "-"};
   auto asked = cache;
-  self->request(cache, config.timeout, list_atom::value, share(std::move(nothing)))
+  cache_client().list(share(std::move(nothing)))
       .then(
           [=, this](const shared<watch_cache::list_result>& r) mutable {
             if (cache == asked) return wait_for(r->revision);
@@ -355,11 +349,10 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
   if (settings.resumes) self->delayed_send(self, settings.bookmark_interval, tick_atom::value);
-  const auto role = settings.cache_role.empty() ? "watch_cache/" + type : settings.cache_role;
-  dependencies(self, directory).watch(role, [self](const caf::strong_actor_ptr& provider) {
-    self->state.cache_changed(provider);
-  });
-  self->send(directory, offer_atom::value, "informer/" + type, caf::actor_cast<caf::strong_actor_ptr>(self));
+  auto role = roles::watch_cache_of(type);
+  if (!settings.cache_role.empty()) role = typed_role<watch_cache::watch_cache_actor>(settings.cache_role);
+  dependencies(self, directory).watch(role, [self](const auto& provider) { self->state.cache_changed(provider); });
+  directory::offer(directory, roles::informer_of(type), self);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](watch_atom, const caf::actor& subscriber, const std::string& node) {
@@ -369,7 +362,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       [=](read_atom, std::int64_t at_least) { return self->state.read(at_least); },
       [=](load_atom, const shared<update>& saved) { self->state.restore(*saved); },
       [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.cache) self->state.reconnect();
+        if (of == self->state.watch && self->state.cache) start_task(self->state.list_and_watch());
       },
       [=](tick_atom) {
         auto& s = self->state;

@@ -33,16 +33,18 @@ struct informer_state {
   using self_pointer = stateful<informer_state, dated_informer_actor::base>*;
   explicit informer_state(self_pointer s) : self(s) {}
 
-  void cache_changed(const caf::strong_actor_ptr& player);
-  void list();
-  void list_page(std::uint64_t asked, const std::shared_ptr<watch_cache::list_result>& so_far);
-  void list_failed(std::uint64_t asked, const caf::error& e);
-  /// Resumes the watch if that is possible, and lists otherwise.
-  void reconnect();
+  [[nodiscard]] watch_cache::client cache_client() const { return {self->core(), cache, config.timeout}; }
+  void cache_changed(const watch_cache::watch_cache_actor& provider);
+  /// Opens a new watch. Lists first, unless the previous watch can be resumed.
+  task<> list_and_watch();
+  void relist();
+  /// Returns null if another list has replaced this one between two pages.
+  task<shared<watch_cache::list_result>> list();
+  void list_failed(const caf::error& e);
+  /// Throws `request_error` if an object is unreadable.
   void replace(const watch_cache::list_result& fresh);
   void restore(const update& saved);
   void send_all_objects();
-  void follow();
   void events(const watch_cache::event_batch& batch);
   void subscribe(const caf::actor& subscriber, const std::string& node);
   [[nodiscard]] api::object_table pods_on(const std::string& node);
