@@ -8,7 +8,8 @@ namespace troupe::api {
 namespace {
 
 /// Larger objects have a hash table that is linked through their members, so a member cannot be copied bitwise.
-constexpr std::size_t unhashed_members_max = json::detail::small_object_size_;
+/// This is Boost.JSON's private `small_object_size_` in the tested versions.
+constexpr std::size_t unhashed_members_max = 18;
 /// The header of a table or a string, and the padding that `document_memory` puts before it.
 constexpr std::size_t header_bytes = 24;
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include <boost/version.hpp>
 #include <cstddef>
 
 /// Lets a document point to the equal values and keys of another one, its model, instead of having copies.
@@ -7,6 +8,10 @@
 /// Boost.JSON has no shared values, so a borrowed value is a bitwise copy of the model's. That is valid only for
 /// documents in a `document_memory`: they never change, their destructors never run, and their resource is not counted.
 namespace troupe::api {
+
+/// Borrowing relies on the layout of Boost.JSON. Add a version after this file's tests and those of `object_pool` have
+/// passed with it under the sanitizers. With any other version, the functions below must not be called.
+inline constexpr bool can_share_documents = BOOST_VERSION == 108100 || BOOST_VERSION == 108300;
 
 /// Bytes of memory that a document needs, without and with borrowing.
 struct footprint {

@@ -1,6 +1,5 @@
 #include "policies/api/object_pool.hpp"
 #include "policies/api/document_memory.hpp"
-#include "policies/api/document_sharing.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/api/stored_json.hpp"
 #include <algorithm>
@@ -53,6 +52,7 @@ object_pool::group& object_pool::group_of(const json::object& document, std::siz
 }
 
 object_ptr object_pool::parse(std::string_view text, std::int64_t revision) {
+  if (!shares_) return object::parse(text, revision);
   std::array<unsigned char, 32 << 10> draft_buffer; // NOLINT(cppcoreguidelines-pro-type-member-init)
   json::monotonic_resource scratch(draft_buffer.data(), draft_buffer.size());
   auto parsed = parse_stored(text, &scratch);

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/document_sharing.hpp"
 #include "policies/api/object.hpp"
 #include <unordered_map>
 
@@ -11,6 +12,10 @@ namespace troupe::api {
 /// no chains. Only one thread may use a pool, but its objects are as thread-safe as any.
 class object_pool {
 public:
+  object_pool() = default;
+  /// Without sharing, each object has a complete document.
+  explicit object_pool(bool shares) : shares_(shares && can_share_documents) {}
+
   /// Returns the same as `object::parse`.
   [[nodiscard]] object_ptr parse(std::string_view text, std::int64_t revision);
   [[nodiscard]] std::size_t groups() const noexcept { return groups_.size(); }
@@ -28,6 +33,7 @@ private:
 
   std::unordered_map<std::size_t, group> groups_; ///< By a hash. A collision only reduces sharing.
   std::size_t sweep_at_ = 0;
+  bool shares_ = can_share_documents;
 };
 
 } // namespace troupe::api

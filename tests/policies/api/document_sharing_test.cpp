@@ -22,6 +22,7 @@ struct borrower {
 };
 
 TEST(document_sharing, borrows_equal_values_and_keys_at_any_depth) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
   const borrower b(R"({"spec":{"list":[{"name":"b","ports":[80,443]}]}})",
                    R"({"spec":{"list":[{"name":"a","ports":[80,443]}]}})");
   const auto item = [](const object_ptr& of) -> auto& { return of->spec().at("list").at(0).as_object(); };
@@ -33,6 +34,7 @@ TEST(document_sharing, borrows_equal_values_and_keys_at_any_depth) {
 }
 
 TEST(document_sharing, does_not_borrow_values_that_only_compare_equal) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
   for (const auto& [text, model] : {std::pair{R"({"v":{"a":1,"b":2}})", R"({"v":{"b":2,"a":1}})"},
                                     {R"({"v":[-0E0]})", R"({"v":[0E0]})"},
                                     {R"({"v":[1]})", R"({"v":[1E0]})"},
@@ -41,6 +43,7 @@ TEST(document_sharing, does_not_borrow_values_that_only_compare_equal) {
 }
 
 TEST(document_sharing, finds_the_members_of_objects_of_any_size) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
   json::object model;
   for (int size = 1; size < 40; ++size) {
     model["key" + std::to_string(size)] = size;

@@ -28,6 +28,7 @@ void change_somewhere(json::value& value, chance& c) {
 }
 
 TEST(object_pool, replicas_share_their_template) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
   object_pool pool;
   std::vector<object_ptr> replicas;
   std::set<const void*> specs;
@@ -38,7 +39,16 @@ TEST(object_pool, replicas_share_their_template) {
   EXPECT_EQ(replicas.back()->revision(), 1999);
 }
 
+TEST(object_pool, without_sharing_objects_are_equal_and_independent) {
+  object_pool pool(false);
+  const auto first = pool.parse(replica("a"), 1), second = pool.parse(replica("b"), 2);
+  EXPECT_NE(spec_address(first), spec_address(second));
+  EXPECT_EQ(first.use_count(), 1);
+  EXPECT_EQ(second->body(), object_pool().parse(replica("b"), 2)->body());
+}
+
 TEST(object_pool, a_model_lives_as_long_as_those_that_borrow_from_it) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
   object_pool pool;
   auto first = pool.parse(replica("a"), 1);
   const std::weak_ptr<const object> model = first;
