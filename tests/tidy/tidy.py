@@ -2,10 +2,13 @@
 
 Prints the number of rules that hold, or what breaks them.
 """
+import doctest
 import pathlib
 import re
 import subprocess
 import sys
+
+import actor_rules
 
 root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".").resolve()
 tracked = subprocess.run(["git", "-C", root, "ls-files"], capture_output=True, text=True).stdout.split("\n")
@@ -88,6 +91,7 @@ def unowned_calls():
     return [x for x in found if not any(x in uses for uses in permitted.values())] + unused
 
 
+actor_sources = {f: text[f] for f in cpp if f.startswith(("actors/", "tools/"))}
 pure = ("policies/",)
 no_actors = ("policies/", "storage/", "net/")
 test_names = " ".join(f for f in files if f.startswith("tests/"))
@@ -99,6 +103,11 @@ held = [
     rule("line length", [f"{f}:{n} has {len(line)} columns, more than 120" for f in cpp
                          for n, line in enumerate(text[f].split("\n"), 1) if len(line) > 120 and '":' not in line]),
     rule("function size", list(long_functions())),
+    rule("examples in actor_rules.py", ["failed"] if doctest.testmod(actor_rules).failed else []),
+    rule("actor_cast", list(actor_rules.excess_casts(actor_sources))),
+    rule("split this class by ownership", list(actor_rules.scattered_classes(actor_sources))),
+    rule("request from a callback; use a task", list(actor_rules.chained_callbacks(actor_sources))),
+    rule("co_await that GCC 12 may miscompile; use named variables", list(actor_rules.unsafe_awaits(actor_sources))),
     rule("dead file", list(unincluded())),
     rule("documented components", undocumented_components()),
     rule("clock or chance not injected", [x for x in matching(("actors/", "storage/"), r"system_clock::now|random_device|\brand\(\)") if not x.startswith("actors/framework/base/")]),
