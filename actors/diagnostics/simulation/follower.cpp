@@ -2,7 +2,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::simulation {
 
@@ -17,46 +16,45 @@ struct follower_state {
   using self_pointer = stateful<follower_state>*;
   explicit follower_state(self_pointer s) : self(s) {}
 
+  watch_cache::client cache_client() const { return {self->core(), cache, answer_limit}; }
   void go_on() {
-    if (asking || open || !cache) return;
-    if (after == 0) return list();
-    watch_cache::watch_query q;
-    q.id = ++watch;
-    q.after = after;
-    q.credit = credit;
-    asking = true;
-    self->request(cache, answer_limit, watch_atom::value, share(std::move(q)), caf::actor_cast<caf::actor>(self))
-      .then([this](std::int64_t) { asking = false, open = true; },
-            [this](caf::error& e) {
-              asking = false;
-              if (code_of(e) == errc::compacted) after = 0;
-            });
+    if (!asking && !open && cache) start_task(list_and_watch());
   }
-  void list() {
+  /// After a failure, the next tick retries.
+  task<> list_and_watch() {
+    while (after == 0) {
+      asking = true;
+      const auto everything = share(watch_cache::list_query{});
+      const auto list = co_await cache_client().list(everything).or_error();
+      asking = false;
+      if (!list) co_return;
+      after = (*list)->revision;
+      if (auto l = listener.lock()) l->listed(after);
+      if (open || !cache) co_return;
+    }
+    watch_cache::watch_query query;
+    query.id = ++watch;
+    query.after = after;
+    query.credit = credit;
     asking = true;
-    self->request(cache, answer_limit, list_atom::value, share(watch_cache::list_query{}))
-      .then(
-        [this](const shared<watch_cache::list_result>& found) {
-          asking = false;
-          after = found->revision;
-          if (auto l = listener.lock()) l->listed(after);
-          go_on();
-        },
-        [this](caf::error&) { asking = false; });
+    const auto request = share(std::move(query));
+    const auto opened = co_await cache_client().watch(request).or_error();
+    asking = false;
+    if (opened) open = true;
+    else if (code_of(opened.error()) == errc::compacted) after = 0;
   }
   void events(const watch_cache::event_batch& b) {
     auto l = listener.lock();
     if (!l || b.id != watch) return;
     for (auto& e : b.events) l->changed(*e);
     after = std::max(after, b.revision);
-    if (b.ended == watch_cache::event_batch::end::open)
-      return self->send(cache, credit_atom::value, b.id, caf::actor_cast<caf::actor>(self), std::uint32_t{1});
+    if (b.ended == watch_cache::event_batch::end::open) return cache_client().grant(b.id, 1);
     open = false;
     go_on();
   }
   void look() {
     if (listener.expired()) {
-      if (cache) self->send(cache, cancel_atom::value, watch, caf::actor_cast<caf::actor>(self));
+      if (cache) cache_client().cancel(watch);
       return self->quit();
     }
     self->delayed_send(self, look_interval, tick_atom::value);
@@ -71,12 +69,12 @@ struct follower_state {
   bool asking = false, open = false;
 };
 
-caf::behavior follower(follower_state::self_pointer self, directory::directory_actor directory, std::string role,
+caf::behavior follower(follower_state::self_pointer self, directory::directory_actor directory, std::string type,
                        std::int64_t after, std::weak_ptr<const follower_listener> listener) {
   auto& s = self->state;
   s.after = after;
   s.listener = std::move(listener);
-  dependencies(self, directory).bind(role, s.cache, [&s] {
+  dependencies(self, directory).bind(roles::watch_cache_of(type), s.cache, [&s] {
     s.open = s.asking = false;
     ++s.watch;
     s.go_on();
@@ -90,7 +88,7 @@ caf::behavior follower(follower_state::self_pointer self, directory::directory_a
 
 void follow(host& where, const api::group_resource& type, std::int64_t after,
             const std::shared_ptr<const follower_listener>& listener) {
-  where.system().spawn(follower, where.directory(), "watch_cache/" + type.text(), after, std::weak_ptr(listener));
+  where.system().spawn(follower, where.directory(), type.text(), after, std::weak_ptr(listener));
 }
 
 } // namespace troupe::actors::simulation

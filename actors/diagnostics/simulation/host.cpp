@@ -2,7 +2,9 @@
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/middleman.hpp"
+#include "actors/diagnostics/simulation/caller.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
+#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/process_number.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
@@ -10,7 +12,6 @@
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/send.hpp>
@@ -29,35 +30,14 @@ caf::scheduled_actor* actor_of(caf::resumable* job) {
   return actor ? static_cast<caf::scheduled_actor*>(job) : nullptr;
 }
 
-/// One question of a client outside of the cluster.
-struct client_state {
+struct client_state : caller_state<apiserver::reply> {
   static inline const char* name = "client";
-  std::function<void(const apiserver::reply*)> done;
-  void finish(const apiserver::reply* r) {
-    if (auto f = std::exchange(done, nullptr)) f(r);
-  }
-  ~client_state() { finish(nullptr); }
 };
 
 caf::behavior client(stateful<client_state>* self, directory::directory_actor directory, shared<apiserver::call> what,
                      caf::timespan limit, std::function<void(const apiserver::reply*)> done) {
   self->state.done = std::move(done);
-  auto fail = [=](caf::error&) {
-    self->state.finish(nullptr);
-    self->quit();
-  };
-  self->request(directory, limit, lookup_atom::value, std::string("apiserver"))
-    .then(
-      [=](const caf::strong_actor_ptr& player) {
-        self->request(caf::actor_cast<apiserver::apiserver_actor>(player), limit, call_atom::value, what)
-          .then(
-            [=](const shared<apiserver::reply>& r) {
-              self->state.finish(&*r);
-              self->quit();
-            },
-            fail);
-      },
-      fail);
+  start_task(self->state.call(self->core(), directory, roles::api_server, &apiserver::client::execute, what, limit));
   return {[](tick_atom) {}};
 }
 

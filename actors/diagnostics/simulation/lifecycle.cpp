@@ -3,9 +3,9 @@
 #include "actors/cluster/link/messages.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/store/interface/interface.hpp"
-#include "actors/store/interface/transport.hpp"
+#include "actors/store/interface/client.hpp"
 #include <algorithm>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::simulation {
 
@@ -32,8 +32,8 @@ caf::behavior roster_keeper(stateful<roster_keeper_state>* self, const directory
     if (!std::exchange(self->state.polling, true)) self->delayed_send(self, poll_interval, tick_atom::value);
   };
   const dependencies needs(self, directory);
-  needs.subscribe(link::roster_role);
-  needs.bind(cluster::placement_role(node), self->state.placement, poll);
+  needs.subscribe(roles::saved_roster);
+  needs.bind(roles::placement_of(node), self->state.placement, poll);
   return {[=](nodes_atom, const shared<node_list>& nodes) {
             remember(*roster, *nodes);
             poll();
@@ -41,7 +41,8 @@ caf::behavior roster_keeper(stateful<roster_keeper_state>* self, const directory
           [=](tick_atom) {
             self->state.polling = false;
             if (!self->state.placement) return;
-            self->request(self->state.placement, timeout, status_atom::value)
+            cluster::placement_client(self->core(), self->state.placement, timeout)
+                .status()
                 .then(
                     [=](std::uint64_t generation, const std::string& components) {
                       self->state.applied = generation;
@@ -56,25 +57,24 @@ struct hand_over_state {
   static inline const char* name = "hand_over";
 };
 
+task<> resign(stateful<hand_over_state>* self, directory::client directory, std::uint64_t node,
+              std::function<void()> done) {
+  try {
+    const auto provider = co_await directory.find(roles::store_member(0, node));
+    const store::client member(self->core(), provider, timeout);
+    const auto status = co_await member.status();
+    const store::command_request transfer = store::leadership_transfer{};
+    if (status.leading) co_await member.execute(transfer);
+  } catch (const request_error& error) {
+    spdlog::debug("simulation: leadership_not_transferred node={} why=\"{}\"", node, error.what());
+  }
+  done();
+  self->quit();
+}
+
 caf::behavior transfer_leadership(stateful<hand_over_state>* self, const directory::directory_actor& directory,
                                   std::uint64_t node, const std::function<void()>& done) {
-  const auto finish = [=] {
-    done();
-    self->quit();
-  };
-  const auto fail = [=](const caf::error&) { finish(); };
-  const auto transfer = [=](const store::store_actor& member) {
-    self->request(member, timeout, call_atom::value, share(store::command_request(store::leadership_transfer{})))
-        .then([=](const shared<store::command_response>&) { finish(); }, fail);
-  };
-  self->request(directory, timeout, lookup_atom::value, store::member_role(0, node))
-      .then(
-          [=](const caf::strong_actor_ptr& provider) {
-            const auto member = caf::actor_cast<store::store_actor>(provider);
-            self->request(member, timeout, status_atom::value)
-                .then([=](const store::store_status& status) { status.leading ? transfer(member) : finish(); }, fail);
-          },
-          fail);
+  start_task(resign(self, {self->core(), directory, timeout}, node, done));
   return {[](tick_atom) {}};
 }
 

@@ -30,7 +30,8 @@ proxy::kernel_actor::behavior_type kernel(stateful<view_state, proxy::kernel_act
           [](status_atom) { return true; }};
 }
 
-caf::behavior policy_kernel(stateful<view_state>*, std::shared_ptr<network_view> view) {
+network_policy::kernel_actor::behavior_type policy_kernel(stateful<view_state, network_policy::kernel_actor::base>*,
+                                                          std::shared_ptr<network_view> view) {
   return {[=](write_atom, const network_policy::kernel_job& job) {
             auto& what = *job.what;
             auto& sets = view->policy_sets;
@@ -44,7 +45,8 @@ caf::behavior policy_kernel(stateful<view_state>*, std::shared_ptr<network_view>
           [=](status_atom) { return view->policy_layout != nullptr; }};
 }
 
-caf::behavior http_proxy(stateful<view_state>*, std::shared_ptr<network_view> view) {
+ingress::driver_actor::behavior_type http_proxy(stateful<view_state, ingress::driver_actor::base>*,
+                                                std::shared_ptr<network_view> view) {
   return {[=](write_atom, const ingress::proxy_job& job) {
             view->http_routes = job.table;
             return ingress::proxy_report{{.running = job.table != nullptr}};
@@ -84,21 +86,19 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
     return dns::running_server{
         [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); }};
   };
-  network_policy::enforcer_config e{c.node_name, [view](caf::local_actor& parent) {
-    return caf::actor_cast<network_policy::kernel_actor>(parent.spawn(policy_kernel, view));
-  }};
-  ingress::router_config r{.node_name = c.node_name, .make_driver = [view](caf::local_actor& parent) {
-    return caf::actor_cast<ingress::driver_actor>(parent.spawn(http_proxy, view));
-  }};
+  network_policy::enforcer_config e{c.node_name,
+                                    [view](caf::local_actor& parent) { return parent.spawn(policy_kernel, view); }};
+  ingress::router_config r{.node_name = c.node_name,
+                           .make_driver = [view](caf::local_actor& parent) { return parent.spawn(http_proxy, view); }};
   std::vector<supervisor::child_spec> out;
-  const auto add = [&](bool wanted, std::string name, std::function<caf::actor(caf::event_based_actor*)> make) {
+  const auto add = [&](bool wanted, std::string name, std::function<any_actor(caf::event_based_actor*)> make) {
     if (wanted) out.push_back({.name = std::move(name), .make = std::move(make)});
   };
   add(c.runs(cluster::component::proxy), "proxy", [=](caf::event_based_actor* parent) {
-    return caf::actor(parent->spawn(proxy::proxy, env, directory, p, parent->spawn(kernel, view)));
+    return parent->spawn(proxy::proxy, env, directory, p, parent->spawn(kernel, view));
   });
   add(c.runs(cluster::component::dns), "dns",
-      [=](caf::event_based_actor* parent) { return caf::actor(parent->spawn(dns::dns, directory, d, start)); });
+      [=](caf::event_based_actor* parent) { return parent->spawn(dns::dns, directory, d, start); });
   add(c.worker && !c.disables(cluster::component::network), "network_policy",
       [=](caf::event_based_actor* parent) { return network_policy::spawn_enforcer(*parent, directory, e); });
   add(c.runs(cluster::component::ingress), "ingress",
@@ -107,7 +107,7 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
     const auto device = parent->spawn(wireguard_device, view, c.node_id);
     return wireguard::spawn_mesh(*parent, directory, c.node_id, c.node_name, device, c.cluster_cidr);
   });
-  add(c.worker, events::node_conditions_role, [=, name = c.node_name](caf::event_based_actor* parent) {
+  add(c.worker, "node_conditions", [=, name = c.node_name](caf::event_based_actor* parent) {
     return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });
   });
   return out;

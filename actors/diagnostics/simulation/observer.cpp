@@ -3,9 +3,8 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/store/interface/transport.hpp"
+#include "actors/store/interface/client.hpp"
 #include "storage/raft/messages.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::simulation {
 
@@ -20,14 +19,14 @@ struct observer_state {
   using self_pointer = stateful<observer_state>*;
   explicit observer_state(self_pointer s) : self(s) {}
 
+  store::client store_client() const { return {self->core(), member, answer_limit}; }
   void follow() {
     store::watch_request r;
     r.id = ++watch;
     r.keys = store::mvcc::key_range::prefix("");
     r.from = next;
     r.credit = credit;
-    self->request(member, answer_limit, watch_atom::value, share(std::move(r)),
-                  caf::actor_cast<store::subscriber_actor>(self))
+    store_client().watch(std::move(r))
       .then([](store::mvcc::revision) {},
             [this, asked = watch](caf::error& e) {
               if (asked != watch) return;
@@ -46,7 +45,7 @@ struct observer_state {
     if (!b.events.empty()) next = b.events.back().kv->mod_revision + 1;
     if (b.ended == store::event_batch::end::compacted) lost = true;
     else if (b.ended != store::event_batch::end::open) again = true;
-    else if (auto more = taken.taken(); member && more) self->send(member, credit_atom::value, b.watch, more);
+    else if (auto more = taken.taken(); member && more) store_client().grant(b.watch, more);
   }
   void told(const store::store_status& s) {
     listener->status(s);
@@ -61,8 +60,7 @@ struct observer_state {
     self->delayed_send(self, look_interval, tick_atom::value);
     if (!member) return;
     if (std::exchange(again, false)) follow();
-    self->request(member, answer_limit, status_atom::value)
-      .then([this](const store::store_status& s) { told(s); }, [](caf::error&) {});
+    store_client().status().then([this](const store::store_status& s) { told(s); }, [](caf::error&) {});
   }
 
   self_pointer self;
@@ -79,7 +77,7 @@ caf::behavior observer(observer_state::self_pointer self, directory::directory_a
   auto& s = self->state;
   s.next = from;
   s.listener = std::move(listener);
-  dependencies(self, directory).bind(store::member_role(0, node), s.member, [&s] {
+  dependencies(self, directory).bind(roles::store_member(0, node), s.member, [&s] {
     ++s.watch;
     if (s.member) s.follow();
   });

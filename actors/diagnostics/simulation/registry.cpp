@@ -1,8 +1,7 @@
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "actors/cluster/join/registrar.hpp"
+#include "actors/diagnostics/simulation/caller.hpp"
 #include "policies/text/base64.hpp"
-#include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::actors::simulation {
 
@@ -18,35 +17,15 @@ const certificates::credential& authority() {
   return made;
 }
 
-struct clerk_state {
+struct clerk_state : caller_state<join::answer> {
   static inline const char* name = "clerk";
-  std::function<void(const join::answer*)> done;
-  void finish(const join::answer* a) {
-    if (auto f = std::exchange(done, nullptr)) f(a);
-  }
-  ~clerk_state() { finish(nullptr); }
 };
 
 caf::behavior clerk(stateful<clerk_state>* self, const directory::directory_actor& directory,
                     const shared<join::question>& what, caf::timespan limit,
                     std::function<void(const join::answer*)> done) {
   self->state.done = std::move(done);
-  auto fail = [=](caf::error&) {
-    self->state.finish(nullptr);
-    self->quit();
-  };
-  self->request(directory, limit, lookup_atom::value, std::string(apiserver::extension_role))
-      .then(
-          [=](const caf::strong_actor_ptr& player) {
-            self->request(caf::actor_cast<join::registrar_actor>(player), limit, call_atom::value, what)
-                .then(
-                    [=](const shared<join::answer>& a) {
-                      self->state.finish(&*a);
-                      self->quit();
-                    },
-                    fail);
-          },
-          fail);
+  start_task(self->state.call(self->core(), directory, roles::registrar, &join::registrar_client::call, what, limit));
   return {[](tick_atom) {}};
 }
 

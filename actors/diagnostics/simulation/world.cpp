@@ -1,9 +1,9 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/store/interface/interface.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/store/interface/client.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/store/interface/saved_state.hpp"
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::simulation {
@@ -24,29 +24,29 @@ const auto begin_of_time = *api::parse_time("2026-01-01T00:00:00Z");
 struct admission_state {
   static inline const char* name = "admission";
 };
+task<> write_records(stateful<admission_state>* self, directory::client directory, node_list nodes,
+                     std::function<void(bool)> done) {
+  store::mvcc::txn_request txn;
+  for (auto& n : nodes) {
+    if (n.id == 1) continue; // The first node writes its own record.
+    store::mvcc::put_request put;
+    put.key = policies::cluster::node_record_key(n.id);
+    put.value = store::mvcc::make_bytes(policies::cluster::encode(n));
+    txn.success.emplace_back(std::move(put));
+  }
+  try {
+    const auto member = co_await directory.find(roles::store_shard(0));
+    const store::client shard(self->core(), member, seconds(5));
+    co_await shard.txn(std::move(txn));
+    done(true);
+  } catch (const request_error&) {
+    done(false);
+  }
+  self->quit();
+}
 caf::behavior admission(stateful<admission_state>* self, directory::directory_actor directory, node_list nodes,
                         std::function<void(bool)> done) {
-  auto end = [=](bool good) {
-    done(good);
-    self->quit();
-  };
-  auto fail = [=](caf::error&) { end(false); };
-  self->request(directory, caf::timespan{seconds(1)}, lookup_atom::value, std::string("store/0"))
-    .then(
-      [=](const caf::strong_actor_ptr& player) {
-        store::mvcc::txn_request txn;
-        for (auto& n : nodes) {
-          if (n.id == 1) continue; // The first node makes its own.
-          store::mvcc::put_request put;
-          put.key = policies::cluster::node_record_key(n.id);
-          put.value = store::mvcc::make_bytes(policies::cluster::encode(n));
-          txn.success.emplace_back(std::move(put));
-        }
-        self->request(caf::actor_cast<store::store_actor>(player), caf::timespan{seconds(5)}, write_atom::value,
-                      share(std::move(txn)))
-          .then([=](const shared<store::mvcc::txn_response>&) { end(true); }, fail);
-      },
-      fail);
+  start_task(write_records(self, {self->core(), directory, seconds(1)}, std::move(nodes), std::move(done)));
   return {[](tick_atom) {}};
 }
 
