@@ -1,5 +1,5 @@
 #include "policies/diagnostics/chaos/autoscaled.hpp"
-#include "tools/chaos/simulated_run.hpp"
+#include "tools/chaos/workload.hpp"
 #include <fmt/format.h>
 
 // Autoscalers, and people who know better: the load never changes, and so in the end the size is that of before.
@@ -39,34 +39,36 @@ json::object autoscaler_of(const std::string& name) {
   return manifest("autoscaling/v2", "HorizontalPodAutoscaler", name, "default", std::move(spec));
 }
 
+/// Sometimes to a size that the autoscaler may not have.
+void scale_by_hand(run_context& run, const std::string& name) {
+  auto size = static_cast<std::int64_t>(1 + run.chance().below(autoscaled::most + 2));
+  run.insist(apiserver::strategic_patch(
+      apiserver::admin(), deployments, {"default", name},
+      json::object{
+          {"metadata", {{"annotations", {{autoscaled::by_hand, fmt::format("{} ({})", size, run.next_token())}}}}},
+          {"spec", {{"replicas", size}}}}));
+  run.after_about(run.load().autoscalers.every_ms, [&run, name] { scale_by_hand(run, name); });
+}
+
 } // namespace
 
-void simulated_run::place_autoscalers() {
-  auto& load = scenario_.load.autoscalers;
+void place_autoscalers(run_context& run) {
+  auto& load = run.load().autoscalers;
   for (std::uint32_t n = 0; n < load.sets; ++n)
     for (auto& l : constant_loads) {
       auto name = fmt::format("{}-{}", l.name, n);
-      create_object(deployments, loaded_deployment(name, l.usage));
-      create_object(autoscalers, autoscaler_of(name));
-      at(begin_ms_ + load.every_ms / 2 + chance_.below(load.every_ms), [this, name] { scale_by_hand(name); });
+      run.create_object(deployments, loaded_deployment(name, l.usage));
+      run.create_object(autoscalers, autoscaler_of(name));
+      run.at(run.begin_ms() + load.every_ms / 2 + run.chance().below(load.every_ms),
+             [&run, name] { scale_by_hand(run, name); });
     }
 }
 
-/// Sometimes to a size that the autoscaler may not have.
-void simulated_run::scale_by_hand(const std::string& name) {
-  auto size = static_cast<std::int64_t>(1 + chance_.below(autoscaled::most + 2));
-  insist(apiserver::strategic_patch(
-      apiserver::admin(), deployments, {"default", name},
-      json::object{{"metadata", {{"annotations", {{autoscaled::by_hand, fmt::format("{} ({})", size, ++tokens_)}}}}},
-                   {"spec", {{"replicas", size}}}}));
-  after_about(scenario_.load.autoscalers.every_ms, [this, name] { scale_by_hand(name); });
-}
-
-void simulated_run::autoscalers_waiting(std::vector<std::string>& out) const {
-  for (std::uint32_t n = 0; begin_ms_ > 0 && n < scenario_.load.autoscalers.sets; ++n)
+void autoscalers_waiting(const run_context& run, std::vector<std::string>& out) {
+  for (std::uint32_t n = 0; run.begin_ms() > 0 && n < run.load().autoscalers.sets; ++n)
     for (auto& l : constant_loads) {
       auto name = fmt::format("{}-{}", l.name, n);
-      auto* d = stored("deployments.apps", name);
+      auto* d = run.store().stored("deployments.apps", name);
       auto set = d ? api::string_at(*d, {"metadata", "annotations", autoscaled::by_hand}) : std::string_view();
       auto wanted = autoscaled::size_at_rest(autoscaled::load_of(name).value(),
                                              set.empty() ? autoscaled::least : std::stoll(std::string(set)));

@@ -1,4 +1,4 @@
-#include "tools/chaos/simulated_run.hpp"
+#include "tools/chaos/workload.hpp"
 #include <fmt/format.h>
 
 // Load that must not notice what happens: objects written by hand, and deployments that nobody changes.
@@ -61,19 +61,19 @@ std::vector<user_object> written_by_hand(std::uint32_t number) {
 
 } // namespace
 
-void simulated_run::place_bystanders() {
-  for (std::uint32_t n = 0; n < scenario_.load.handwritten.sets; ++n)
+void place_bystanders(run_context& run, checker& checks) {
+  for (std::uint32_t n = 0; n < run.load().handwritten.sets; ++n)
     for (auto& w : written_by_hand(n)) {
       api::object_key key{std::string(api::string_at(w.body, {"metadata", "namespace"})),
                           std::string(api::string_at(w.body, {"metadata", "name"}))};
-      handwritten_.expect(api::storage_key({w.type.group, w.type.resource}, key));
-      create_object(w.type, std::move(w.body));
+      checks.expect_untouched(api::storage_key({w.type.group, w.type.resource}, key));
+      run.create_object(w.type, std::move(w.body));
     }
-  for (std::uint32_t n = 0; n < scenario_.load.steady.deployments; ++n) {
+  for (std::uint32_t n = 0; n < run.load().steady.deployments; ++n) {
     auto name = fmt::format("{}{}", policies::chaos::steady_record::prefix, n);
     auto pod = app_template(name, main_container("steady:1"));
-    create_object(deployments,
-                  replicated("Deployment", name, "default", scenario_.load.steady.replicas, std::move(pod)));
+    run.create_object(deployments,
+                      replicated("Deployment", name, "default", run.load().steady.replicas, std::move(pod)));
   }
 }
 

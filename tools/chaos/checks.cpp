@@ -1,6 +1,9 @@
+#include "tools/chaos/checks.hpp"
+#include "actors/diagnostics/simulation/informers.hpp"
+#include "actors/diagnostics/simulation/observer.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/autoscaled.hpp"
 #include "storage/mvcc/state.hpp"
-#include "tools/chaos/simulated_run.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,6 +17,9 @@ namespace chaos = policies::chaos;
 
 namespace {
 
+/// The controllers work again this long after a fault.
+constexpr std::uint64_t recovery_ms = 10'000;
+constexpr std::uint64_t late_ms = 30'000;
 constexpr std::string_view register_keys = "/registry/configmaps/default/register-", pod_keys = "/registry/pods/",
                            deployment_keys = "/registry/deployments.apps/",
                            replica_set_keys = "/registry/replicasets.apps/";
@@ -28,110 +34,101 @@ std::optional<json::object> parsed(const std::string* text) {
 
 } // namespace
 
-void simulated_run::leads(const actors::store::store_status& s) {
-  auto& voters = voters_[s.self];
-  voters.clear();
-  for (auto& m : s.members)
-    if (m.voter) voters.push_back(m.id);
-  std::sort(voters.begin(), voters.end());
-  if (!s.leading) return;
-  if (s.term >= newest_term_) note_voters(s.self);
-  hold("leaders", leaders_.leads(s.term, s.self));
-  if (s.term <= newest_term_) return;
-  newest_term_ = s.term;
-  report_.leaders.emplace_back(now_ms(), world_.name(s.self));
+checker::checker(run_context& run) : run_(run) {
+  // A request may still take effect after its caller has stopped waiting.
+  if (run.scenario().random.every_ms > 0 || !run.scenario().schedule.empty()) surges_.late(late_ms);
 }
 
-void simulated_run::told(std::uint64_t node, const actors::store::event_batch& b) {
-  for (auto& e : b.events) {
-    auto known = history_.all().size();
-    auto* before = history_.last(e.kv->key);
-    auto was = before ? before->value : nullptr; // The history may move.
-    hold("watches", history_.told(node, {e.kv->mod_revision, e.kv->key, e.kv->value}));
-    if (history_.all().size() == known) continue;
-    contents_ = contents_ * 1'099'511'628'211u + std::hash<std::string>{}(e.kv->key) +
-                (e.kv->value ? std::hash<std::string>{}(*e.kv->value) : 0);
-    spdlog::trace("chaos: change ms={} revision={} key={} value={}", now_ms(), e.kv->mod_revision, e.kv->key,
-                  e.kv->value ? *e.kv->value : "none");
-    object_changed(e.kv->key, was.get(), e.kv->value.get());
-  }
+void checker::expect_trouble(std::uint64_t for_ms) {
+  steady_ms_ = std::max(steady_ms_, run_.now_ms() + for_ms + recovery_ms);
+  sizes_.steady_since(steady_ms_);
 }
 
-void simulated_run::object_changed(const std::string& key, const std::string* was, const std::string* now) {
+void checker::object_changed(const std::string& key, const std::string* was, const std::string* now) {
   if (auto guard = guarded_.find(key); guard != guarded_.end() && was && !now && !guard->second)
-    hold("finalizers", fmt::format("{} was deleted while it still had a finalizer", key));
-  if (handwritten_.knows(key)) hold("owners", handwritten_.changed(key, document(key, now)));
+    run_.hold("finalizers", fmt::format("{} was deleted while it still had a finalizer", key));
+  if (handwritten_.knows(key)) run_.hold("owners", handwritten_.changed(key, run_.store().document(key, now)));
   if (key.starts_with(pod_keys)) {
-    hold("bindings", bindings_.changed(key, now));
-    auto* object = document(key, now);
+    run_.hold("bindings", bindings_.changed(key, now));
+    auto* object = run_.store().document(key, now);
     check_job_pod(object);
-    hold("owners", steady_.changed(key, object));
-    hold("owners", owners_.changed(key, object));
-    hold("surge", sizes_.pod_changed(key, object, now_ms()));
+    run_.hold("owners", steady_.changed(key, object));
+    run_.hold("owners", owners_.changed(key, object));
+    run_.hold("surge", sizes_.pod_changed(key, object, run_.now_ms()));
   } else if (key.starts_with(replica_set_keys)) {
-    auto* object = document(key, now);
-    hold("owners", owners_.changed(key, object));
-    hold("surge", surges_.replica_set_changed(key, object));
-    hold("surge", sizes_.replica_set_changed(key, object, now_ms()));
+    auto* object = run_.store().document(key, now);
+    run_.hold("owners", owners_.changed(key, object));
+    run_.hold("surge", surges_.replica_set_changed(key, object));
+    run_.hold("surge", sizes_.replica_set_changed(key, object, run_.now_ms()));
   } else if (key.starts_with(deployment_keys)) {
     auto before = parsed(was), after = parsed(now);
-    hold("surge", surges_.deployment_changed(before ? &*before : nullptr, after ? &*after : nullptr,
-                                              now_ms()));
-    if (before && after) hold("autoscaling", chaos::autoscaled::changed(*before, *after));
+    run_.hold("surge",
+              surges_.deployment_changed(before ? &*before : nullptr, after ? &*after : nullptr, run_.now_ms()));
+    if (before && after) run_.hold("autoscaling", chaos::autoscaled::changed(*before, *after));
   } else if (key.starts_with(register_keys) && was && now) {
     auto before = parsed(was), after = parsed(now);
     if (before && after)
       for (auto& wrong : {chaos::lost_update(*before, *after), tokens_seen_.changed(key, *before, *after)})
-        if (!wrong.empty()) hold("writes", key + ": " + wrong);
+        if (!wrong.empty()) run_.hold("writes", key + ": " + wrong);
   }
 }
 
-void simulated_run::runs(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started) {
+void checker::pod_changed(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started) {
   check_short_pod(node, pod, started);
   if (!pod) return identities_.lost(node);
   auto name = pod->ns + "/" + pod->name;
-  if (started) hold("identities", identities_.started(node, name, pod->uid));
+  if (started) run_.hold("identities", identities_.started(node, name, pod->uid));
   else {
     identities_.ended(node, name, pod->uid);
-    hold("owners", steady_.ended(node, name));
+    run_.hold("owners", steady_.ended(node, name));
   }
 }
 
-void simulated_run::verify() {
-  hold("writes", verify_writes(history_, done_, refused_));
-  verify_members();
-  // Each watch through an API server must have delivered the store's history since its initial list.
-  for (std::size_t n = 0; n < watchers_.size(); ++n)
-    if (auto wrong = watchers_[n].record.verify(history_, "/registry/configmaps/"); !wrong.empty())
-      hold("watches", fmt::format("watch {} of ConfigMaps: {}", n, wrong));
-  verify_owners();
+/// An informer may lag, but it must show exactly the revision that it claims.
+void checker::check_caches() {
+  if (!policies::chaos::checks(run_.scenario(), "informers") || run_.store().history().all().empty()) return;
+  for (std::uint64_t node = 1; node <= run_.world().size(); ++node) {
+    auto* process = run_.world().at(node);
+    if (!process) continue;
+    for (const auto& informer : actors::simulation::informers_of(*process)) {
+      if (informer.at <= 0 || informer.at > run_.store().revision()) continue;
+      if (std::exchange(informers_checked_[{node, informer.type}], informer.at) != informer.at)
+        run_.hold("informers", compare_with_store(informer, run_.store().history(), informer.at));
+    }
+    // A cache that has repaired itself would otherwise hide the bug.
+    for (const auto& problem : actors::health::problems_of(process->system()))
+      if (problem.reason.ends_with("Inconsistent"))
+        run_.hold("informers", fmt::format("{} reported {} for {}: {}", process->name(), problem.reason,
+                                           problem.subject, problem.cause));
+  }
 }
 
-/// At rest all members hold the same, and agree about who they are.
-void simulated_run::verify_members() {
-  // A member and its hash by what can be compared: revision and floor of the history.
-  std::map<std::pair<std::int64_t, std::int64_t>, std::pair<std::uint64_t, std::uint32_t>> seen;
-  const auto masters = world_.masters();
-  for (auto id : masters) {
-    auto& state = *world_.files(id)->state;
-    auto view = state.snapshot();
-    if (!view) return violated(fmt::format("the state of member {} can't be written", id));
-    auto hash = storage::mvcc::state_hash(**view, state.current(), state.compacted());
-    if (!hash) return violated(fmt::format("the state of member {} can't be read", id));
-    auto& other = seen.try_emplace({state.current(), state.compacted()}, id, *hash).first->second;
-    if (other.second != *hash)
-      hold("members", fmt::format("members {} and {} differ at revision {}", other.first, id, state.current()));
-    if (const auto first = masters.front(); voters_[id] != voters_[first])
-      hold("members", fmt::format("member {} has the voters {}, but member {} has {}", id,
-                                  fmt::join(voters_[id], " "), first, fmt::join(voters_[first], " ")));
+std::string checker::outdated_informer() const {
+  if (run_.store().history().all().empty()) return {};
+  for (std::uint64_t node = 1; node <= run_.world().size(); ++node) {
+    auto* process = run_.world().at(node);
+    if (!process) continue;
+    for (const auto& informer : actors::simulation::informers_of(*process))
+      if (auto difference = compare_with_store(informer, run_.store().history(), run_.store().revision());
+          !difference.empty())
+        return difference;
   }
+  return {};
+}
+
+/// What the finalizer of a released object held back.
+void checker::guards_waiting(std::vector<std::string>& out) const {
+  for (auto& [key, released] : guarded_)
+    if (auto* c = run_.store().history().last(key); c && c->value)
+      out.push_back(fmt::format("{} waits for {}", key,
+                                released ? "deletion, although it has no finalizer" : "the removal of its finalizer"));
 }
 
 /// What is owned goes with its owners, and what is in a namespace with that.
-void simulated_run::verify_owners() {
+void checker::verify_owners() {
   std::vector<std::pair<std::string, json::object>> all;
   std::set<std::string, std::less<>> uids, spaces;
-  for (auto* c : history_.below("/registry/"))
+  for (auto* c : run_.store().history().below("/registry/"))
     if (auto o = parsed(c->value.get())) {
       uids.emplace(api::string_at(*o, {"metadata", "uid"}));
       if (c->key.starts_with("/registry/namespaces/")) spaces.emplace(api::string_at(*o, {"metadata", "name"}));
@@ -140,13 +137,103 @@ void simulated_run::verify_owners() {
   for (auto& [key, o] : all) {
     auto space = api::string_at(o, {"metadata", "namespace"});
     if (!space.empty() && !spaces.contains(space))
-      return hold("leaks", fmt::format("{} is in a namespace that does not exist", key));
+      return run_.hold("leaks", fmt::format("{} is in a namespace that does not exist", key));
     auto* owners = api::array_at(o, {"metadata", "ownerReferences"});
     if (!owners || owners->empty() || handwritten_.knows(key)) continue;
     bool owned = std::any_of(owners->begin(), owners->end(), [&](auto& owner) {
       return owner.is_object() && uids.contains(api::string_at(owner.get_object(), {"uid"}));
     });
-    if (!owned) return hold("leaks", fmt::format("{} still exists, but its owners do not", key));
+    if (!owned) return run_.hold("leaks", fmt::format("{} still exists, but its owners do not", key));
+  }
+}
+
+bool member_monitor::has_unobserved() const {
+  return std::ranges::any_of(run_.world().masters(), [this](auto id) { return is_unobserved(id); });
+}
+
+bool member_monitor::is_unobserved(std::uint64_t id) const {
+  auto known = observed_.find(id);
+  return run_.world().at(id) && (known == observed_.end() || known->second != run_.world().life(id));
+}
+
+void member_monitor::observe() {
+  for (auto id : run_.world().masters()) {
+    if (!is_unobserved(id)) continue;
+    observed_[id] = run_.world().life(id);
+    auto listener = std::make_shared<actors::simulation::observer_listener>();
+    listener->changed = [this, id](const actors::store::event_batch& b) { on_events(id, b); };
+    listener->status = [this](const actors::store::store_status& s) { on_status(s); };
+    listener->violated = [this, id](const std::string& what) {
+      run_.hold("watches", fmt::format("member {}: {}", id, what));
+    };
+    listener->skipped = [this, id](std::int64_t upto) {
+      run_.hold("watches", run_.store().history().skipped(id, upto));
+    };
+    actors::simulation::observe(*run_.world().at(id), std::max<std::int64_t>(run_.store().history().told_by(id), 1) + 1,
+                                std::move(listener));
+  }
+}
+
+void member_monitor::on_status(const actors::store::store_status& s) {
+  auto& voters = voters_[s.self];
+  voters.clear();
+  for (auto& m : s.members)
+    if (m.voter) voters.push_back(m.id);
+  std::sort(voters.begin(), voters.end());
+  if (!s.leading) return;
+  if (s.term >= newest_term_ && (s.self != quorum_.leader || voters != quorum_.voters))
+    quorum_ = {s.self, run_.now_ms(), voters};
+  run_.hold("leaders", leaders_.leads(s.term, s.self));
+  if (s.term <= newest_term_) return;
+  newest_term_ = s.term;
+  run_.results().leaders.emplace_back(run_.now_ms(), run_.world().name(s.self));
+}
+
+void member_monitor::on_events(std::uint64_t node, const actors::store::event_batch& b) {
+  auto& history = run_.store().history();
+  for (auto& e : b.events) {
+    auto known = history.all().size();
+    auto* before = history.last(e.kv->key);
+    auto was = before ? before->value : nullptr; // The history may move.
+    run_.hold("watches", history.told(node, {e.kv->mod_revision, e.kv->key, e.kv->value}));
+    if (history.all().size() == known) continue;
+    contents_ = contents_ * 1'099'511'628'211u + std::hash<std::string>{}(e.kv->key) +
+                (e.kv->value ? std::hash<std::string>{}(*e.kv->value) : 0);
+    spdlog::trace("chaos: change ms={} revision={} key={} value={}", run_.now_ms(), e.kv->mod_revision, e.kv->key,
+                  e.kv->value ? *e.kv->value : "none");
+    checks_.object_changed(e.kv->key, was.get(), e.kv->value.get());
+  }
+}
+
+void member_monitor::members_waiting(std::vector<std::string>& out) const {
+  auto newest = run_.store().revision();
+  for (auto id : run_.world().masters()) {
+    auto applied = run_.world().files(id)->state ? run_.world().files(id)->state->current() : 0;
+    if (applied < newest)
+      out.push_back(fmt::format("member {} of the store is at revision {} of {}", id, applied, newest));
+    else if (run_.store().history().told_by(id) < newest)
+      out.push_back(fmt::format("the watch of member {} is at revision {} of {}", id,
+                                run_.store().history().told_by(id), newest));
+  }
+}
+
+/// At rest all members hold the same, and agree about who they are.
+void member_monitor::verify_members() {
+  // A member and its hash by what can be compared: revision and floor of the history.
+  std::map<std::pair<std::int64_t, std::int64_t>, std::pair<std::uint64_t, std::uint32_t>> seen;
+  const auto masters = run_.world().masters();
+  for (auto id : masters) {
+    auto& state = *run_.world().files(id)->state;
+    auto view = state.snapshot();
+    if (!view) return run_.violated(fmt::format("the state of member {} can't be written", id));
+    auto hash = storage::mvcc::state_hash(**view, state.current(), state.compacted());
+    if (!hash) return run_.violated(fmt::format("the state of member {} can't be read", id));
+    auto& other = seen.try_emplace({state.current(), state.compacted()}, id, *hash).first->second;
+    if (other.second != *hash)
+      run_.hold("members", fmt::format("members {} and {} differ at revision {}", other.first, id, state.current()));
+    if (const auto first = masters.front(); voters_[id] != voters_[first])
+      run_.hold("members", fmt::format("member {} has the voters {}, but member {} has {}", id,
+                                       fmt::join(voters_[id], " "), first, fmt::join(voters_[first], " ")));
   }
 }
 

@@ -1,6 +1,6 @@
 #include "policies/api/conditions.hpp"
 #include "policies/api/views/meta_v1.hpp"
-#include "tools/chaos/simulated_run.hpp"
+#include "tools/chaos/workload.hpp"
 #include <fmt/format.h>
 
 // Custom resources: definitions come and go under the same few names, and clients write their objects all the while.
@@ -29,26 +29,28 @@ json::object definition_of(std::uint64_t number) {
 
 } // namespace
 
-void simulated_run::change_types() {
-  auto& load = scenario_.load.types;
-  const auto number = chance_.below(type_names);
+void change_types(run_context& run) {
+  auto& load = run.load().types;
+  const auto number = run.chance().below(type_names);
   const auto* last =
-      history_.last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
-  insist(last && last->value ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
-                             : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
+      run.store().history().last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
+  run.insist(last && last->value
+                 ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
+                 : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
   // Many of them meet the type as it comes or goes.
   for (std::uint32_t n = 0; n < load.objects; ++n)
-    at(now_ms() + chance_.below(n % 2 == 0 ? 40 : load.every_ms), [this, number] {
-      create_object({"example.com", "v1", plural_of(number)}, manifest("example.com/v1", fmt::format("Thing{}", number),
-                                                                       fmt::format("thing-{}", ++tokens_), "default"));
+    run.at(run.now_ms() + run.chance().below(n % 2 == 0 ? 40 : load.every_ms), [&run, number] {
+      run.create_object({"example.com", "v1", plural_of(number)},
+                        manifest("example.com/v1", fmt::format("Thing{}", number),
+                                 fmt::format("thing-{}", run.next_token()), "default"));
     });
-  after_about(load.every_ms, [this] { change_types(); });
+  run.after_about(load.every_ms, [&run] { change_types(run); });
 }
 
-void simulated_run::types_waiting(std::vector<std::string>& out) const {
-  if (scenario_.load.types.every_ms == 0) return;
+void types_waiting(const run_context& run, std::vector<std::string>& out) {
+  if (run.load().types.every_ms == 0) return;
   std::set<std::string_view> defined;
-  for (auto* each : objects("customresourcedefinitions.apiextensions.k8s.io")) {
+  for (auto* each : run.store().objects("customresourcedefinitions.apiextensions.k8s.io")) {
     const auto name = *defined.insert(api::string_at(*each, {"metadata", "name"})).first;
     const api::list_view<metav1::condition> conditions = api::find(*each, {"status", "conditions"});
     if (api::find(*each, {"metadata", "deletionTimestamp"}))
@@ -57,7 +59,7 @@ void simulated_run::types_waiting(std::vector<std::string>& out) const {
       out.push_back(fmt::format("the CRD {} is not established", name));
   }
   for (std::uint64_t number = 0; number < type_names; ++number)
-    if (const auto name = definition_name(number); !defined.contains(name) && !objects(name).empty())
+    if (const auto name = definition_name(number); !defined.contains(name) && !run.store().objects(name).empty())
       out.push_back(fmt::format("objects of {} still exist after their CRD was deleted", name));
 }
 

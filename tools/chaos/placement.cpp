@@ -1,5 +1,5 @@
 #include "policies/diagnostics/chaos/placement.hpp"
-#include "tools/chaos/simulated_run.hpp"
+#include "tools/chaos/administrator.hpp"
 #include <fmt/format.h>
 #include <utility>
 
@@ -64,32 +64,32 @@ std::int64_t applied_generation(const actors::join::answer& response, std::uint6
 
 } // namespace
 
-actors::node_list simulated_run::records() const {
+actors::node_list administrator::records() const {
   actors::node_list out;
-  for (const auto* change : history_.below(std::string(policies::cluster::node_records_prefix)))
+  for (const auto* change : run_.store().history().below(std::string(policies::cluster::node_records_prefix)))
     if (auto record = policies::cluster::decode_node_record(*change->value))
-      if (!record->removed && record->id <= world_.size() && !owner_.lost.contains(record->id))
+      if (!record->removed && record->id <= run_.world().size() && !lost_.contains(record->id))
         out.push_back(std::move(*record));
   return out;
 }
 
-void simulated_run::change_placement(const policies::chaos::fault& f) {
+void administrator::change_placement(const policies::chaos::fault& f) {
   if (!f.component) return;
   const auto name = policies::cluster::info_of(*f.component).name;
-  json::object body{{"node", world_.name(f.node)}};
+  json::object body{{"node", run_.world().name(f.node)}};
   body[f.what == fault_kind::remove_component ? "remove" : "add"].emplace_array().emplace_back(name);
   ask({"POST", "components", json::serialize(body)}, [this, f](const actors::join::answer& response) {
-    expect_trouble(0);
+    checks_.expect_trouble(0);
     if (response.code == 409) return;
-    if (response.code != 200) return hold("placement", "a valid change of placement failed: " + response.body);
-    ++report_.placement_changes;
+    if (response.code != 200) return run_.hold("placement", "a valid change of placement failed: " + response.body);
+    ++run_.results().placement_changes;
     if (f.what == fault_kind::move_component)
-      finish_move(f, api::int_at(body_of(response), {"generation"}), now_ms() + move_timeout_ms);
+      finish_move(f, api::int_at(body_of(response), {"generation"}), run_.now_ms() + move_timeout_ms);
   });
 }
 
 /// The source keeps the component until the target runs it.
-void simulated_run::finish_move(const policies::chaos::fault& f, std::int64_t generation, std::uint64_t deadline_ms) {
+void administrator::finish_move(const policies::chaos::fault& f, std::int64_t generation, std::uint64_t deadline_ms) {
   ask({"GET", "components"}, [=, this](const actors::join::answer& response) {
     if (applied_generation(response, f.node) >= generation) {
       auto removal = f;
@@ -97,21 +97,17 @@ void simulated_run::finish_move(const policies::chaos::fault& f, std::int64_t ge
       removal.node = f.other;
       return change_placement(removal);
     }
-    if (now_ms() >= deadline_ms) return;
-    ++owner_.under_way;
-    in_any_case_at(now_ms() + poll_ms, [=, this] {
-      --owner_.under_way;
-      finish_move(f, generation, deadline_ms);
-    });
+    if (run_.now_ms() >= deadline_ms) return;
+    resume_after(poll_ms, [=, this] { finish_move(f, generation, deadline_ms); });
   });
 }
 
-void simulated_run::placements_waiting(std::vector<std::string>& out) const {
+void administrator::placements_waiting(std::vector<std::string>& out) const {
   const auto all = records();
-  if (all.size() < scenario_.cluster.control_plane + scenario_.cluster.workers && begin_ms_ == 0)
+  if (all.size() < run_.scenario().cluster.control_plane + run_.scenario().cluster.workers && run_.begin_ms() == 0)
     out.emplace_back("the store does not have the records of all nodes");
   for (const auto& record : all) {
-    const auto* host = world_.at(record.id);
+    const auto* host = run_.world().at(record.id);
     const auto applied = host ? host->applied().generation : 0;
     if (record.placed && applied < record.placed->generation)
       out.push_back(fmt::format("{} has applied generation {} of its placement, but its record has {} ({})",
@@ -119,14 +115,14 @@ void simulated_run::placements_waiting(std::vector<std::string>& out) const {
   }
 }
 
-std::string simulated_run::misplaced() const {
+std::string administrator::misplaced() const {
   std::vector<std::string> out;
   for (const auto& record : records())
-    if (const auto* host = world_.at(record.id))
+    if (const auto* host = run_.world().at(record.id))
       compare(record, *host, out);
     else
       out.push_back(record.name + " is down");
-  return summary(std::move(out));
+  return run_context::summary(std::move(out));
 }
 
 } // namespace troupe::tools::chaos

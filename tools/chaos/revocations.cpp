@@ -1,4 +1,4 @@
-#include "tools/chaos/simulated_run.hpp"
+#include "tools/chaos/workload.hpp"
 #include <fmt/format.h>
 
 // The workload `revocations` and its check `access`.
@@ -20,35 +20,40 @@ json::object binding_for(const std::string& user) {
   return out;
 }
 
-} // namespace
-
-void simulated_run::grant_access() {
-  const auto user = fmt::format("guest-{}", ++tokens_);
-  create_object(role_bindings, binding_for(user), [this, user](const reply&) {
-    continue_after(chance_.below(3'000), [this, user] {
-      insist(apiserver::remove(apiserver::admin(), role_bindings, {"default", user}), [this, user](const reply&) {
-        for (const auto node : world_.nodes_with(policies::cluster::component::apiserver))
-          continue_after(revocation_delay_ms, [this, user, node] { expect_denial(user, node); });
-      });
-    });
+/// Reads Secrets as `user` until the node denies it. A node may lag until the cluster has recovered from its faults.
+void expect_denial(run_context& run, checker& checks, const std::string& user, std::uint64_t node) {
+  if (!policies::chaos::checks(run.scenario(), "access")) return;
+  if (std::ranges::count(run.world().nodes_with(policies::cluster::component::apiserver), node) == 0) return;
+  const auto again = [=, &run, &checks] {
+    run.continue_after(revocation_delay_ms, [=, &run, &checks] { expect_denial(run, checks, user, node); });
+  };
+  auto* process = run.world().at(node);
+  if (!process) return again();
+  const auto request = apiserver::list(apiserver::component(user), {"", "v1", "secrets"}, "default");
+  const bool recovered = checks.recovered();
+  run.send(*process, request, std::chrono::seconds(5), [=, &run, &checks](const api_reply* response) {
+    // A create request that timed out can take effect after the deletion, and then the user has access again.
+    if ((response && response->code == 403) || run.store().stored("rolebindings.rbac.authorization.k8s.io", user))
+      return;
+    if (!response || !response->ok() || !recovered) return again();
+    run.hold("access",
+             fmt::format("{} lets {} read Secrets after the RoleBinding was deleted", run.world().name(node), user));
   });
 }
 
-/// Reads Secrets as `user` until the node denies it. A node may lag until the cluster has recovered from its faults.
-void simulated_run::expect_denial(const std::string& user, std::uint64_t node) {
-  if (!policies::chaos::checks(scenario_, "access")) return;
-  if (std::ranges::count(world_.nodes_with(policies::cluster::component::apiserver), node) == 0) return;
-  const auto again = [=, this] { continue_after(revocation_delay_ms, [=, this] { expect_denial(user, node); }); };
-  auto* process = world_.at(node);
-  if (!process) return again();
-  ++insisting_;
-  const auto request = apiserver::list(apiserver::component(user), {"", "v1", "secrets"}, "default");
-  process->call(request, std::chrono::seconds(5), [=, this, recovered = now_ms() > steady_ms_](const reply* response) {
-    --insisting_;
-    // A create request that timed out can take effect after the deletion, and then the user has access again.
-    if ((response && response->code == 403) || stored("rolebindings.rbac.authorization.k8s.io", user)) return;
-    if (!response || !response->ok() || !recovered) return again();
-    hold("access", fmt::format("{} lets {} read Secrets after the RoleBinding was deleted", world_.name(node), user));
+} // namespace
+
+void grant_access(run_context& run, checker& checks) {
+  const auto user = fmt::format("guest-{}", run.next_token());
+  run.create_object(role_bindings, binding_for(user), [&run, &checks, user](const api_reply&) {
+    run.continue_after(run.chance().below(3'000), [&run, &checks, user] {
+      run.insist(apiserver::remove(apiserver::admin(), role_bindings, {"default", user}),
+                 [&run, &checks, user](const api_reply&) {
+                   for (const auto node : run.world().nodes_with(policies::cluster::component::apiserver))
+                     run.continue_after(revocation_delay_ms,
+                                        [&run, &checks, user, node] { expect_denial(run, checks, user, node); });
+                 });
+    });
   });
 }
 

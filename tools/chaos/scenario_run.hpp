@@ -71,13 +71,11 @@ protected:
 
   policies::chaos::scenario scenario_;
   policies::chaos::chance chance_;
-  policies::chaos::leader_record leaders_;
   report report_;
   std::multimap<std::uint64_t, timer> plan_; ///< Timers with the same time fire in the order of their creation.
   std::vector<client> clients_;
   std::vector<written> done_, refused_;
-  std::set<std::string> namespaces_; ///< The namespaces that the workload has created.
-  std::uint64_t last_write_ms_ = 0, tokens_ = 0, insisting_ = 0, newest_term_ = 0;
+  std::uint64_t last_write_ms_ = 0, tokens_ = 0, insisting_ = 0;
   bool working_ = false;
 
 private:

@@ -1,4 +1,4 @@
-#include "tools/chaos/simulated_run.hpp"
+#include "tools/chaos/workload.hpp"
 #include <fmt/format.h>
 
 // The workload `unusualValues`: an acknowledged write must read back, whatever it contains.
@@ -41,60 +41,61 @@ json::value field_at(const json::object& object, std::string_view pointer) {
   return found ? *found : json::value();
 }
 
+void read_back(run_context& run, const apiserver::resource_path& type, const std::string& name,
+               std::string_view pointer, const json::value& expected) {
+  run.insist(apiserver::get(apiserver::admin(), type, {"default", name}),
+             [=, &run, field = std::string(pointer)](const api_reply& response) {
+               const auto failure =
+                   fmt::format("the acknowledged write of {}/{} does not read back", type.resource, name);
+               if (!response.ok() || !response.object)
+                 return run.hold("writes", fmt::format("{}: {}", failure, response.message()));
+               if (field_at(response.object->body(), field) != expected)
+                 run.hold("writes", fmt::format("{}: {} differs", failure, field));
+             });
+}
+
 } // namespace
 
-void simulated_run::write_unusual_text() {
-  const bool valid = chance_.percent(50);
-  const auto piece = valid ? valid_texts[chance_.below(std::size(valid_texts))]
-                           : invalid_texts[chance_.below(std::size(invalid_texts))];
+void write_unusual_text(run_context& run) {
+  const bool valid = run.chance().percent(50);
+  const auto piece = valid ? valid_texts[run.chance().below(std::size(valid_texts))]
+                           : invalid_texts[run.chance().below(std::size(invalid_texts))];
   // The padding moves the text across the sizes at which it may be cut or split.
-  const auto content = std::string((std::size_t{1} << chance_.below(13)) - 1, 'x').append(piece);
-  const auto name = fmt::format("unusual-{}", ++tokens_);
+  const auto content = std::string((std::size_t{1} << run.chance().below(13)) - 1, 'x').append(piece);
+  const auto name = fmt::format("unusual-{}", run.next_token());
   auto object = manifest("v1", "ConfigMap", name, "default");
   object["data"].emplace_object()["text"] = content;
   auto request = *apiserver::create(apiserver::admin(), config_maps, object);
   // Components pass objects, and HTTP clients pass bytes.
-  if (chance_.percent(50)) {
+  if (run.chance().percent(50)) {
     request.object = {};
     request.content_type = "application/json";
     request.body = json::serialize(object);
   }
-  const bool odd_manager = chance_.percent(25);
+  const bool odd_manager = run.chance().percent(25);
   if (odd_manager) request.query["fieldManager"] = piece;
-  send_with_retries(actors::share(std::move(request)), [=, this](const reply& response) {
+  run.send_with_retries(actors::share(std::move(request)), [=, &run](const api_reply& response) {
     // The server may reject or repair invalid text, but it must store what it acknowledges.
     if (response.ok() && response.object)
-      read_back(config_maps, name, "/data/text",
+      read_back(run, config_maps, name, "/data/text",
                 valid ? json::value(content) : field_at(response.object->body(), "/data/text"));
     else if (valid && !odd_manager && response.code != 409)
-      hold("writes", fmt::format("valid text was rejected with {}: {}", response.code, response.message()));
+      run.hold("writes", fmt::format("valid text was rejected with {}: {}", response.code, response.message()));
   });
 }
 
-void simulated_run::write_subtle_change() {
-  const auto change = subtle_changes[chance_.below(std::size(subtle_changes))];
+void write_subtle_change(run_context& run) {
+  const auto change = subtle_changes[run.chance().below(std::size(subtle_changes))];
   const apiserver::resource_path type{std::string(change.group), "v1", std::string(change.resource)};
-  const auto name = fmt::format("unusual-{}", ++tokens_);
+  const auto name = fmt::format("unusual-{}", run.next_token());
   auto object = manifest(type.group + "/v1", change.kind, name, "default", json::parse(change.spec).as_object());
-  create_object(type, std::move(object), [=, this](const reply&) {
+  run.create_object(type, std::move(object), [=, &run](const api_reply&) {
     const json::object patch{{"spec", json::parse(change.patch)}};
-    insist(apiserver::merge_patch(apiserver::admin(), type, {"default", name}, patch),
-           [=, this](const reply& response) {
-             if (response.ok()) read_back(type, name, change.pointer, field_at(patch, change.pointer));
-           });
+    run.insist(apiserver::merge_patch(apiserver::admin(), type, {"default", name}, patch),
+               [=, &run](const api_reply& response) {
+                 if (response.ok()) read_back(run, type, name, change.pointer, field_at(patch, change.pointer));
+               });
   });
-}
-
-void simulated_run::read_back(const apiserver::resource_path& type, const std::string& name, std::string_view pointer,
-                              const json::value& expected) {
-  insist(apiserver::get(apiserver::admin(), type, {"default", name}),
-         [=, this, field = std::string(pointer)](const reply& response) {
-           const auto failure = fmt::format("the acknowledged write of {}/{} does not read back", type.resource, name);
-           if (!response.ok() || !response.object)
-             return hold("writes", fmt::format("{}: {}", failure, response.message()));
-           if (field_at(response.object->body(), field) != expected)
-             hold("writes", fmt::format("{}: {} differs", failure, field));
-         });
 }
 
 } // namespace troupe::tools::chaos

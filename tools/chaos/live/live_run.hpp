@@ -123,6 +123,9 @@ private:
 
   std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   live_options options_;
+  policies::chaos::leader_record leaders_;
+  std::uint64_t newest_term_ = 0;
+  std::set<std::string> namespaces_; ///< The namespaces that the workload has created.
   std::vector<place> nodes_;     ///< 1 to n, those of the control plane first
   std::unique_ptr<hosts> hosts_; ///< null: the cluster was there
   std::shared_ptr<net::http::loop> loop_;

@@ -1,0 +1,44 @@
+#pragma once
+#include "actors/cluster/join/messages.hpp"
+#include "tools/chaos/checks.hpp"
+
+namespace troupe::tools::chaos {
+
+/// Adds and removes nodes, changes voters and moves components, and checks that the cluster follows these commands.
+class administrator {
+public:
+  administrator(run_context& run, checker& checks, const member_monitor& members)
+      : run_(run), checks_(checks), members_(members) {}
+
+  /// Gives a random command, and schedules the next one.
+  void command();
+  void change_placement(const policies::chaos::fault& f);
+  void remove_lost_nodes();
+
+  /// Returns the records in the store of the nodes that are members and have not been purged.
+  [[nodiscard]] actors::node_list records() const;
+  [[nodiscard]] std::string voters_waiting() const;
+  void placements_waiting(std::vector<std::string>& out) const;
+  /// Describes where hosts run or reach something other than their records say.
+  [[nodiscard]] std::string misplaced() const;
+
+private:
+  void ask(const actors::join::question& what, const std::function<void(const actors::join::answer&)>& then);
+  /// Schedules the next step of a command, which is in progress until then.
+  void resume_after(std::uint64_t delay_ms, std::function<void()> action);
+  void add_node();
+  void join_as(std::uint64_t number, const std::string& token_id, const std::string& secret);
+  void remove_node(std::uint64_t node, int tries = 5);
+  void lose_machine(std::uint64_t node);
+  void set_voters(std::uint32_t count);
+  void finish_move(const policies::chaos::fault& f, std::int64_t generation, std::uint64_t deadline_ms);
+
+  run_context& run_;
+  checker& checks_;
+  const member_monitor& members_;
+  std::set<std::uint64_t> lost_; ///< Nodes that were destroyed, but not yet removed from the cluster
+  std::uint64_t keys_ = 0;
+  std::uint32_t wanted_voters_ = 3, in_progress_ = 0;
+};
+
+} // namespace troupe::tools::chaos

@@ -1,0 +1,27 @@
+#pragma once
+#include "tools/chaos/administrator.hpp"
+
+namespace troupe::tools::chaos {
+
+/// Returns whether any node may run a part of the control plane.
+[[nodiscard]] bool is_placed_freely(const policies::chaos::scenario& spec);
+
+/// Begins and ends the faults of a simulated run.
+class fault_injector {
+public:
+  fault_injector(run_context& run, checker& checks, administrator& admin) : run_(run), checks_(checks), admin_(admin) {}
+
+  void schedule();
+  /// Ends all faults that are still active.
+  void heal();
+
+private:
+  void set_fault(const policies::chaos::fault& f, bool on);
+
+  run_context& run_;
+  checker& checks_;
+  administrator& admin_;
+  std::map<std::pair<policies::chaos::fault_kind, std::uint64_t>, int> active_; ///< Counts by kind and node
+};
+
+} // namespace troupe::tools::chaos
