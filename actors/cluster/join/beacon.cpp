@@ -3,7 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include <caf/actor_cast.hpp>
+#include "actors/store/interface/client.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -25,19 +25,7 @@ void beacon_state::retry() { self->delayed_send(self, config.retry_delay, retry_
 
 void beacon_state::go_on() {
   if (publish) return;
-  if (!token_there) {
-    if (!store) return;
-    auto of = ++attempt;
-    self->request(store, config.timeout, list_atom::value, share(registry_range()))
-      .then(
-        [=, this](const shared<store::mvcc::range_response>& found) {
-          if (of == attempt) make_token(read_registry(*found));
-        },
-        [=, this](caf::error&) {
-          if (of == attempt) retry();
-        });
-    return;
-  }
+  if (!token_there) return start_task(ensure_token());
   auto started = start();
   if (!started) {
     health::reporter(*self).raise({"DiscoveryUnavailable",
@@ -51,30 +39,30 @@ void beacon_state::go_on() {
   tell();
 }
 
-void beacon_state::make_token(const registry& all) {
-  if (all.tokens.contains(config.token_id)) {
-    token_there = true;
-    return go_on();
+/// If another beacon creates the token first, the write fails, and the next read finds the token.
+task<> beacon_state::ensure_token() {
+  if (!store) co_return;
+  const auto own_attempt = ++attempt;
+  const store::client shard(self->core(), store, config.timeout);
+  while (!token_there) {
+    const auto found = co_await shard.range(registry_range()).or_error();
+    if (own_attempt != attempt) co_return;
+    if (!found) co_return retry();
+    token_there = read_registry(**found).tokens.contains(config.token_id);
+    if (token_there) break;
+    auto token = new_token(config.token_id, config.token_secret, random);
+    token.created = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
+    token.description = "created for 'troupe node --discover'";
+    store::mvcc::txn_request txn;
+    replace(txn, policies::joining::token_record_key(token.id), 0, policies::joining::encode(token));
+    const auto written = co_await shard.txn(std::move(txn)).or_error();
+    if (!written) spdlog::warn("beacon: token_not_created error=\"{}\"", text_of(written.error()));
+    else if ((*written)->succeeded) spdlog::info("beacon: token_created id={}", token.id);
+    if (own_attempt != attempt) co_return;
+    if (!written) co_return retry();
+    token_there = (*written)->succeeded;
   }
-  auto token = new_token(config.token_id, config.token_secret, random);
-  token.created = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
-  token.description = "created for 'troupe node --discover'";
-  store::mvcc::txn_request txn;
-  replace(txn, policies::joining::token_record_key(token.id), 0, policies::joining::encode(token));
-  auto of = ++attempt;
-  self->request(store, config.timeout, write_atom::value, share(std::move(txn)))
-    .then(
-      [=, this, id = token.id](const shared<store::mvcc::txn_response>& r) {
-        if (r->succeeded) spdlog::info("beacon: token_created id={}", id);
-        // If not, another beacon was faster: look again.
-        if (of != attempt) return;
-        token_there = r->succeeded;
-        go_on();
-      },
-      [=, this](caf::error& e) {
-        spdlog::warn("beacon: token_not_created error=\"{}\"", text_of(e));
-        if (of == attempt) retry();
-      });
+  go_on();
 }
 
 namespace {
@@ -95,11 +83,11 @@ caf::behavior beacon(beacon_state::self_pointer self, environment_ptr env, direc
   self->state.random = std::move(random);
   self->state.start = std::move(start);
   const dependencies needs(self, directory);
-  needs.bind("store/0", self->state.store, [&s = self->state] {
+  needs.bind(roles::store_shard(0), self->state.store, [&s = self->state] {
     ++s.attempt;
     s.go_on();
   });
-  needs.subscribe("membership");
+  needs.subscribe(roles::membership);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(*nodes); },

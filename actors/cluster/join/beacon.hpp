@@ -33,7 +33,7 @@ struct beacon_state {
   void nodes_changed(const node_list& nodes);
   /// The next step to a beacon that answers: the token, then the socket.
   void go_on();
-  void make_token(const registry& all);
+  task<> ensure_token();
   void tell();
   void retry();
 

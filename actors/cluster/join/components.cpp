@@ -1,9 +1,7 @@
 #include "actors/cluster/interface/placement.hpp"
-#include "actors/cluster/join/registrar.hpp"
-#include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/error.hpp"
-#include <algorithm>
-#include <caf/actor_cast.hpp>
+#include "actors/cluster/join/handover.hpp"
+#include "actors/cluster/join/services.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include <spdlog/spdlog.h>
 
 // Lists and changes the placement of components.
@@ -18,148 +16,129 @@ using policies::cluster::node_record;
 /// The directory knows a linked host at once, so this bounds only the wait for an unreachable one.
 constexpr auto survey_timeout = std::chrono::seconds(1);
 
-/// Collects the responses to concurrent requests.
-struct survey {
-  joining::placement_view view;
-  api::json::object leaders{};
-  std::function<void(const survey&)> done;
-  int pending = 1; ///< The last one stands for the caller, which is still sending.
-
-  void finish_one() {
-    if (--pending == 0) done(*this);
+/// Adds a host's report to `view`. A host without a report is shown as unreachable.
+task<> survey_host(const registrar_context& context, const node_record& node, joining::placement_view& view) {
+  const directory::client lookup(context.core, context.directory, survey_timeout);
+  try {
+    if (!node.placed) {
+      // An older release has no placement actor.
+      const auto presence = co_await lookup.find(roles::presence(node.id));
+      if (presence) view.reports.try_emplace(node.id);
+      co_return;
+    }
+    const auto host = co_await lookup.find(roles::placement_of(node.id));
+    const actors::cluster::placement_client placement(context.core, host, survey_timeout);
+    const auto status = co_await placement.status();
+    view.reports[node.id] = {std::get<0>(status), policies::cluster::known_components(std::get<1>(status))};
+  } catch (const request_error&) {
+    co_return;
   }
-};
-using survey_ptr = std::shared_ptr<survey>;
-
-void ask_host(registrar_state& r, const survey_ptr& s, const node_record& node) {
-  const auto unreachable = [s](caf::error&) { s->finish_one(); };
-  const auto report = [s, id = node.id](std::uint64_t generation, const std::string& running) {
-    s->view.reports[id] = {generation, policies::cluster::known_components(running)};
-    s->finish_one();
-  };
-  const bool upgraded = node.placed.has_value();
-  const auto role = upgraded ? cluster::placement_role(node.id) : "node/" + std::to_string(node.id);
-  ++s->pending;
-  r.self->request(r.directory, survey_timeout, lookup_atom::value, role)
-      .then(
-          [=, self = r.self](const caf::strong_actor_ptr& host) {
-            if (!host) return s->finish_one();
-            if (!upgraded) return report(0, {});
-            self->request(caf::actor_cast<cluster::placement_actor>(host), survey_timeout, status_atom::value)
-                .then(report, unreachable);
-          },
-          unreachable);
 }
 
-void ask_leader(registrar_state& r, const survey_ptr& s, const policies::cluster::component_info& row) {
-  ++s->pending;
-  const auto owner = policies::cluster::lease_owner(row.id, s->view.nodes);
-  const auto call = apiserver::get(apiserver::admin(), {"coordination.k8s.io", "v1", "leases"},
-                                   {"kube-system", std::string(policies::cluster::info_of(owner).lease)});
-  r.self->request(r.api, survey_timeout, call_atom::value, call)
-      .then(
-          [s, name = row.name](const shared<apiserver::reply>& lease) {
-            const auto holder = lease->ok() && lease->object
-                                    ? api::string_at(lease->object->body(), {"spec", "holderIdentity"})
-                                    : std::string_view();
-            if (!holder.empty()) s->leaders[name] = holder;
-            s->finish_one();
-          },
-          [s](caf::error&) { s->finish_one(); });
+task<> survey_leader(const registrar_context& context, policies::cluster::component_info info, const node_list& nodes,
+                     api::json::object& leaders) {
+  const auto name = policies::cluster::info_of(policies::cluster::lease_owner(info.id, nodes)).lease;
+  const apiserver::client client(context.core, context.api_server, survey_timeout, apiserver::admin());
+  const auto lease = co_await client.leases().get("kube-system", name).or_error();
+  if (!lease || !(*lease)->ok() || !(*lease)->object) co_return;
+  const auto holder = api::string_at((*lease)->object->body(), {"spec", "holderIdentity"});
+  if (!holder.empty()) leaders[info.name] = holder;
 }
 
-/// If the list fails, this fails the job, and the survey never finishes.
-void ask_pods(registrar_state& r, const survey_ptr& s, const registrar_state::job_ptr& j, const std::string& node) {
-  ++s->pending;
-  const auto fail = [j, node](std::string_view why) {
-    j->done(refusal(api::service_unavailable(fmt::format("cannot list the pods of {}: {}", node, why))));
-  };
-  if (!r.api) return fail("the API server is not ready");
+task<> survey_pods(const registrar_context& context, const std::string& node, joining::placement_view& view) {
+  if (!context.api_server)
+    reject(api::service_unavailable(fmt::format("cannot list the pods of {}: the API server is not ready", node)));
   auto call = *apiserver::list(apiserver::admin(), {"", "v1", "pods"});
   call.query["fieldSelector"] = "spec.nodeName=" + node;
-  r.self->request(r.api, r.config.timeout, call_atom::value, share(std::move(call)))
-      .then(
-          [s, fail](const shared<apiserver::reply>& pods) {
-            if (!pods->ok()) return fail(pods->message());
-            for (const auto& pod : pods->items)
-              s->view.pods.push_back(pod.pointer());
-            s->finish_one();
-          },
-          [fail](caf::error& e) { fail(text_of(e)); });
+  const auto pods = co_await context.api_client().execute(share(std::move(call))).or_error();
+  if (const auto error = apiserver::failure_text(pods); !error.empty())
+    reject(api::service_unavailable(fmt::format("cannot list the pods of {}: {}", node, error)));
+  for (const auto& pod : (*pods)->items)
+    view.pods.push_back(pod.pointer());
 }
 
-void finish_change(registrar_state& r, const registrar_state::job_ptr& j, const joining::placement_change& change,
-                   const node_record& node) {
-  const answer done{200,
-                    api::json::serialize(api::json::object{{"node", node.name},
-                                                           {"components", joining::component_names(node.components())},
-                                                           {"generation", node.placed ? node.placed->generation : 0}})};
-  if (!change.remove.has(component::kubelet)) return j->done(done);
-  // The delay lets all registrars see the record first. Otherwise they would remove the host with its Node.
-  r.later(r.config.removal_delay, [&r, j, done, name = node.name] {
-    r.delete_objects(name, [j, done, name](const std::string& error) {
-      if (error.empty()) return j->done(done);
-      j->done(refusal(api::service_unavailable(
-          fmt::format("kubelet was removed from {}, but its Node could not be deleted ({}); try again", name, error))));
-    });
-  });
-}
-
-void apply_change(registrar_state& r, const registrar_state::job_ptr& j, const joining::placement_change& change,
-                  joining::placement_view view, const registry& all, bool store_is_ready) {
-  view.nodes = all.records();
-  const auto planned = joining::plan_change(change, view);
-  if (!planned) return j->done(refusal(planned.error()));
-  if (const auto able = all.check_release(*planned); !able) return j->done(refusal(able.error()));
-  const auto& entry = *all.node(planned->id);
-  if (*planned == entry.value) return finish_change(r, j, change, *planned);
-  if (!store_is_ready && !entry.value.has(component::store) && planned->has(component::store))
-    return r.await_former_member(j, entry.value,
-                                 [&r, j, change, view, all] { apply_change(r, j, change, view, all, true); });
-  if (!store_is_ready && entry.value.has(component::store) && !planned->has(component::store))
-    return r.release_store(j, entry, [&r, change, view](const registrar_state::job_ptr& same, const registry& fresh) {
-      apply_change(r, same, change, view, fresh, true);
-    });
-  store::mvcc::txn_request txn;
-  require_unchanged_nodes(txn, all); // Two concurrent changes could each remove what the other relies on.
-  replace(txn, policies::cluster::node_record_key(planned->id), entry.revision, policies::cluster::encode(*planned));
-  r.commit(j, std::move(txn), [&r, j, change, node = *planned] {
-    spdlog::info("registrar: placement_changed name={} components={}", node.name,
-                 policies::cluster::to_text(node.components()));
-    finish_change(r, j, change, node);
-  });
+/// Collects the reports and pods on which a change depends.
+task<joining::placement_view> survey_for(const registrar_context& context, const joining::placement_change& change,
+                                         const registry& all) {
+  joining::placement_view view;
+  std::vector<task<>> surveys;
+  const bool needs_successor = change.remove.has_any(policies::cluster::trusted_components);
+  for (const auto& [node, revision] : all.nodes) {
+    if (node.removed) continue;
+    const bool is_target = node.name == change.node;
+    if (is_target ? !change.add.empty() : needs_successor && node.control_plane)
+      surveys.push_back(survey_host(context, node, view));
+    if (is_target && node.worker && change.remove.has(component::kubelet))
+      surveys.push_back(survey_pods(context, node.name, view));
+  }
+  co_await when_all(std::move(surveys));
+  co_return view;
 }
 
 } // namespace
 
-void registrar_state::list_components(const job_ptr& j, const registry& all) {
-  const auto s = std::make_shared<survey>();
-  s->view.nodes = all.records();
-  s->done = [j](const survey& found) {
-    j->done({200, api::json::serialize(joining::describe_placement(found.view, found.leaders))});
-  };
-  for (const auto& node : all.nodes)
-    if (!node.value.removed) ask_host(*this, s, node.value);
+task<answer> component_service::list() const {
+  registry_session session(context_);
+  const auto all = co_await session.read();
+  joining::placement_view view{all.records()};
+  api::json::object leaders;
+  std::vector<task<>> surveys;
+  for (const auto& node : view.nodes)
+    if (!node.removed) surveys.push_back(survey_host(context_, node, view));
   for (const auto& row : policies::cluster::component_table())
-    if (api && !row.lease.empty()) ask_leader(*this, s, row);
-  s->finish_one();
+    if (context_.api_server && !row.lease.empty()) surveys.push_back(survey_leader(context_, row, view.nodes, leaders));
+  co_await when_all(std::move(surveys));
+  co_return json_response(joining::describe_placement(view, leaders));
 }
 
-void registrar_state::change_components(const job_ptr& j) {
-  auto parsed = joining::decode_placement_change(j->what.body);
-  if (!parsed) return j->done(refusal(api::bad_request(parsed.error())));
-  start(j, [this, change = std::move(*parsed)](const job_ptr& same, const registry& all) {
-    const auto s = std::make_shared<survey>();
-    s->done = [=, this](const survey& found) { apply_change(*this, same, change, found.view, all, false); };
-    const bool needs_successor = change.remove.has_any(policies::cluster::trusted_components);
-    for (const auto& [node, revision] : all.nodes) {
-      if (node.removed) continue;
-      const bool is_target = node.name == change.node;
-      if (is_target ? !change.add.empty() : needs_successor && node.control_plane) ask_host(*this, s, node);
-      if (is_target && node.worker && change.remove.has(component::kubelet)) ask_pods(*this, s, same, node.name);
+task<answer> component_service::change(const question& request) const {
+  const auto wanted = or_bad_request(joining::decode_placement_change(request.body));
+  registry_session session(context_);
+  store_handover handover(context_, session);
+  joining::placement_view view;
+  node_record planned;
+  bool releases_store = false;
+  for (;;) {
+    const auto all = co_await session.read();
+    const auto* leaving = releases_store ? all.node(planned.id) : nullptr;
+    if (leaving && leaving->value.has(component::store)) {
+      const bool released = co_await handover.release(*leaving, all, /*stays=*/true);
+      if (!released) continue;
     }
-    s->finish_one();
-  });
+    if (!releases_store) view = co_await survey_for(context_, wanted, all);
+    view.nodes = all.records();
+    planned = or_reject(joining::plan_change(wanted, view));
+    or_reject(all.check_release(planned));
+    const auto* current = all.node(planned.id);
+    if (planned == current->value) break;
+    if (!releases_store && current->value.has(component::store) != planned.has(component::store)) {
+      releases_store = !planned.has(component::store);
+      if (releases_store) continue;
+      const bool ready = co_await handover.await_former_member(current->value);
+      if (!ready) continue;
+    }
+    store::mvcc::txn_request txn;
+    require_unchanged_nodes(txn, all); // Two concurrent changes could each remove what the other relies on.
+    replace_node(txn, planned, current->revision);
+    const bool committed = co_await session.commit(std::move(txn));
+    if (!committed) continue;
+    spdlog::info("registrar: placement_changed name={} components={}", planned.name,
+                 policies::cluster::to_text(planned.components()));
+    break;
+  }
+
+  if (wanted.remove.has(component::kubelet)) {
+    // The delay lets all registrars see the record first. Otherwise they would remove the host with its Node.
+    co_await wait_for(context_.core, context_.config.removal_delay);
+    const auto error = co_await delete_node_objects(context_, planned.name);
+    if (!error.empty())
+      reject(api::service_unavailable(fmt::format(
+          "kubelet was removed from {}, but its Node could not be deleted ({}); try again", planned.name, error)));
+  }
+  const api::json::object body{{"node", planned.name},
+                               {"components", joining::component_names(planned.components())},
+                               {"generation", planned.placed ? planned.placed->generation : 0}};
+  co_return json_response(body);
 }
 
 } // namespace troupe::actors::join

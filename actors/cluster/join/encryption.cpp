@@ -1,10 +1,8 @@
-#include "actors/cluster/join/registrar.hpp"
+#include "actors/cluster/join/services.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/store/interface/stores.hpp"
-#include "policies/api/documents/document.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 // Encryption of the store: which types, with which key, and the values that are still as they were.
@@ -37,146 +35,137 @@ std::string unable(const registry& all, const cluster::encryption& wanted) {
   return out;
 }
 
-/// One step through the values of a type.
-struct step {
-  json::value next; ///< null: that was the last one
-  std::int64_t seen = 0, stale = 0, written = 0;
-  std::size_t open = 1;
-  std::string error;
-};
+void require_cipher(const registrar_config& config) {
+  if (!config.cipher) reject(api::service_unavailable("the store has no encryption keys"));
+}
 
-} // namespace
-
-void registrar_state::ask_encryption(const job_ptr& j) {
-  auto& q = j->what;
-  if (!config.cipher) return j->done(refusal(api::service_unavailable("the store has no encryption keys")));
-  const auto o = policies::documents::read_object(q.body);
-  if (q.method == "GET" && q.path == "store/encryption") return change_encryption(j, {});
-  if (q.method != "POST") return j->done(refusal(api::bad_request("this endpoint requires a POST with a JSON object")));
-  if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
-  if (q.path == "store/encryption/step") return renew_values(j, *o);
-  if (q.path != "store/encryption") return j->done(refusal(api::unknown_resource()));
-  auto wanted = std::string(api::string_at(*o, {"do"}));
-  if (wanted == "disable") return change_encryption(j, cluster::with_plain_values);
-  if (wanted == "end") return change_encryption(j, cluster::without_encryption);
-  if (wanted != "enable" && wanted != "rotate")
-    return j->done(refusal(api::bad_request("\"do\" must be enable, rotate, disable or end")));
+/// Validates a request without the store, and returns the function that applies it to the current map.
+std::function<cluster::shard_map(cluster::shard_map)> parse_encryption_change(const registrar_context& context,
+                                                                              const question& request) {
+  const auto body = posted_object(request);
+  if (request.path != "store/encryption") reject(api::unknown_resource());
+  const std::string action(api::string_at(body, {"do"}));
+  if (action == "disable") return cluster::with_plain_values;
+  if (action == "end") return cluster::without_encryption;
+  if (action != "enable" && action != "rotate")
+    reject(api::bad_request("\"do\" must be enable, rotate, disable or end"));
   std::set<std::string> types;
-  if (auto* names = api::array_at(*o, {"types"}))
-    for (auto& each : *names) {
-      auto said = each.is_string() ? std::string(each.get_string()) : std::string();
-      auto type = stored_type(*env->types(), said);
-      if (type.empty()) return j->done(refusal(api::bad_request("there is no stored resource type \"" + said + "\"")));
+  if (const auto* names = api::array_at(body, {"types"}))
+    for (const auto& each : *names) {
+      const auto name = each.is_string() ? std::string(each.get_string()) : std::string();
+      const auto type = stored_type(*context.env->types(), name);
+      if (type.empty()) reject(api::bad_request(fmt::format("there is no stored resource type \"{}\"", name)));
       types.insert(type);
     }
-  change_encryption(j, [=, this, fresh = config.cipher->new_key_id(env->random()())](cluster::shard_map map) {
-    auto now = map.encrypted.value_or(cluster::encryption{});
-    // What is encrypted already stays so until somebody disables it.
-    now.types.insert(types.begin(), types.end());
-    if (now.types.empty()) now.types.insert("secrets");
-    auto key = wanted == "rotate" || now.key.empty() ? fresh : now.key;
-    return cluster::with_encryption(std::move(map), key, std::move(now.types), config.cipher->is_independent(key));
-  });
+  const auto new_key = context.config.cipher->new_key_id(context.env->random()());
+  return [=, cipher = context.config.cipher](cluster::shard_map map) {
+    auto current = map.encrypted.value_or(cluster::encryption{});
+    // A type stays encrypted until encryption is disabled.
+    current.types.insert(types.begin(), types.end());
+    if (current.types.empty()) current.types.insert("secrets");
+    const auto key = action == "rotate" || current.key.empty() ? new_key : current.key;
+    return cluster::with_encryption(std::move(map), key, std::move(current.types), cipher->is_independent(key));
+  };
 }
 
-void registrar_state::change_encryption(const job_ptr& j,
-                                        std::function<cluster::shard_map(cluster::shard_map)> change) {
-  start_with_map(j, [this, change = std::move(change)](const job_ptr& same, const registry& all,
-                                                       const shards::stored_map& stored) {
-    const auto next = change ? change(stored.map) : stored.map;
-    const auto finish = [same, text = json::serialize(describe(next))] { same->done({200, text}); };
-    if (next == stored.map) return finish();
-    if (const auto outdated = next.encrypted ? unable(all, *next.encrypted) : ""; !outdated.empty())
-      return same->done(refusal(api::bad_request(
-          "these control-plane nodes run a version without encryption support; upgrade them first: " + outdated)));
-    const auto rollout = policies::joining::rollout_of(all.records());
-    const auto* last_step = policies::joining::find_step(rollout.version.step);
-    if (last_step && last_step->key == policies::joining::key_kind::encryption && !rollout.pending.empty())
-      return same->done(refusal(api::bad_request(
-          "not all API servers have the newest encryption secret; finish with 'troupe rotate encryption-key'")));
-    if (next.encrypted)
-      for (const auto& type : next.encrypted->types)
-        if (const auto usable = shards::check_encryption_key(config.cipher, &next, type); !usable)
-          return same->done(refusal(api::internal_error(usable.error())));
-    commit(same, shards::map_update(next, stored.revision), finish);
-  });
+/// Rejects settings under which an API server could not read or write values.
+void check_usable(const cluster::shard_map& next, const registry& all, const shards::cipher_ptr& cipher) {
+  if (const auto outdated = next.encrypted ? unable(all, *next.encrypted) : ""; !outdated.empty())
+    reject(api::bad_request("these control-plane nodes run a version without encryption support; upgrade them first: " +
+                            outdated));
+  const auto rollout = policies::joining::rollout_of(all.records());
+  const auto* last_step = policies::joining::find_step(rollout.version.step);
+  if (last_step && last_step->key == policies::joining::key_kind::encryption && !rollout.pending.empty())
+    reject(api::bad_request(
+        "not all API servers have the newest encryption secret; finish with 'troupe rotate encryption-key'"));
+  if (next.encrypted)
+    for (const auto& type : next.encrypted->types)
+      if (const auto usable = shards::check_encryption_key(cipher, &next, type); !usable)
+        reject(api::internal_error(usable.error()));
 }
 
-void registrar_state::renew_values(const job_ptr& j, const json::object& body) {
-  auto type = stored_type(*env->types(), api::string_at(body, {"type"}));
-  auto after = std::string(api::string_at(body, {"after"}));
-  const bool write = api::bool_at(body, {"write"});
-  if (type.empty() || !shards) return j->done(refusal(api::bad_request("\"type\" must be a stored resource type")));
-  self->request(shards, config.timeout, read_atom::value)
-      .then(
-          [=, this](const shared<cluster::shard_map>& map, mvcc::revision) {
-            auto role = shards::store_role(cluster::shard_of(*map, type));
-            self->request(directory, config.timeout, lookup_atom::value, role)
-                .then(
-                    [=, this](const caf::strong_actor_ptr& player) {
-                      if (!player)
-                        return j->done(refusal(api::service_unavailable("the store of " + type + " is not ready")));
-                      renew_some(j, {map, type, after, write, caf::actor_cast<store::store_actor>(player)});
-                    },
-                    [=](caf::error& e) { j->done(refusal(e)); });
-          },
-          [=](caf::error& e) { j->done(refusal(e)); });
-}
-
-void registrar_state::renew_some(const job_ptr& j, const renewal_step& what) {
-  auto dot = what.type.find('.');
-  auto prefix = api::storage_prefix({dot == what.type.npos ? "" : what.type.substr(dot + 1), what.type.substr(0, dot)});
+mvcc::range_request step_range(const std::string& type, const std::string& after) {
+  const auto dot = type.find('.');
+  const auto first = api::storage_prefix({dot == std::string::npos ? "" : type.substr(dot + 1), type.substr(0, dot)});
   mvcc::range_request range;
-  range.keys = mvcc::key_range::prefix(prefix);
-  if (!what.after.empty()) range.keys.key = std::max(prefix, what.after + '\0');
+  range.keys = mvcc::key_range::prefix(first);
+  if (!after.empty()) range.keys.key = std::max(first, after + '\0');
   range.limit = step_max;
   range.skip_count = true;
   range.bytes_max = 8 << 20;
-  self->request(what.in, config.timeout, list_atom::value, share(std::move(range)))
-      .then(
-          [=, this](const shared<mvcc::range_response>& found) {
-            auto s = std::make_shared<step>();
-            s->seen = static_cast<std::int64_t>(found->kvs.size());
-            if (found->more && !found->kvs.empty()) s->next = json::value(found->kvs.back()->key);
-            auto end = [=] {
-              if (--s->open > 0) return;
-              if (!s->error.empty()) return j->done(refusal(api::internal_error(s->error)));
-              j->done({200, json::serialize(json::object{
-                                {"next", s->next}, {"seen", s->seen}, {"stale", s->stale}, {"written", s->written}})});
-            };
-            for (auto& kv : found->kvs) {
-              auto fresh = shards::renewed(config.cipher, *what.map, what.type, *kv);
-              if (!fresh) s->error = fresh.error();
-              if (!fresh || !*fresh) continue;
-              ++s->stale;
-              if (!what.write) continue;
-              ++s->open;
-              mvcc::txn_request txn;
-              txn.compares.push_back({{kv->key, {}},
-                                      mvcc::compare_target::mod_revision,
-                                      mvcc::compare_operator::equal,
-                                      kv->mod_revision,
-                                      {}});
-              mvcc::put_request put;
-              put.key = kv->key;
-              put.value = *fresh;
-              put.ignore_lease = true;
-              txn.success.emplace_back(std::move(put));
-              // Who loses was written by somebody else meanwhile, or is looked at again by the next pass.
-              self->request(what.in, config.timeout, write_atom::value, share(std::move(txn)))
-                  .then(
-                      [=](const shared<mvcc::txn_response>& done) {
-                        s->written += done->succeeded ? 1 : 0;
-                        end();
-                      },
-                      [=](caf::error& e) {
-                        spdlog::warn("registrar: value_not_rewritten key={} error=\"{}\"", kv->key, text_of(e));
-                        end();
-                      });
-            }
-            end();
-          },
-          [=](caf::error& e) { j->done(refusal(e)); });
+  return range;
+}
+
+/// If this fails, another client has written the value, or the next pass finds it again.
+task<> rewrite_value(const store::client& shard, const mvcc::key_value& old, mvcc::bytes value, std::int64_t& written) {
+  mvcc::txn_request txn;
+  txn.compares.push_back(
+      {{old.key, {}}, mvcc::compare_target::mod_revision, mvcc::compare_operator::equal, old.mod_revision, {}});
+  mvcc::put_request put;
+  put.key = old.key;
+  put.value = std::move(value);
+  put.ignore_lease = true;
+  txn.success.emplace_back(std::move(put));
+  const auto result = co_await shard.txn(std::move(txn)).or_error();
+  if (!result) spdlog::warn("registrar: value_not_rewritten key={} error=\"{}\"", old.key, text_of(result.error()));
+  if (result && (*result)->succeeded) ++written;
+}
+
+} // namespace
+
+task<answer> encryption_service::show() const {
+  require_cipher(context_.config);
+  registry_session session(context_);
+  co_await session.read(); // Unlike the next read, this one explains a lost quorum.
+  const auto stored = co_await session.read_shard_map();
+  co_return json_response(describe(stored.map));
+}
+
+task<answer> encryption_service::change(const question& request) const {
+  require_cipher(context_.config);
+  const auto apply = parse_encryption_change(context_, request);
+  registry_session session(context_);
+  for (;;) {
+    const auto all = co_await session.read();
+    const auto stored = co_await session.read_shard_map();
+    const auto next = apply(stored.map);
+    if (next == stored.map) co_return json_response(describe(next));
+    check_usable(next, all, context_.config.cipher);
+    const bool committed = co_await session.commit(shards::map_update(next, stored.revision));
+    if (committed) co_return json_response(describe(next));
+  }
+}
+
+/// Handles one page of a type's values. After the last page, "next" is null.
+task<answer> encryption_service::rewrite_values(const question& request) const {
+  require_cipher(context_.config);
+  const auto body = posted_object(request);
+  const auto type = stored_type(*context_.env->types(), api::string_at(body, {"type"}));
+  const std::string after(api::string_at(body, {"after"}));
+  const bool should_write = api::bool_at(body, {"write"});
+  if (type.empty() || !context_.shard_manager) reject(api::bad_request("\"type\" must be a stored resource type"));
+  const auto current = co_await context_.shards_client().current_map();
+  const auto& map = *std::get<0>(current);
+  const auto member = co_await context_.directory_client().find(roles::store_shard(cluster::shard_of(map, type)));
+  if (!member) reject(api::service_unavailable("the store of " + type + " is not ready"));
+  const store::client shard(context_.core, member, context_.config.timeout);
+  const auto page = co_await shard.range(step_range(type, after));
+
+  std::int64_t stale = 0, written = 0;
+  std::string error;
+  std::vector<task<>> writes;
+  for (const auto& kv : page->kvs) {
+    const auto value = shards::renewed(context_.config.cipher, map, type, *kv);
+    if (!value) error = value.error();
+    if (!value || !*value) continue;
+    ++stale;
+    if (should_write) writes.push_back(rewrite_value(shard, *kv, *value, written));
+  }
+  co_await when_all(std::move(writes));
+  if (!error.empty()) reject(api::internal_error(error));
+  json::object report{{"next", nullptr}, {"seen", page->kvs.size()}, {"stale", stale}, {"written", written}};
+  if (page->more && !page->kvs.empty()) report["next"] = page->kvs.back()->key;
+  co_return json_response(report);
 }
 
 } // namespace troupe::actors::join

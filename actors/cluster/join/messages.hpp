@@ -45,9 +45,7 @@ using registrar_actor = apiserver::extension_actor::extend<
     /// From the membership: whose certificates count no more.
     caf::reacts_to<nodes_atom, shared<node_list>>,
     /// From the informer of nodes: who deletes a Node takes the node out.
-    caf::reacts_to<changed_atom, shared<informer::update>>,
-    /// Its own timers: the objects of a node that was taken out can go now; something is to be looked at again.
-    caf::reacts_to<remove_atom, std::string>, caf::reacts_to<retry_atom, std::uint64_t>>;
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
 
 } // namespace troupe::actors::join
 

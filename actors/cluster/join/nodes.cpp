@@ -1,9 +1,8 @@
-#include "actors/cluster/join/registrar.hpp"
-#include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/error.hpp"
-#include "actors/framework/directory/dependencies.hpp"
+#include "actors/cluster/join/handover.hpp"
+#include "actors/cluster/join/services.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/store/interface/transport.hpp"
+#include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -13,8 +12,6 @@ namespace {
 
 namespace json = api::json;
 using policies::cluster::node_record;
-
-const apiserver::resource_path node_type{"", "v1", "nodes"}, lease_type{"coordination.k8s.io", "v1", "leases"};
 
 json::object describe(const node_record& n) {
   auto seconds = api::time_point(std::chrono::seconds(n.joined));
@@ -33,107 +30,176 @@ json::object describe(const node_record& n) {
           {"joined", api::format_time(seconds)}};
 }
 
+std::string deletion_error(const response_or_error<shared<apiserver::reply>>& response) {
+  return response && (*response)->code == 404 ? std::string() : apiserver::failure_text(response);
+}
+
+task<> delete_lease(const registrar_context& context, std::string name) {
+  const auto response = co_await context.api_client().leases().remove("kube-node-lease", name).or_error();
+  if (const auto error = deletion_error(response); !error.empty())
+    spdlog::warn("registrar: lease_left name={} error=\"{}\"", name, error);
+}
+
+/// Deletes the API objects of a removed node once its links are cut. Logs and returns the reason for a failure.
+task<std::string> clean_up(const registrar_context& context, std::string name) {
+  co_await wait_for(context.core, context.config.removal_delay);
+  registry_session session(context);
+  std::string error;
+  try {
+    const auto all = co_await session.read();
+    // If another node has joined with that name, the objects belong to it.
+    if (!all.member(name)) error = co_await delete_node_objects(context, name);
+  } catch (const rejection& failure) {
+    error = error_response(failure.status).body;
+  }
+  if (!error.empty()) spdlog::warn("registrar: objects_left name={} error=\"{}\"", name, error);
+  co_return error;
+}
+
+task<> clean_up_in_background(const registrar_context& context, std::string name) { co_await clean_up(context, name); }
+
 } // namespace
 
-void registrar_state::list_nodes(const job_ptr& j, const registry& all) {
-  json::array items;
-  for (auto& n : all.nodes) {
-    if (n.value.removed) continue;
-    auto one = describe(n.value);
-    if (n.value.leaving != 0) one["leaving"] = true;
-    items.push_back(std::move(one));
+task<std::string> delete_node_objects(const registrar_context& context, std::string name) {
+  if (!context.api_server) co_return std::string("the API server is not available");
+  start_task(delete_lease(context, name));
+  const auto response = co_await context.api_client().nodes().remove("", name).or_error();
+  co_return deletion_error(response);
+}
+
+task<answer> node_service::list() const {
+  registry_session session(context_);
+  const auto all = co_await session.read();
+  json::object body;
+  auto& items = body["items"].emplace_array();
+  for (const auto& node : all.nodes) {
+    if (node.value.removed) continue;
+    auto item = describe(node.value);
+    if (node.value.leaving != 0) item["leaving"] = true;
+    items.push_back(std::move(item));
   }
-  j->done({200, json::serialize(json::object{{"items", std::move(items)}})});
+  co_return json_response(body);
 }
 
-void registrar_state::remove_objects(const std::string& node) {
-  auto tell = [=, this](const answer& a) {
-    auto [from, to] = removals.equal_range(node);
-    std::vector<std::function<void(answer)>> waiting;
-    for (auto i = from; i != to; ++i) waiting.push_back(i->second);
-    removals.erase(from, to);
-    for (auto& w : waiting) w(a);
-  };
-  const answer good{200, json::serialize(json::object{{"name", node}, {"removed", true}})};
-  auto incomplete = [=](const std::string& why) {
-    spdlog::warn("registrar: objects_left name={} error=\"{}\"", node, why);
-    tell(refusal(api::service_unavailable(fmt::format("the node {} was removed from the cluster, but its API objects "
-                                                      "could not be deleted ({}): run 'troupe node remove {}' again",
-                                                      node, why, node))));
-  };
-  auto j = std::make_shared<job>();
-  j->done = [=](const answer& a) { incomplete(a.body); };
-  start(j, [=, this](const job_ptr&, const registry& all) {
-    // Another node may have joined with that name meanwhile: they are its objects now.
-    if (all.member(node)) return tell(good);
-    delete_objects(node, [=](const std::string& wrong) { wrong.empty() ? tell(good) : incomplete(wrong); });
-  });
-}
-
-void registrar_state::delete_objects(const std::string& node, std::function<void(std::string)> then) {
-  if (!api) return then("the API server is not available");
-  auto who = apiserver::admin();
-  const auto lease_left = [node](std::string_view reason) {
-    spdlog::warn("registrar: lease_left name={} error=\"{}\"", node, reason);
-  };
-  self->request(api, config.timeout, call_atom::value, apiserver::remove(who, lease_type, {"kube-node-lease", node}))
-    .then(
-      [=](const shared<apiserver::reply>& r) {
-        if (!r->ok() && r->code != 404) lease_left(r->message());
-      },
-      [=](caf::error& e) { lease_left(text_of(e)); });
-  self->request(api, config.timeout, call_atom::value, apiserver::remove(who, node_type, {"", node}))
-    .then(
-      [=](const shared<apiserver::reply>& r) {
-        then(r->ok() || r->code == 404 ? std::string() : std::string(r->message()));
-      },
-      [=](caf::error& e) { then(text_of(e)); });
-}
-
-void registrar_state::nodes_changed(const shared<node_list>& now) {
-  std::vector<std::uint64_t> gone;
-  for (auto& n : *now) {
-    mind_mark(n);
-    if (n.removed) gone.push_back(n.id);
-    if (!n.has(policies::cluster::component::store) || n.id == config.node_id || away.contains(n.id)) continue;
-    away[n.id] = this->now();
-    const dependencies needs(self, directory);
-    needs.watch(store::member_role(0, n.id), [this, id = n.id](const caf::strong_actor_ptr& member) {
-      if (const auto since = away.find(id); since != away.end()) since->second = member ? 0 : this->now();
-    });
-  }
-  if (nodes)
-    for (auto& n : *now) {
-      auto before = std::find_if(nodes->begin(), nodes->end(), [&](auto& o) { return o.id == n.id; });
-      // One that took itself out can't reach the API any more.
-      if (n.removed && n.control_plane && n.id != config.node_id && before != nodes->end() && !before->removed)
-        self->delayed_send(self, config.removal_delay, remove_atom::value, n.name);
+task<answer> node_service::remove(std::string name, registry_session session) {
+  store_handover handover(context_, session);
+  bool removes_self = false;
+  try {
+    for (;;) {
+      const auto all = co_await session.read();
+      const auto* member = all.member(name);
+      const auto records = all.records();
+      const auto former = std::ranges::find(records.rbegin(), records.rend(), name, &node_record::name);
+      if (!member && former != records.rend()) {
+        // An earlier removal has marked the record, but may not have deleted the objects.
+        removes_self = former->id == context_.config.node_id;
+        break;
+      }
+      or_reject(policies::joining::may_remove(name, records));
+      auto record = member->value;
+      if (record.has(policies::cluster::component::store)) {
+        // Other nodes must take over its work for the store before its links are cut.
+        const bool released = co_await handover.release(*member, all, /*stays=*/false);
+        if (!released) continue;
+      }
+      record.removed = true;
+      record.leaving = 0;
+      removes_self = record.id == context_.config.node_id;
+      const bool saved = co_await session.save(record, member->revision);
+      if (!saved) continue;
+      spdlog::info("registrar: node_removed id={} name={}", record.id, name);
+      break;
     }
-  nodes = now;
-  if (config.removed) config.removed->set(std::move(gone));
+  } catch (const rejection& failure) {
+    if (!removes_self || failure.status.code != 503) throw;
+    // The other nodes cut their links to this process as soon as they see the record, maybe before they respond.
+    reject(api::service_unavailable(
+        fmt::format("the other nodes stopped responding while {} was being removed: run 'troupe node list' on another "
+                    "control-plane node to see whether it was removed",
+                    name)));
+  }
+
+  // A node that removes itself is about to lose all links, so the other nodes delete its objects.
+  if (!removes_self) {
+    pending_removals_.insert(name);
+    const auto error = co_await clean_up(context_, name);
+    pending_removals_.erase(pending_removals_.find(name));
+    if (!error.empty())
+      reject(api::service_unavailable(fmt::format("the node {0} was removed from the cluster, but its API objects "
+                                                  "could not be deleted ({1}): run 'troupe node remove {0}' again",
+                                                  name, error)));
+  }
+  const json::object body{{"name", name}, {"removed", true}};
+  co_return json_response(body);
 }
 
-/// `kubectl delete node` means the same as `troupe node remove`. Only what is seen to go counts: a node that is just
-/// joining has no Node yet.
-void registrar_state::nodes_changed(const informer::update& update) {
+void node_service::records_changed(const shared<node_list>& records) {
+  std::vector<std::uint64_t> removed_ids;
+  for (const auto& node : *records) {
+    if (std::exchange(leaving_marks_[node.id], node.leaving) != node.leaving && node.leaving != 0 && !node.removed)
+      start_task(expire_leaving_mark(node));
+    if (!node.removed) continue;
+    removed_ids.push_back(node.id);
+    if (!records_ || !node.control_plane || node.id == context_.config.node_id) continue;
+    // A node that has removed itself cannot reach the API to delete its objects.
+    const auto before = std::ranges::find(*records_, node.id, &node_record::id);
+    if (before != records_->end() && !before->removed) start_task(clean_up_in_background(context_, node.name));
+  }
+  records_ = records;
+  if (!context_.config.removed) return;
+  context_.config.removed->set(std::move(removed_ids));
+  context_.config.removed->set_members(*records);
+}
+
+/// The process that removes a node may stop halfway, and its mark must not remain forever.
+task<> node_service::expire_leaving_mark(node_record node) {
+  while (leaving_marks_[node.id] == node.leaving) {
+    co_await wait_for(context_.core, 3 * context_.config.vote_patience);
+    registry_session session(context_);
+    try {
+      for (;;) {
+        const auto all = co_await session.read();
+        const auto* found = all.node(node.id);
+        if (!found || found->value.removed || found->value.leaving != node.leaving) co_return;
+        auto record = found->value;
+        record.leaving = 0;
+        const bool saved = co_await session.save(record, found->revision);
+        if (saved) co_return;
+      }
+    } catch (const rejection& failure) {
+      spdlog::warn("registrar: leaving_mark_not_cleared name={} response={}", node.name,
+                   error_response(failure.status).body);
+    }
+  }
+}
+
+/// `kubectl delete node` means the same as `troupe node remove`. Only an observed deletion triggers that, because a
+/// node that is joining has no Node yet.
+void node_service::objects_changed(const informer::update& update) {
   if (update.replace) return;
-  for (auto& c : update.changes) {
-    if (c.after || !c.before) continue;
-    if (update.all && update.all->find(c.before->key())) continue; // It has rejoined while this host was behind.
-    auto j = std::make_shared<job>();
-    auto node = std::string(c.before->name());
-    j->done = [this, node](const answer& a) {
-      // Most Node objects that go are those of nodes that were taken out before, or are simulated.
-      if (a.code < 400 || a.code == 404) return;
-      spdlog::warn("registrar: deleted_node_stays name={} answer={}", node, a.body);
-      health::reporter(*self).record({"NodeNotRemoved", "nodes/" + node,
-                                      "the Node was deleted, but the host may still be a member of the cluster",
-                                      fmt::format("Run 'troupe node remove {}'.", node)});
-    };
-    start(j, [this, node](const job_ptr& same, const registry& all) {
-      // A host without the kubelet has no Node of its own.
-      if (const auto* member = all.member(node); member && member->value.worker) remove_node(same, node);
-    });
+  for (const auto& change : update.changes) {
+    if (change.after || !change.before) continue;
+    if (update.all && update.all->find(change.before->key())) continue; // It has rejoined while this host was behind.
+    start_task(remove_deleted_node(std::string(change.before->name())));
+  }
+}
+
+task<> node_service::remove_deleted_node(std::string name) {
+  registry_session session(context_);
+  try {
+    const auto all = co_await session.read();
+    const auto* member = all.member(name);
+    // A host without the kubelet has no Node of its own.
+    if (!member || !member->value.worker) co_return;
+    co_await remove(name, session);
+  } catch (const rejection& failure) {
+    // Most deleted Nodes are simulated, or belong to nodes that were already removed.
+    if (failure.status.code == 404) co_return;
+    spdlog::warn("registrar: deleted_node_stays name={} answer={}", name, error_response(failure.status).body);
+    health::reporter(context_.core.self())
+        .record({"NodeNotRemoved", "nodes/" + name,
+                 "the Node was deleted, but the host may still be a member of the cluster",
+                 fmt::format("Run 'troupe node remove {}'.", name)});
   }
 }
 

@@ -1,176 +1,136 @@
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/join/http.hpp"
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/directory/dependencies.hpp"
-#include "actors/store/interface/transport.hpp"
-#include <caf/actor_cast.hpp>
-#include <spdlog/spdlog.h>
+#include <algorithm>
 
 namespace troupe::actors::join {
 
 namespace {
 
-constexpr int attempts_max = 8;
+std::string_view subject_of(std::string_view path) { return path.substr(0, path.find('/')); }
 
-} // namespace
+/// Returns the path after its first segment.
+std::string item_of(const question& request) {
+  const auto slash = request.path.find('/');
+  return slash == std::string::npos ? std::string() : request.path.substr(slash + 1);
+}
 
-answer refusal(const api::status& s) { return {s.code, api::json::serialize(s.document())}; }
+struct route {
+  std::string_view method, path; ///< A final "*" matches any text.
+  task<answer> (*start)(registrar_state&, const question&);
+};
 
-answer refusal(const caf::error& e) {
-  switch (code_of(e)) {
-  case errc::overloaded:
-    return refusal(api::too_many_requests(text_of(e)));
-  case errc::storage_failed:
-  case errc::invalid_argument:
-    return refusal(api::internal_error(text_of(e)));
-  // Whatever has happened, the same question may be asked again.
-  default:
-    return refusal(api::service_unavailable("the store did not respond: " + text_of(e)));
+/// The first match serves a request.
+const route routes[] = {
+    {"GET", "ca", [](auto& s, auto&) { return s.joins.authority(); }},
+    {"POST", "join", [](auto& s, auto& request) { return s.joins.join(request); }},
+    {"POST", "renew", [](auto& s, auto& request) { return s.joins.renew(request); }},
+    {"GET", "tokens", [](auto& s, auto&) { return s.tokens.list(); }},
+    {"POST", "tokens", [](auto& s, auto& request) { return s.tokens.create(request); }},
+    {"DELETE", "tokens/*", [](auto& s, auto& request) { return s.tokens.remove(item_of(request)); }},
+    {"GET", "nodes", [](auto& s, auto&) { return s.nodes.list(); }},
+    {"DELETE", "nodes/*", [](auto& s, auto& request) { return s.nodes.remove(item_of(request)); }},
+    {"GET", "components", [](auto& s, auto&) { return s.components.list(); }},
+    {"POST", "components", [](auto& s, auto& request) { return s.components.change(request); }},
+    {"GET", "keys", [](auto& s, auto&) { return s.keys.show(); }},
+    {"POST", "keys", [](auto& s, auto& request) { return s.keys.rotate(request); }},
+    {"GET", "store", [](auto& s, auto&) { return s.store_members.show(); }},
+    {"POST", "store/leader", [](auto& s, auto& request) { return s.store_members.transfer_leadership(request); }},
+    {"POST", "store/voters", [](auto& s, auto& request) { return s.store_members.set_voters(request); }},
+    {"POST", "store/check", [](auto& s, auto& request) { return s.store_members.check(request); }},
+    {"GET", "store/shards", [](auto& s, auto&) { return s.store_shards.show(); }},
+    {"*", "store/shards*", [](auto& s, auto& request) { return s.store_shards.change(request); }},
+    {"GET", "store/encryption", [](auto& s, auto&) { return s.encryption.show(); }},
+    {"POST", "store/encryption/step", [](auto& s, auto& request) { return s.encryption.rewrite_values(request); }},
+    {"*", "store/encryption*", [](auto& s, auto& request) { return s.encryption.change(request); }},
+};
+
+bool matches(std::string_view pattern, std::string_view text) {
+  return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
+}
+
+/// Authorizes a request and returns its operation.
+task<answer> dispatch(registrar_state& state, const question& request) {
+  const auto subject = subject_of(request.path);
+  // These requests arrive here only without an inspector, which means that the node is starting or stopping.
+  if (subject == "inspect" || subject == "chaos")
+    reject(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node"));
+  if (std::ranges::find(routes, subject, &route::path) == std::end(routes)) reject(api::unknown_resource());
+  // The CA is public, a join has a token, and a renewal has a node certificate.
+  if (subject != "ca" && subject != "join" && subject != "renew") or_reject(request.allowed);
+  const auto path = item_of(request).empty() ? subject : std::string_view(request.path);
+  for (const auto& each : routes)
+    if (matches(each.method, request.method) && matches(each.path, path)) return each.start(state, request);
+  reject(apiserver::wrong_method());
+}
+
+task<shared<answer>> serve(registrar_state& state, shared<question> request) {
+  answer response;
+  try {
+    auto operation = dispatch(state, *request);
+    response = co_await operation;
+  } catch (const rejection& error) {
+    response = error_response(error.status);
+  } catch (const request_error& error) {
+    response = error_response(store_failure(error.cause()));
   }
+  co_return share(std::move(response));
 }
 
-std::int64_t registrar_state::now() const {
-  return std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
+task<> serve_http(registrar_state& state, apiserver::http_exchange_ptr exchange) {
+  auto request = question_of(*exchange);
+  if (!request) co_return respond(*exchange, error_response(request.error()));
+  const auto response = co_await serve(state, share(std::move(*request)));
+  respond(*exchange, *response);
 }
-
-void registrar_state::ask(const question& q, std::function<void(answer)> done) {
-  auto j = std::make_shared<job>();
-  j->what = q;
-  j->done = std::move(done);
-  auto slash = q.path.find('/');
-  auto what = q.path.substr(0, slash), item = slash == std::string::npos ? std::string() : q.path.substr(slash + 1);
-  auto is = [&](std::string_view method, std::string_view path, bool named) {
-    return q.method == method && what == path && named != item.empty();
-  };
-  if (is("GET", "ca", false)) return authority(j);
-  if (is("POST", "join", false)) return join(j);
-  if (is("POST", "renew", false)) return renew(j);
-  if (what == "ca" || what == "join" || what == "renew") return j->done(refusal(apiserver::wrong_method()));
-  // Here come only those that found no inspector: the node is about to end, or has just begun.
-  if (what == "inspect" || what == "chaos")
-    return j->done(
-        refusal(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node")));
-  if (what != "tokens" && what != "nodes" && what != "store" && what != "components" && what != "keys")
-    return j->done(refusal(api::unknown_resource()));
-  if (!q.allowed) return j->done(refusal(q.allowed.error()));
-  if (is("GET", "tokens", false)) return start(j, [this](auto& same, auto& all) { list_tokens(same, all); });
-  if (is("POST", "tokens", false)) return create_token(j);
-  if (is("DELETE", "tokens", true)) return delete_token(j, item);
-  if (is("GET", "nodes", false)) return start(j, [this](auto& same, auto& all) { list_nodes(same, all); });
-  if (is("DELETE", "nodes", true)) return remove_node(j, item);
-  if (is("GET", "components", false)) return start(j, [this](auto& same, auto& all) { list_components(same, all); });
-  if (is("POST", "components", false)) return change_components(j);
-  if (is("GET", "keys", false) || is("POST", "keys", false)) return ask_keys(j);
-  if (is("GET", "store", false)) {
-    j->stale = true;
-    return start(j, [this](auto& same, auto& all) { show_store(same, all); });
-  }
-  if (q.method == "POST" && q.path == "store/leader")
-    return start(j, [this](auto& same, auto& all) { transfer_leadership(same, all); });
-  if (q.method == "POST" && q.path == "store/voters")
-    return start(j, [this](auto& same, auto& all) { want_voters(same, all); });
-  if (q.method == "POST" && q.path == "store/check")
-    return start(j, [this](auto& same, auto& all) { check_store(same, all); });
-  if (q.path.starts_with("store/shards")) return ask_shards(j);
-  if (q.path.starts_with("store/encryption")) return ask_encryption(j);
-  j->done(refusal(apiserver::wrong_method()));
-}
-
-void registrar_state::start(const job_ptr& j, decision decide) {
-  j->decide = std::move(decide);
-  load(j);
-}
-
-void registrar_state::load(const job_ptr& j) {
-  if (!store) return j->done(refusal(api::service_unavailable("the store is not ready")));
-  if (++j->attempts > attempts_max)
-    return j->done(refusal(api::service_unavailable("too many concurrent changes to the cluster; try again")));
-  auto range = registry_range();
-  range.linearizable = !j->stale;
-  self->request(store, config.timeout, list_atom::value, share(std::move(range)))
-      .then(
-          [j](const shared<store::mvcc::range_response>& found) {
-            auto decide = j->decide; // It may start the job anew, with another one.
-            decide(j, read_registry(*found));
-          },
-          [=, this](caf::error& e) { explain(j, e); });
-}
-
-void registrar_state::commit(const job_ptr& j, store::mvcc::txn_request txn, std::function<void()> then) {
-  if (!store) return j->done(refusal(api::service_unavailable("the store is not ready")));
-  self->request(store, config.timeout, write_atom::value, share(std::move(txn)))
-      .then(
-          [=, this](const shared<store::mvcc::txn_response>& r) {
-            if (r->succeeded) return then();
-            load(j);
-          },
-          [=, this](caf::error& e) { explain(j, e); });
-}
-
-void registrar_state::later(caf::timespan delay, std::function<void()> what) {
-  timers.emplace(++last_timer, std::move(what));
-  self->delayed_send(self, delay, retry_atom::value, last_timer);
-}
-
-namespace {
 
 api::json::object describe(const registrar_state& s) {
-  return {{"store", bool(s.store)},
-          {"shards", bool(s.shards)},
-          {"apiServer", bool(s.api)},
+  return {{"store", bool(s.context.main_shard)},
+          {"shards", bool(s.context.shard_manager)},
+          {"apiServer", bool(s.context.api_server)},
           {"inspector", bool(s.inspector)},
           {"backup", bool(s.backup)},
-          {"removalsAwaited", listed(s.removals, [](auto& each) { return each.first; })}};
+          {"removalsAwaited", listed(s.nodes.pending_removals(), [](auto& name) { return name; })}};
 }
 
 } // namespace
+
+registrar_state::registrar_state(self_pointer self) : context(self->core()) {}
 
 registrar_actor::behavior_type registrar(registrar_state::self_pointer self, environment_ptr env,
                                          directory::directory_actor directory, registrar_config config,
                                          net::certificates::random_source random) {
-  self->state.env = std::move(env);
-  self->state.config = std::move(config);
-  self->state.random = std::move(random);
-  self->state.directory = directory;
+  auto& s = self->state;
+  s.context.env = std::move(env);
+  s.context.config = std::move(config);
+  s.context.random = std::move(random);
+  s.context.directory = directory;
   const dependencies needs(self, directory);
-  needs.bind("store/0", self->state.store);
-  needs.bind(shards::shards_role, self->state.shards);
-  needs.bind("apiserver", self->state.api);
-  needs.bind("inspector", self->state.inspector);
-  needs.bind("backup", self->state.backup);
-  needs.subscribe("membership");
+  needs.bind(roles::store_shard(0), s.context.main_shard);
+  needs.bind(roles::shard_manager, s.context.shard_manager);
+  needs.bind(roles::api_server, s.context.api_server);
+  needs.bind(roles::inspector_routes, s.inspector);
+  needs.bind(roles::backup_routes, s.backup);
+  needs.subscribe(roles::membership);
   needs.follow("nodes");
-  self->send(directory, offer_atom::value, std::string(apiserver::extension_role),
-             caf::actor_cast<caf::strong_actor_ptr>(self));
-  tell_state(self, [self] { return describe(self->state); });
+  directory::offer(directory, roles::registrar, self);
+  tell_state(self, [&s] { return describe(s); });
   return {
-      [=](http_atom, const apiserver::http_exchange_ptr& x, const apiserver::user& who) {
-        auto& path = x->request.path;
-        if (self->state.inspector &&
-            (path.starts_with("/troupe/v1/inspect/") || path.starts_with("/troupe/v1/chaos/") ||
-             path.starts_with("/troupe/v1/upgrade/")))
-          return self->send(self->state.inspector, http_atom::value, x, who);
-        if (self->state.backup && x->request.path == "/troupe/v1/store/snapshot")
-          return self->send(self->state.backup, http_atom::value, x, who);
-        auto q = question_of(*x);
-        if (!q) return respond(*x, refusal(q.error()));
-        self->state.ask(*q, [x](const answer& a) { respond(*x, a); });
+      [self, &s](http_atom, const apiserver::http_exchange_ptr& exchange, const apiserver::user& user) {
+        const auto& path = exchange->request.path;
+        if (s.inspector && (path.starts_with("/troupe/v1/inspect/") || path.starts_with("/troupe/v1/chaos/") ||
+                            path.starts_with("/troupe/v1/upgrade/")))
+          return self->send(s.inspector, http_atom::value, exchange, user);
+        if (s.backup && path == "/troupe/v1/store/snapshot")
+          return self->send(s.backup, http_atom::value, exchange, user);
+        start_task(serve_http(s, exchange));
       },
-      [=](call_atom, const shared<question>& q) -> caf::result<shared<answer>> {
-        auto promise = self->make_promise<shared<answer>>();
-        self->state.ask(*q, [=](answer a) mutable { promise.deliver(share(std::move(a))); });
-        return promise;
+      [self, &s](call_atom, const shared<question>& request) { return self->respond_with(serve(s, request)); },
+      [&s, needs](nodes_atom, const shared<node_list>& records) {
+        s.context.reachability.update(records, s.context.config.node_id, needs, s.context.env);
+        s.nodes.records_changed(records);
       },
-      [=](nodes_atom, const shared<node_list>& nodes) {
-        self->state.nodes_changed(nodes);
-        if (self->state.config.removed) self->state.config.removed->set_members(*nodes);
-      },
-      [=](changed_atom, const shared<informer::update>& update) { self->state.nodes_changed(*update); },
-      [=](remove_atom, const std::string& node) { self->state.remove_objects(node); },
-      [=](retry_atom, std::uint64_t timer) {
-        if (auto found = self->state.timers.extract(timer); !found.empty()) found.mapped()();
-      },
+      [&s](changed_atom, const shared<informer::update>& update) { s.nodes.objects_changed(*update); },
   };
 }
 

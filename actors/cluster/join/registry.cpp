@@ -138,6 +138,10 @@ void replace(mvcc::txn_request& txn, const std::string& key, mvcc::revision seen
   txn.success.emplace_back(std::move(put));
 }
 
+void replace_node(mvcc::txn_request& txn, const cluster::node_record& node, mvcc::revision seen) {
+  replace(txn, cluster::node_record_key(node.id), seen, cluster::encode(node));
+}
+
 void require_unchanged_nodes(mvcc::txn_request& txn, const registry& all) {
   mvcc::revision newest = 0;
   for (const auto& node : all.nodes)

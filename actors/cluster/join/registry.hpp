@@ -34,6 +34,8 @@ struct registry {
   [[nodiscard]] api::result<void> check_release(const policies::cluster::node_record& node) const;
   [[nodiscard]] std::vector<policies::cluster::node_record> records() const;
   [[nodiscard]] const entry<policies::cluster::node_record>* node(std::uint64_t id) const;
+  /// Returns an empty string for an unknown node.
+  [[nodiscard]] std::string name_of(std::uint64_t id) const { return node(id) ? node(id)->value.name : std::string(); }
   /// The node of that name, unless it was taken out.
   [[nodiscard]] const entry<policies::cluster::node_record>* member(const std::string& name) const;
 };
@@ -57,6 +59,8 @@ api_addresses(const std::vector<policies::cluster::node_record>& nodes, std::uin
 
 /// Adds to a transaction: the key must still be as it was read (0: must not exist), and gets that value.
 void replace(store::mvcc::txn_request& txn, const std::string& key, store::mvcc::revision seen, std::string value);
+void replace_node(store::mvcc::txn_request& txn, const policies::cluster::node_record& node,
+                  store::mvcc::revision seen);
 /// Adds to a transaction: the key must still be as it was read, and goes.
 void erase(store::mvcc::txn_request& txn, const std::string& key, store::mvcc::revision seen);
 /// Adds to a transaction that no node record may have changed, for a decision that depends on all of them.

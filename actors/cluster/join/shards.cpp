@@ -1,6 +1,4 @@
-#include "actors/cluster/join/registrar.hpp"
-#include "actors/framework/base/error.hpp"
-#include "policies/api/documents/document.hpp"
+#include "actors/cluster/join/services.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include "policies/store/interface/shard_map_format.hpp"
@@ -15,10 +13,7 @@ namespace {
 namespace cluster = policies::cluster;
 namespace json = api::json;
 
-std::string name_of(const registry& all, std::uint64_t member) {
-  auto* found = all.node(cluster::node_of(member));
-  return found ? found->value.name : std::string();
-}
+std::string name_of(const registry& all, std::uint64_t member) { return all.name_of(cluster::node_of(member)); }
 
 json::object describe_shard(const cluster::shard_map& map, const cluster::shard& s, const registry& all) {
   json::array types;
@@ -94,25 +89,61 @@ tl::expected<std::vector<std::string>, std::string> host_names_in(const json::ob
 }
 
 /// Returns the node that starts the group of a new shard: this one if it is a host, else a reachable host.
-tl::expected<std::uint64_t, std::string> founder_among(const registrar_state& r, const cluster::node_ids& hosts,
-                                                       const registry& all) {
+std::uint64_t founder_among(const registrar_context& context, const cluster::node_ids& hosts, const registry& all) {
   auto eligible = cluster::hosts_of({.hosts = hosts}, all.records());
-  const auto reachable = r.reachable_nodes();
+  const auto reachable = context.reachable_nodes();
   std::erase_if(eligible, [&](auto id) { return !reachable.contains(id) || all.node(id)->value.leaving != 0; });
-  if (eligible.empty()) return tl::make_unexpected("no node with the store is reachable; try again");
-  return eligible.contains(r.config.node_id) ? r.config.node_id : *eligible.begin();
+  if (eligible.empty()) reject(api::bad_request("no node with the store is reachable; try again"));
+  return eligible.contains(context.config.node_id) ? context.config.node_id : *eligible.begin();
 }
 
-tl::expected<cluster::shard_map, std::string> with_new_shard(const registrar_state& r, cluster::shard_map map,
-                                                             const registry& all,
-                                                             const std::vector<std::string>& names, bool in_memory) {
-  const auto hosts = cluster::resolve_hosts(names, all.records(), r.reachable_nodes());
-  if (!hosts) return tl::make_unexpected(hosts.error());
-  const auto founder = founder_among(r, *hosts, all);
-  if (!founder) return tl::make_unexpected(founder.error());
-  map = in_memory ? cluster::with_volatile_shard(std::move(map)) : cluster::with_shard(std::move(map), *founder);
-  map.shards.back().hosts = *hosts;
-  return map;
+std::uint32_t shard_number(const json::object& body, const std::string& field) {
+  const auto id = api::int_at(body, {field}, -1);
+  if (id < 0 || id > 0xffff) reject(api::bad_request('"' + field + "\" must be a shard number"));
+  return static_cast<std::uint32_t>(id);
+}
+
+using map_change = std::function<tl::expected<cluster::shard_map, std::string>(cluster::shard_map, const registry&)>;
+
+/// Validates a request without the store, and returns the function that applies it to the current map.
+map_change parse_shard_change(const registrar_context& context, const question& request) {
+  const auto body = posted_object(request);
+  const auto hosts_in = [&context, names = or_bad_request(host_names_in(body))](const registry& all) {
+    return or_bad_request(cluster::resolve_hosts(names, all.records(), context.reachable_nodes()));
+  };
+  const bool in_memory = api::bool_at(body, {"volatile"});
+  if (request.path == "store/shards")
+    return [&context, hosts_in, in_memory](cluster::shard_map map, const registry& all) {
+      const auto hosts = hosts_in(all);
+      const auto founder = founder_among(context, hosts, all);
+      map = in_memory ? cluster::with_volatile_shard(std::move(map)) : cluster::with_shard(std::move(map), founder);
+      map.shards.back().hosts = hosts;
+      return map;
+    };
+  if (request.path == "store/shards/hosts") {
+    const auto id = shard_number(body, "shard");
+    return [=](const auto& map, const registry& all) { return cluster::with_hosts(map, id, hosts_in(all)); };
+  }
+  if (request.path == "store/shards/moves") {
+    const std::string wanted(api::string_at(body, {"type"}));
+    const auto type = stored_type(*context.env->types(), wanted);
+    if (type.empty()) reject(api::bad_request("there is no stored resource type \"" + wanted + "\""));
+    const auto to = shard_number(body, "to");
+    const auto loss = api::bool_at(body, {"allowLoss"}) ? cluster::loss::accepted : cluster::loss::refused;
+    return [=](const cluster::shard_map& map, const registry&) { return cluster::with_move(map, type, to, loss); };
+  }
+  if (request.path == "store/shards/layout" && api::string_at(body, {"name"}) == "large")
+    return [&context](const cluster::shard_map& map, const registry& all) {
+      return cluster::with_large_layout(map, founder_among(context, {}, all));
+    };
+  reject(api::unknown_resource());
+}
+
+task<answer> shard_report(const registrar_context& context, registry_session session) {
+  const auto all = co_await session.read();
+  if (!context.shard_manager) reject(api::service_unavailable("the shard map is not loaded yet"));
+  const auto status = co_await context.shards_client().status();
+  co_return json_response(describe(*status, all));
 }
 
 } // namespace
@@ -125,82 +156,22 @@ std::string stored_type(const policies::schema::registry& types, std::string_vie
   return {};
 }
 
-void registrar_state::ask_shards(const job_ptr& j) {
-  auto& q = j->what;
-  if (q.method == "GET" && q.path == "store/shards") return show_shards(j);
-  const auto o = policies::documents::read_object(q.body);
-  if (q.method != "POST") return j->done(refusal(api::bad_request("this endpoint requires a POST with a JSON object")));
-  if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
-  const auto names = host_names_in(*o);
-  if (!names) return j->done(refusal(api::bad_request(names.error())));
-  if (q.path == "store/shards")
-    return change_shards(j, [=, this, in_memory = api::bool_at(*o, {"volatile"})](auto map, const registry& all) {
-      return with_new_shard(*this, std::move(map), all, *names, in_memory);
-    });
-  if (q.path == "store/shards/hosts") {
-    const auto id = api::int_at(*o, {"shard"}, -1);
-    if (id < 0 || id > 0xffff) return j->done(refusal(api::bad_request("\"shard\" must be a shard number")));
-    return change_shards(j, [=, this](const cluster::shard_map& map, const registry& all) {
-      return cluster::resolve_hosts(*names, all.records(), reachable_nodes()).and_then([&](cluster::node_ids hosts) {
-        return cluster::with_hosts(map, static_cast<std::uint32_t>(id), std::move(hosts));
-      });
-    });
+task<answer> shard_service::show() const { return shard_report(context_, registry_session(context_)); }
+
+task<answer> shard_service::change(const question& request) const {
+  const auto apply = parse_shard_change(context_, request);
+  registry_session session(context_);
+  bool committed = false;
+  while (!committed) {
+    const auto all = co_await session.read();
+    const auto stored = co_await session.read_shard_map();
+    const auto next = or_bad_request(apply(stored.map, all));
+    if (next == stored.map) break;
+    committed = co_await session.commit(shards::map_update(next, stored.revision));
   }
-  if (q.path == "store/shards/moves") {
-    auto wanted = std::string(api::string_at(*o, {"type"}));
-    auto type = stored_type(*env->types(), wanted);
-    auto to = api::int_at(*o, {"to"}, -1);
-    if (type.empty()) return j->done(refusal(api::bad_request("there is no stored resource type \"" + wanted + "\"")));
-    if (to < 0 || to > 0xffff) return j->done(refusal(api::bad_request("\"to\" must be a shard number")));
-    auto loss = api::bool_at(*o, {"allowLoss"}) ? cluster::loss::accepted : cluster::loss::refused;
-    return change_shards(j, [=](cluster::shard_map map, const registry&) {
-      return cluster::with_move(std::move(map), type, static_cast<std::uint32_t>(to), loss);
-    });
-  }
-  if (q.path == "store/shards/layout" && api::string_at(*o, {"name"}) == "large")
-    return change_shards(j, [this](const cluster::shard_map& map, const registry& all) {
-      return founder_among(*this, {}, all).and_then([&](std::uint64_t founder) {
-        return cluster::with_large_layout(map, founder);
-      });
-    });
-  j->done(refusal(api::unknown_resource()));
-}
-
-void registrar_state::show_shards(const job_ptr& j) {
-  start(j, [this](const job_ptr& same, const registry& all) {
-    if (!shards) return same->done(refusal(api::service_unavailable("the shard map is not loaded yet")));
-    self->request(shards, config.timeout, status_atom::value)
-        .then([=](const shared<shards::shards_status>& s) { same->done({200, json::serialize(describe(*s, all))}); },
-              [=](caf::error& e) { same->done(refusal(e)); });
-  });
-}
-
-void registrar_state::start_with_map(const job_ptr& j, map_decision decide) {
-  start(j, [this, decide = std::move(decide)](const job_ptr& same, const registry& all) {
-    self->request(store, config.timeout, list_atom::value, share(shards::map_range()))
-        .then(
-            [same, all, decide](const shared<store::mvcc::range_response>& found) {
-              const auto stored = shards::stored_map_in(*found);
-              if (!stored) return same->done(refusal(api::internal_error(stored.error())));
-              decide(same, all, *stored);
-            },
-            [same](caf::error& e) { same->done(refusal(e)); });
-  });
-}
-
-void registrar_state::change_shards(const job_ptr& j, map_change change) {
-  start_with_map(j, [this, change](const job_ptr& same, const registry& all, const shards::stored_map& stored) {
-    const auto next = change(stored.map, all);
-    if (!next) return same->done(refusal(api::bad_request(next.error())));
-    if (*next == stored.map) return show_shards(same);
-    commit(same, shards::map_update(*next, stored.revision), [this, same] {
-      if (!shards) return show_shards(same);
-      // Wait for this process's copy of the map, so that the response shows the change.
-      self->request(shards, config.timeout, read_atom::value)
-          .then([this, same](const shared<cluster::shard_map>&, std::int64_t) { show_shards(same); },
-                [this, same](caf::error&) { show_shards(same); });
-    });
-  });
+  // Wait for this process's copy of the map, so that the response shows the change. It is saved even if this fails.
+  if (committed && context_.shard_manager) co_await context_.shards_client().current_map().or_error();
+  co_return co_await shard_report(context_, session);
 }
 
 } // namespace troupe::actors::join

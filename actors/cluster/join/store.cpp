@@ -1,12 +1,10 @@
-#include "actors/cluster/join/registrar.hpp"
+#include "actors/cluster/join/services.hpp"
 #include "actors/framework/base/error.hpp"
-#include "policies/api/documents/document.hpp"
 #include "policies/api/time.hpp"
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/quorum.hpp"
-#include <caf/actor_cast.hpp>
 
-// The store as its people see it: who belongs to it, who leads, and handing that over.
+// Shows the members of the store, compares their content, and changes the leader and the number of voters.
 namespace troupe::actors::join {
 
 namespace {
@@ -14,28 +12,23 @@ namespace {
 namespace json = api::json;
 namespace cluster = policies::cluster;
 
-std::string node_name(const registry& all, std::uint64_t id) {
-  const auto* node = all.node(id);
-  return node ? node->value.name : std::string();
-}
-
-json::object describe(const registrar_state& r, const store::store_status& s, const registry& all) {
+json::object describe(const store_reachability& reachability, const store::store_status& s, const registry& all) {
   json::array members, away;
   std::vector<cluster::seen_voter> voters;
   for (auto& m : s.members) {
-    auto since = m.id == s.self ? 0 : r.away_since(m.id);
+    auto since = m.id == s.self ? 0 : reachability.away_since(m.id);
     json::object one{{"id", m.id},
-                     {"name", node_name(all, m.id)},
+                     {"name", all.name_of(m.id)},
                      {"voter", m.voter},
                      {"leader", m.id == s.leader},
                      {"match", m.match},
                      {"alive", s.leading ? m.alive : since == 0}};
     if (since != 0) one["awaySince"] = api::format_time(api::time_point(std::chrono::seconds(since)));
-    if (m.voter) voters.push_back({node_name(all, m.id), since});
-    if (m.voter && since != 0) away.push_back(json::value(node_name(all, m.id)));
+    if (m.voter) voters.push_back({all.name_of(m.id), since});
+    if (m.voter && since != 0) away.push_back(json::value(all.name_of(m.id)));
     members.push_back(std::move(one));
   }
-  auto q = cluster::count_quorum(voters, node_name(all, s.self));
+  auto q = cluster::count_quorum(voters, all.name_of(s.self));
   return {{"self", s.self},         {"leader", s.leader},           {"leading", s.leading},
           {"term", s.term},         {"revision", s.revision},       {"appliedIndex", s.applied_index},
           {"lastIndex", s.last_index}, {"databaseBytes", s.database_bytes}, {"members", std::move(members)},
@@ -44,75 +37,120 @@ json::object describe(const registrar_state& r, const store::store_status& s, co
                       {"advice", q.advice}}}};
 }
 
-} // namespace
-
-std::int64_t registrar_state::away_since(std::uint64_t node) const {
-  auto found = away.find(node);
-  return found == away.end() ? 0 : found->second;
+task<answer> store_report(const registrar_context& context, const registry& all) {
+  const auto status = co_await context.store_client().status();
+  co_return json_response(describe(context.reachability, status, all));
 }
 
-std::set<std::uint64_t> registrar_state::reachable_nodes() const {
-  std::set<std::uint64_t> out{config.node_id};
-  for (const auto& [id, since] : away)
-    if (since == 0) out.insert(id);
+/// A member reads all of its data to compute a hash.
+constexpr std::chrono::seconds hash_timeout{50};
+
+/// The revisions that the question names, by shard: so members that were behind are asked for the same again.
+std::map<std::int64_t, std::int64_t> wanted_revisions(std::string_view body) {
+  std::map<std::int64_t, std::int64_t> out;
+  boost::system::error_code error;
+  auto value = json::parse(body.empty() ? std::string_view("{}") : body, error);
+  auto* o = error ? nullptr : value.if_object();
+  auto* all = o ? api::array_at(*o, {"shards"}) : nullptr;
+  if (!all) return out;
+  for (auto& s : *all)
+    if (auto* one = s.if_object()) out[api::int_at(*one, {"id"}, -1)] = api::int_at(*one, {"revision"}, 0);
   return out;
 }
 
-void registrar_state::explain(const job_ptr& j, const caf::error& e) {
-  if (!store) return j->done(refusal(e));
-  self->request(store, config.timeout, status_atom::value)
-    .then(
-      [=, this](const store::store_status& s) {
-        std::map<std::uint64_t, std::string> names;
-        if (nodes)
-          for (auto& n : *nodes) names[n.id] = n.name;
-        std::vector<cluster::seen_voter> voters;
-        for (auto& m : s.members)
-          if (m.voter) voters.push_back({names[m.id], m.id == s.self ? 0 : away_since(m.id)});
-        auto q = cluster::count_quorum(voters, names[s.self]);
-        j->done(q.lost() ? refusal(api::service_unavailable(q.advice)) : refusal(e));
-      },
-      [=](caf::error&) { j->done(refusal(e)); });
+std::string problem_of(const caf::error& e) {
+  auto code = code_of(e);
+  if (code == errc::future_revision) return "behind";
+  if (code == errc::compacted) return "compacted";
+  return text_of(e);
 }
 
-void registrar_state::show_store(const job_ptr& j, const registry& all) {
-  self->request(store, config.timeout, status_atom::value)
-      .then([=, this](const store::store_status& s) { j->done({200, json::serialize(describe(*this, s, all))}); },
-            [=](caf::error& e) { j->done(refusal(e)); });
-}
-
-/// The body may name the member by `{"name": …}`; without it the one that is furthest takes over.
-void registrar_state::transfer_leadership(const job_ptr& j, const registry& all) {
-  store::leadership_transfer wanted;
-  if (!j->what.body.empty()) {
-    const auto o = policies::documents::read_object(j->what.body);
-    if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
-    const std::string chosen(api::string_at(*o, {"name"}));
-    for (auto& n : all.nodes)
-      if (n.value.has(cluster::component::store) && n.value.name == chosen) wanted.to = n.value.id;
-    if (wanted.to == 0 && all.member(chosen))
-      return j->done(refusal(api::bad_request(chosen + " does not run the store, so it cannot lead it")));
-    if (wanted.to == 0)
-      return j->done(refusal(api::bad_request("there is no node \"" + chosen + "\" to lead the store")));
+/// Adds to `report` the hash of a member's content at a revision, or the reason why there is none.
+task<> hash_member(const registrar_context& context, std::uint32_t shard, std::uint64_t id, std::int64_t revision,
+                   json::object& report) {
+  const store::command_request query = store::hash_query{revision};
+  try {
+    const auto found = co_await context.directory_client().find(roles::store_member(shard, id));
+    const store::member_client member(context.core, found, hash_timeout);
+    const auto response = co_await member.execute(query);
+    report["hash"] = response->hash;
+    report["compactRevision"] = response->compact_revision;
+  } catch (const request_error& error) {
+    report["problem"] = problem_of(error.cause());
   }
-  self->request(store, config.timeout, call_atom::value, share(store::command_request(wanted)))
-      .then([=, this](const shared<store::command_response>&) { show_store(j, all); },
-            [=](caf::error& e) { j->done(refusal(e)); });
 }
 
-/// `{"voters": n}`. The autopilot of each shard's leader carries it out.
-void registrar_state::want_voters(const job_ptr& j, const registry& all) {
-  const auto o = policies::documents::read_object(j->what.body);
-  if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
-  auto text = std::to_string(api::int_at(*o, {"voters"}, 0));
-  auto wanted = cluster::parse_wanted_voters(text);
-  if (!wanted) return j->done(refusal(api::bad_request("\"voters\" must be 1, 3 or 5")));
-  auto now = all;
-  now.wanted_voters.value = *wanted;
-  if (*wanted == all.wanted_voters.value) return show_store(j, now);
-  store::mvcc::txn_request txn;
-  replace(txn, std::string(cluster::wanted_voters_key), all.wanted_voters.revision, text);
-  commit(j, std::move(txn), [=, this] { show_store(j, now); });
+} // namespace
+
+task<answer> store_service::show() const {
+  registry_session session(context_);
+  const auto all = co_await session.read(/*linearizable=*/false);
+  co_return co_await store_report(context_, all);
+}
+
+/// The body may name the new leader as `{"name": …}`. Without a body, the most up-to-date member takes over.
+task<answer> store_service::transfer_leadership(const question& request) const {
+  registry_session session(context_);
+  const auto all = co_await session.read();
+  store::leadership_transfer transfer;
+  if (!request.body.empty()) {
+    const std::string name(api::string_at(posted_object(request), {"name"}));
+    for (const auto& node : all.nodes)
+      if (node.value.has(cluster::component::store) && node.value.name == name) transfer.to = node.value.id;
+    if (transfer.to == 0 && all.member(name))
+      reject(api::bad_request(name + " does not run the store, so it cannot lead it"));
+    if (transfer.to == 0) reject(api::bad_request("there is no node \"" + name + "\" to lead the store"));
+  }
+  const store::command_request command = transfer;
+  co_await context_.store_client().execute(command);
+  co_return co_await store_report(context_, all);
+}
+
+/// The body is `{"voters": n}`. The autopilot of each shard's leader applies the number.
+task<answer> store_service::set_voters(const question& request) const {
+  registry_session session(context_);
+  for (;;) {
+    auto all = co_await session.read();
+    const auto number = std::to_string(api::int_at(posted_object(request), {"voters"}, 0));
+    const auto wanted = cluster::parse_wanted_voters(number);
+    if (!wanted) reject(api::bad_request("\"voters\" must be 1, 3 or 5"));
+    if (*wanted != all.wanted_voters.value) {
+      store::mvcc::txn_request txn;
+      replace(txn, std::string(cluster::wanted_voters_key), all.wanted_voters.revision, number);
+      const bool committed = co_await session.commit(std::move(txn));
+      if (!committed) continue;
+      all.wanted_voters.value = *wanted;
+    }
+    co_return co_await store_report(context_, all);
+  }
+}
+
+/// All members of a shard hash their content at one revision, so that the client can compare the hashes.
+task<answer> store_service::check(const question& request) const {
+  registry_session session(context_);
+  const auto all = co_await session.read();
+  if (!context_.shard_manager) reject(api::service_unavailable("the shard map is not loaded yet"));
+  const auto found = co_await context_.shards_client().status();
+  if (found->members.size() < found->map.shards.size())
+    reject(api::service_unavailable(
+        "a shard did not respond, so it cannot be checked; 'troupe store shards' shows which one"));
+  auto wanted = wanted_revisions(request.body);
+  json::object body;
+  std::vector<task<>> hashes;
+  auto& reports = body["shards"].emplace_array();
+  reports.reserve(found->members.size()); // The tasks write into the elements, so the arrays must not reallocate.
+  for (const auto& [shard, status] : found->members) {
+    const std::int64_t revision = wanted[shard] > 0 ? wanted[shard] : status.revision;
+    reports.push_back(json::object{{"id", shard}, {"revision", revision}});
+    auto& members = reports.back().as_object()["members"].emplace_array();
+    members.reserve(status.members.size());
+    for (const auto& member : status.members) {
+      members.push_back(json::object{{"id", member.id}, {"name", all.name_of(cluster::node_of(member.id))}});
+      hashes.push_back(hash_member(context_, shard, member.id, revision, members.back().as_object()));
+    }
+  }
+  co_await when_all(std::move(hashes));
+  co_return json_response(body);
 }
 
 } // namespace troupe::actors::join

@@ -1,5 +1,6 @@
-#include "actors/cluster/join/registrar.hpp"
+#include "actors/cluster/join/services.hpp"
 #include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -14,65 +15,62 @@ constexpr std::size_t id_length = 8, tokens_max = 1000;
 
 } // namespace
 
-void registrar_state::list_tokens(const job_ptr& j, const registry& all) {
-  json::array items;
-  for (auto& [id, token] : all.tokens)
-    if (!joining::expired(token.value, now()) && token.value.uses_left != 0)
+task<answer> token_service::list() const {
+  registry_session session(context_);
+  const auto all = co_await session.read();
+  json::object body;
+  auto& items = body["items"].emplace_array();
+  for (const auto& [id, token] : all.tokens)
+    if (!joining::expired(token.value, context_.now()) && token.value.uses_left != 0)
       items.push_back(joining::describe(token.value));
-  j->done({200, json::serialize(json::object{{"items", std::move(items)}})});
+  co_return json_response(body);
 }
 
-void registrar_state::create_token(const job_ptr& j) {
-  auto wish = joining::decode_token_wish(j->what.body);
-  if (!wish) return j->done(refusal(api::bad_request(wish.error())));
-  start(j, [this, w = std::move(*wish)](const job_ptr& same, const registry& all) { make_token(same, w, all); });
+task<answer> token_service::create(const question& request) const {
+  const auto options = or_bad_request(joining::decode_token_wish(request.body));
+  registry_session session(context_);
+  for (;;) {
+    const auto all = co_await session.read();
+    if (!joining::is_role_placement(options.allowed())) or_reject(joining::check_upgraded(all.records(), false));
+    store::mvcc::txn_request txn;
+    for (const auto& [id, old] : all.tokens)
+      if (joining::forgotten(old.value, context_.now())) erase(txn, joining::token_record_key(id), old.revision);
+    if (all.tokens.size() - txn.success.size() >= tokens_max)
+      reject(api::too_many_requests("the limit of 1000 tokens is reached: delete some with 'troupe token delete'", 0));
+    joining::join_string credential;
+    credential.addresses = api_addresses(all.records(), context_.config.node_id);
+    auto ca = certificates::public_key_hash(context_.config.authority.certificate_pem);
+    if (credential.addresses.empty() || !ca) reject(api::service_unavailable("the cluster is starting"));
+    credential.ca = std::move(*ca);
+    credential.id = certificates::random_name(context_.random, id_length);
+    credential.secret = random_secret(context_.random);
+    auto token = new_token(credential.id, credential.secret, context_.random);
+    token.allow(options.allowed());
+    token.created = context_.now();
+    token.expires = options.ttl_seconds == 0 ? 0 : token.created + options.ttl_seconds;
+    token.uses_left = options.uses == 0 ? -1 : options.uses;
+    token.description = options.description;
+    replace(txn, joining::token_record_key(token.id), 0, joining::encode(token));
+    const bool committed = co_await session.commit(std::move(txn));
+    if (!committed) continue;
+    spdlog::info("registrar: token_created id={}", token.id);
+    auto body = joining::describe(token);
+    body["joinString"] = joining::encode(credential);
+    co_return json_response(body, 201);
+  }
 }
 
-void registrar_state::make_token(const job_ptr& j, const joining::token_wish& wish, const registry& all) {
-  if (!joining::is_role_placement(wish.allowed()))
-    if (auto ok = joining::check_upgraded(all.records(), false); !ok) return j->done(refusal(ok.error()));
-  store::mvcc::txn_request txn;
-  std::size_t left = all.tokens.size();
-  for (auto& [id, token] : all.tokens)
-    if (joining::forgotten(token.value, now())) {
-      erase(txn, joining::token_record_key(id), token.revision);
-      --left;
-    }
-  if (left >= tokens_max)
-    return j->done(refusal(
-        api::too_many_requests("the limit of 1000 tokens is reached: delete some with 'troupe token delete'", 0)));
-  joining::join_string s;
-  s.addresses = api_addresses(all.records(), config.node_id);
-  auto ca = certificates::public_key_hash(config.authority.certificate_pem);
-  if (s.addresses.empty() || !ca) return j->done(refusal(api::service_unavailable("the cluster is starting")));
-  s.ca = std::move(*ca);
-  s.id = certificates::random_name(random, id_length);
-  s.secret = random_secret(random);
-  auto token = new_token(s.id, s.secret, random);
-  token.allow(wish.allowed());
-  token.created = now();
-  token.expires = wish.ttl_seconds == 0 ? 0 : token.created + wish.ttl_seconds;
-  token.uses_left = wish.uses == 0 ? -1 : wish.uses;
-  token.description = wish.description;
-  replace(txn, joining::token_record_key(token.id), 0, joining::encode(token));
-  auto document = joining::describe(token);
-  document["joinString"] = joining::encode(s);
-  commit(j, std::move(txn), [j, id = token.id, text = json::serialize(document)] {
-    spdlog::info("registrar: token_created id={}", id);
-    j->done({201, text});
-  });
-}
-
-void registrar_state::delete_token(const job_ptr& j, const std::string& id) {
-  start(j, [this, id](const job_ptr& same, const registry& all) {
-    auto found = all.tokens.find(id);
-    if (found == all.tokens.end()) return same->done(refusal(api::not_found({"", "tokens"}, id)));
+task<answer> token_service::remove(std::string id) const {
+  registry_session session(context_);
+  for (;;) {
+    const auto all = co_await session.read();
+    const auto found = all.tokens.find(id);
+    if (found == all.tokens.end()) reject(api::not_found({"", "tokens"}, id));
     store::mvcc::txn_request txn;
     erase(txn, joining::token_record_key(id), found->second.revision);
-    commit(same, std::move(txn), [same, text = json::serialize(joining::describe(found->second.value))] {
-      same->done({200, text});
-    });
-  });
+    const bool committed = co_await session.commit(std::move(txn));
+    if (committed) co_return json_response(joining::describe(found->second.value));
+  }
 }
 
 } // namespace troupe::actors::join

@@ -1,4 +1,5 @@
 #include "actors/cluster/interface/placement.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
 
 namespace troupe::actors::join {
@@ -22,7 +23,7 @@ struct components_test : join_fixture {
     auto placement = own(sys.spawn([components](caf::event_based_actor*) -> caf::behavior {
       return {[components](status_atom) { return caf::make_message(std::uint64_t{1}, components); }};
     }));
-    actors::notify(dir, offer_atom::value, cluster::placement_role(reply.node.id),
+    actors::notify(dir, offer_atom::value, roles::placement_of(reply.node.id).name(),
                    caf::actor_cast<caf::strong_actor_ptr>(placement));
     return reply;
   }
