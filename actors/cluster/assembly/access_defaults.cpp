@@ -7,7 +7,6 @@
 #include "actors/framework/informer/apply.hpp"
 #include "policies/apiserver/authorization/default_roles.hpp"
 #include "policies/apiserver/authorization/reconciliation.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -86,7 +85,7 @@ void access_defaults_state::next() {
     auto call = std::move(writes.front().call);
     writes.pop_front();
     ++open;
-    self->request(api, call_timeout, call_atom::value, call)
+    apiserver::client(self->core(), api, call_timeout).execute(call)
       .then(
         [this](const shared<apiserver::reply>& r) {
           // Another control-plane node does the same; who was slower looks again.
@@ -126,7 +125,7 @@ api::json::object describe(const access_defaults_state& s) {
 
 caf::behavior access_defaults(access_defaults_state::self_pointer self, directory::directory_actor directory) {
   const dependencies needs(self, directory);
-  needs.bind("apiserver", self->state.api, [&s = self->state] {
+  needs.bind(roles::api_server, self->state.api, [&s = self->state] {
     if (s.api && s.writes.empty() && s.open == 0 && !s.waiting) s.compare();
   });
   for (auto& type : types())

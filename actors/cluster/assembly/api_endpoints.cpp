@@ -6,9 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/election/election.hpp"
 #include "policies/cluster/api_servers.hpp"
-#include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
-#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -25,6 +23,10 @@ constexpr const char* api_service_subject = "services/default/kubernetes";
 
 apiserver::user api_user() { return apiserver::component("system:kube-controller-manager"); }
 
+apiserver::client endpoints_client(const api_endpoints_state& s) {
+  return {s.self->core(), s.api, s.config.call_timeout, api_user()};
+}
+
 /// Whether two documents say the same of these members.
 bool same(const json::object& a, const json::object& b, std::initializer_list<std::string_view> members) {
   for (auto m : members) {
@@ -37,7 +39,7 @@ bool same(const json::object& a, const json::object& b, std::initializer_list<st
 } // namespace
 
 void api_endpoints_state::watch_node(std::uint64_t id) {
-  dependencies(self, directory).watch(fmt::format("node/{}", id), [this, id](const caf::strong_actor_ptr& presence) {
+  dependencies(self, directory).watch(roles::presence(id), [this, id](const caf::actor& presence) {
     if (presence) {
       missing.erase(id);
       return reconcile();
@@ -102,11 +104,9 @@ task<> api_endpoints_state::run() {
 }
 
 task<bool> api_endpoints_state::sync() {
-  const auto get = apiserver::get(api_user(), endpoint_type, {"default", "kubernetes"});
-  const auto endpoints = co_await self->request(api, config.call_timeout, call_atom::value, get);
+  const auto endpoints = co_await endpoints_client(*this).resource(endpoint_type).get("default", "kubernetes");
   if (!api) co_return false;
-  const auto list = apiserver::list(api_user(), slice_type, "default");
-  const auto slices = co_await self->request(api, config.call_timeout, call_atom::value, list);
+  const auto slices = co_await endpoints_client(*this).resource(slice_type).list("default");
   if ((!endpoints->ok() && endpoints->code != 404) || !slices->ok()) {
     default_object_failed(*self, api_endpoints_subject, (slices->ok() ? endpoints : slices)->message());
     co_return false;
@@ -115,7 +115,7 @@ task<bool> api_endpoints_state::sync() {
   while (api && !calls.empty()) {
     const auto call = calls.front();
     calls.pop_front();
-    const auto response = co_await self->request(api, config.call_timeout, call_atom::value, call);
+    const auto response = co_await endpoints_client(*this).execute(call);
     if (response->ok()) continue;
     spdlog::warn("api_endpoints: refused code={} message=\"{}\"", response->code, response->message());
     default_object_failed(*self, api_endpoints_subject, response->message());
@@ -158,24 +158,16 @@ void api_endpoints_state::services_changed(const informer::update& u) {
   self->delayed_send(self, config.restore_delay, retry_atom::value);
 }
 
-void api_endpoints_state::restore_service() {
-  restoring = false;
-  if (service_there) return default_object_written(*self, api_service_subject);
-  restoring = true;
-  auto again_later = [this] { self->delayed_send(self, config.restore_delay, retry_atom::value); };
-  if (!api) return again_later();
-  spdlog::info("api_endpoints: service_restored");
-  self->request(api, config.call_timeout, call_atom::value,
-                apiserver::create(api_user(), service_type, config.service))
-    .then(
-      [=, this](const shared<apiserver::reply>& created) {
-        if (!created->ok()) default_object_failed(*self, api_service_subject, created->message());
-        again_later();
-      },
-      [=, this](caf::error& error) {
-        default_object_failed(*self, api_service_subject, text_of(error));
-        again_later();
-      });
+task<> api_endpoints_state::restore_service() {
+  restoring = !service_there;
+  if (service_there) co_return default_object_written(*self, api_service_subject);
+  if (api) {
+    spdlog::info("api_endpoints: service_restored");
+    const auto created = co_await endpoints_client(*this).resource(service_type).create(config.service).or_error();
+    if (const auto error = apiserver::failure_text(created); !error.empty())
+      default_object_failed(*self, api_service_subject, error);
+  }
+  self->delayed_send(self, config.restore_delay, retry_atom::value);
 }
 
 namespace {
@@ -202,13 +194,13 @@ caf::behavior api_endpoints(api_endpoints_state::self_pointer self, directory::d
   self->state.directory = directory;
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
-  needs.bind("apiserver", self->state.api, [self] { self->state.reconcile(); });
-  needs.subscribe("membership");
+  needs.bind(roles::api_server, self->state.api, [self] { self->state.reconcile(); });
+  needs.subscribe(roles::membership);
   if (!self->state.config.service.empty()) needs.follow("services");
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.services_changed(*u); },
-      [=](retry_atom) { self->state.restore_service(); },
+      [=](retry_atom) { start_task(self->state.restore_service()); },
       [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
         self->state.members_changed(*nodes);
       },

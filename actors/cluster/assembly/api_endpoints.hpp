@@ -36,7 +36,7 @@ struct api_endpoints_state {
   void plan(const apiserver::reply& endpoints, const apiserver::reply& slices);
   /// Watches over the service.
   void services_changed(const informer::update& u);
-  void restore_service();
+  task<> restore_service();
   void later(caf::timespan after);
   void arm_missing();
 

@@ -4,7 +4,6 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "net/certificates/digest.hpp"
 #include "policies/api/storage/storage.hpp"
@@ -15,7 +14,6 @@
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::cluster {
@@ -133,6 +131,10 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
   return out;
 }
 
+apiserver::client admin_client(const bootstrap_state& s) {
+  return {s.self->core(), s.api, call_timeout, apiserver::admin()};
+}
+
 std::string subject_of(const apiserver::call& call) {
   const auto key = call.object->key();
   return fmt::format("{}/{}{}", call.resource, key.ns.empty() ? "" : key.ns + "/", key.name);
@@ -167,15 +169,13 @@ task<bool> bootstrap_state::ensure_first() {
   read.name = read.object->name();
   read.object = {};
   const auto get = share(std::move(read));
-  const auto existing = co_await self->request(api, call_timeout, call_atom::value, get);
+  const auto existing = co_await admin_client(*this).execute(get);
   if (existing->ok() && has_other_authorities(*existing->object, *calls.front()->object)) {
-    const auto update = apiserver::update(apiserver::admin(), config_maps, calls.front()->object->body());
-    const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
+    const auto updated = co_await admin_client(*this).resource(config_maps).update(calls.front()->object->body());
     co_return is_settled(*this, *updated, is_temporary(*updated));
   }
   if (const auto grown = existing->ok() ? with_second_cidr(*existing->object, *calls.front()->object) : std::nullopt) {
-    const auto update = apiserver::update(apiserver::admin(), service_ranges, *grown);
-    const auto updated = co_await self->request(api, call_timeout, call_atom::value, update);
+    const auto updated = co_await admin_client(*this).resource(service_ranges).update(*grown);
     co_return is_settled(*this, *updated, is_temporary(*updated) || updated->code == 409);
   }
   if (existing->code != 404) co_return is_settled(*this, *existing, true);
@@ -184,7 +184,7 @@ task<bool> bootstrap_state::ensure_first() {
   const bool ingress = calls.front()->type() == policies::ingress::classes_type;
   if (ingress || calls.front()->type() == policies::volumes::classes_type) {
     const auto list = apiserver::list(apiserver::admin(), ingress ? ingress_classes : storage_classes);
-    const auto classes = co_await self->request(api, call_timeout, call_atom::value, list);
+    const auto classes = co_await admin_client(*this).execute(list);
     if (!is_settled(*this, *classes, true)) co_return false;
     if (ingress) {
       bool first = std::ranges::none_of(classes->items, [](auto& c) { return policies::ingress::is_default(*c); });
@@ -197,7 +197,7 @@ task<bool> bootstrap_state::ensure_first() {
   }
 
   const auto create = calls.front();
-  const auto created = co_await self->request(api, call_timeout, call_atom::value, create);
+  const auto created = co_await admin_client(*this).execute(create);
   if (created->ok() || created->reason() == "AlreadyExists") co_return true;
   // Caches start in any order, so these errors are temporary.
   co_return is_settled(*this, *created, is_temporary(*created) || created->code == 403 || created->code == 404);
@@ -235,15 +235,13 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
                         trusted_authorities trusted) {
   self->state.calls = calls_of(config, trusted);
   self->state.done = std::move(done);
-  dependencies(self, directory).watch("apiserver", [self](const caf::strong_actor_ptr& provider) {
+  dependencies(self, directory).watch(roles::api_server, [self](const apiserver::apiserver_actor& provider) {
     const bool first = !self->state.api;
-    self->state.api = caf::actor_cast<apiserver::apiserver_actor>(provider);
+    self->state.api = provider;
     if (first) start_task(self->state.run());
   });
   self->state.started = !cipher;
-  auto begin = [to = caf::actor_cast<caf::actor_addr>(self)] {
-    if (auto me = caf::actor_cast<caf::actor>(to)) actors::notify(me, start_atom::value);
-  };
+  auto begin = [me = weak_handle<>(self)] { me.notify(start_atom::value); };
   if (cipher) self->spawn<caf::linked>(new_store, env, directory, cipher, begin);
   tell_state(self, [self] { return describe(self->state); });
   return {

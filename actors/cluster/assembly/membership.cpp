@@ -8,7 +8,6 @@
 #include "actors/framework/election/election.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -39,28 +38,38 @@ node_record announced(node_record record, const node_record& self) {
 
 void membership_state::retry() { self->delayed_send(self, config.retry_delay, retry_atom::value, watch); }
 
-void membership_state::load() {
-  auto asked = ++watch;
+/// Reads the records and watches them. Changes are rare and small, so each one causes a new load.
+task<> membership_state::load() {
+  const auto id = ++watch;
+  const health::reporter problems(*self);
   store::mvcc::range_request range;
   range.keys = store::mvcc::key_range::prefix(std::string(policies::cluster::node_records_prefix));
   range.skip_count = true;
-  self->request(store, config.timeout, list_atom::value, share(std::move(range)))
-      .then(
-          [=, this](const shared<store::mvcc::range_response>& found) {
-            if (asked != watch) return;
-            health::reporter(*self).clear("NodeRecordsNotLoaded");
-            loaded(*found);
-            follow(found->header_revision);
-          },
-          [=, this](caf::error& e) {
-            if (asked != watch) return;
-            health::reporter(*self).raise({"NodeRecordsNotLoaded",
-                                           {},
-                                           "cannot read the nodes from the store: " + text_of(e),
-                                           "Run 'troupe store members', and start the members that are away."},
-                                          std::chrono::seconds(60));
-            retry();
-          });
+  const auto found = co_await store_client().range(range).or_error();
+  if (id != watch) co_return;
+  if (!found) {
+    problems.raise({"NodeRecordsNotLoaded",
+                    {},
+                    "cannot read the nodes from the store: " + text_of(found.error()),
+                    "Run 'troupe store members', and start the members that are away."},
+                   std::chrono::minutes(1));
+    co_return retry();
+  }
+  problems.clear("NodeRecordsNotLoaded");
+  loaded(**found);
+
+  store::watch_request request;
+  request.id = id;
+  request.keys = range.keys;
+  request.from = (*found)->header_revision + 1;
+  watched = store;
+  const auto started = co_await store_client().watch(std::move(request)).or_error();
+  if (started) co_return problems.clear("NodeRecordsNotLoaded", "watch");
+  if (id != watch) co_return;
+  problems.raise(
+      {"NodeRecordsNotLoaded", "watch", text_of(started.error()), "Check the store with 'troupe store members'."},
+      std::chrono::minutes(1));
+  retry();
 }
 
 void membership_state::loaded(const store::mvcc::range_response& found) {
@@ -92,34 +101,11 @@ void membership_state::loaded(const store::mvcc::range_response& found) {
     actors::notify(s, nodes_atom::value, nodes);
 }
 
-/// Every change is rare and small: what follows it is a new load.
-void membership_state::follow(store::mvcc::revision after) {
-  store::watch_request request;
-  request.id = watch;
-  request.keys = store::mvcc::key_range::prefix(std::string(policies::cluster::node_records_prefix));
-  request.from = after + 1;
-  auto asked = watch;
-  watched = store;
-  self->request(store, config.timeout, watch_atom::value, share(std::move(request)),
-                caf::actor_cast<store::subscriber_actor>(self))
-      .then([this](store::mvcc::revision) { health::reporter(*self).clear("NodeRecordsNotLoaded", "watch"); },
-            [=, this](caf::error& e) {
-              if (asked != watch) return;
-              health::reporter(*self).raise(
-                  {"NodeRecordsNotLoaded", "watch", text_of(e), "Check the store with 'troupe store members'."},
-                  std::chrono::minutes(1));
-              retry();
-            });
-}
-
 void membership_state::events(const store::event_batch& batch) {
   if (batch.watch != watch || !store) return;
-  if (batch.events.empty() && batch.ended == store::event_batch::end::open) {
-    self->send(store, credit_atom::value, batch.watch, std::uint32_t{1});
-    return;
-  }
-  self->send(store, cancel_atom::value, batch.watch);
-  load();
+  if (batch.events.empty() && batch.ended == store::event_batch::end::open) return store_client().grant(watch, 1);
+  store_client().cancel(watch);
+  start_task(load());
 }
 
 void membership_state::announce(const store::mvcc::range_response& found) {
@@ -141,8 +127,8 @@ void membership_state::announce(const store::mvcc::range_response& found) {
 void membership_state::write(const node_record& record, store::mvcc::revision of) {
   if (std::exchange(writing, true)) return;
   store::mvcc::txn_request txn;
-  join::replace(txn, policies::cluster::node_record_key(record.id), of, policies::cluster::encode(record));
-  self->request(store, config.timeout, write_atom::value, share(std::move(txn)))
+  join::replace_node(txn, record, of);
+  store_client().txn(std::move(txn))
       .then([this](const shared<store::mvcc::txn_response>&) { writing = false; },
             [this](caf::error& e) {
               spdlog::warn("membership: record_not_written error=\"{}\"", text_of(e));
@@ -181,18 +167,18 @@ caf::behavior membership(membership_state::self_pointer self, environment_ptr en
   self->set_down_handler([=](caf::down_msg& down) {
     std::erase_if(self->state.subscribers, [&](auto& s) { return s.address() == down.source; });
   });
-  dependencies(self, directory).bind("store/0", self->state.store, [&s = self->state] {
+  dependencies(self, directory).bind(roles::store_shard(0), self->state.store, [&s = self->state] {
     if (s.watched) s.self->send(std::exchange(s.watched, {}), cancel_atom::value, s.watch);
     ++s.watch;
-    if (s.store) s.load();
+    if (s.store) start_task(s.load());
   });
-  self->send(directory, offer_atom::value, std::string("membership"), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::membership, self);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
       [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
       [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.store) self->state.load();
+        if (of == self->state.watch && self->state.store) start_task(self->state.load());
       },
   };
 }

@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
-#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/client.hpp"
 #include "policies/framework/node_record.hpp"
 #include <caf/actor.hpp>
 #include <vector>
@@ -23,9 +23,9 @@ struct membership_state {
   using self_pointer = stateful<membership_state>*;
   explicit membership_state(self_pointer s) : self(s) {}
 
-  void load();
+  [[nodiscard]] store::client store_client() const { return {self->core(), store, config.timeout}; }
+  task<> load();
   void loaded(const store::mvcc::range_response& found);
-  void follow(store::mvcc::revision after);
   void events(const store::event_batch& batch);
   void retry();
   /// Brings this node's record up to its configuration.

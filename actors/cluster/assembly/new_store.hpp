@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
-#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/shards.hpp"
 #include "actors/store/interface/values.hpp"
 #include <functional>
@@ -16,7 +16,7 @@ struct new_store_state {
   using self_pointer = stateful<new_store_state>*;
   explicit new_store_state(self_pointer s) : self(s) {}
   task<> run();
-  void confirm();
+  [[nodiscard]] store::client store_client() const;
   void again();
   void finish();
 

@@ -5,7 +5,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -13,9 +12,9 @@ namespace troupe::actors::cluster {
 void role_label_state::label() {
   const api::json::object patch{
     {"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
-  auto call = apiserver::merge_patch(apiserver::admin(), {"", "v1", "nodes"}, {"", config.node}, patch);
+  const apiserver::client client(self->core(), api, config.call_timeout, apiserver::admin());
   auto of = ++attempt;
-  self->request(api, config.call_timeout, call_atom::value, call)
+  client.nodes().merge_patch("", config.node, patch)
     .then(
       [this, of](const shared<apiserver::reply>& r) {
         if (of != attempt) return;
@@ -55,7 +54,7 @@ api::json::object describe(const role_label_state& s) {
 caf::behavior role_label(role_label_state::self_pointer self, directory::directory_actor directory,
                          role_label_config config) {
   self->state.config = std::move(config);
-  dependencies(self, directory).bind("apiserver", self->state.api, [&s = self->state] {
+  dependencies(self, directory).bind(roles::api_server, self->state.api, [&s = self->state] {
     s.delay = caf::timespan{0};
     if (s.api && !s.done) s.label();
   });

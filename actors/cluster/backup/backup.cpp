@@ -1,9 +1,9 @@
 #include "actors/cluster/backup/backup.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/interface/query.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -78,7 +78,7 @@ backup_actor::behavior_type backup(backup_state::self_pointer self, environment_
     std::erase_if(self->state.sessions, [&](auto& s) { return s.address() == down.source; });
   });
   self->set_exit_handler([=](caf::exit_msg& m) { self->state.stop(std::move(m.reason)); });
-  self->send(directory, offer_atom::value, std::string("backup"), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::backup_routes, self);
   tell_state(self, [self] { return describe(self->state); });
   return {[=](http_atom, const apiserver::http_exchange_ptr& x, const apiserver::user& who) {
     self->state.serve(x, who);

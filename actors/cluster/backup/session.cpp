@@ -1,11 +1,10 @@
 #include "actors/cluster/backup/session.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/base/send.hpp"
-#include "actors/store/interface/interface.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/stores.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -30,70 +29,73 @@ std::string described(const shards::shard_map& map) {
   return out;
 }
 
+struct source_client : basic_client<store::backup_source_actor> {
+  using basic_client::basic_client;
+  task<store::backup_reader_actor> start_reader() const {
+    const auto reader = co_await request(load_atom::value);
+    co_return caf::actor_cast<store::backup_reader_actor>(reader); // The released message has an untyped handle.
+  }
+};
+
+struct reader_client : basic_client<store::backup_reader_actor> {
+  using basic_client::basic_client;
+  auto open() const { return request(open_atom::value); }
+  auto next_piece() const { return request(read_atom::value); }
+};
+
 } // namespace
 
-void session_state::ask_map(std::function<void(const shared<shards::shard_map>&)> then) {
-  auto wrong = [this](caf::error& e) { start_task(explain(0, "cannot read the shard map: " + text_of(e))); };
-  self->request(directory, config.timeout, lookup_atom::value, std::string(shards::shards_role))
-    .then(
-      [=, this](const caf::strong_actor_ptr& found) {
-        self->request(caf::actor_cast<shards::shards_actor>(found), config.timeout, read_atom::value)
-          .then([=](const shared<shards::shard_map>& newest, store::mvcc::revision) { then(newest); }, wrong);
-      },
-      wrong);
+task<shared<shards::shard_map>> session_state::read_map() const {
+  const auto manager = co_await directory::client(self->core(), directory, config.timeout).find(roles::shard_manager);
+  const auto current = co_await shards::client(self->core(), manager, config.timeout).current_map();
+  co_return std::get<0>(current);
 }
 
-void session_state::prepare() {
-  for (const auto& each : std::exchange(sources, {})) self->send_exit(each.reader, caf::exit_reason::user_shutdown);
-  ask_map([this](const shared<shards::shard_map>& found) {
-    if (cluster::unfinished(*found)) {
-      if (self->clock().now() < until) return self->delayed_send(self, config.retry_delay, retry_atom::value);
-      return refuse(described(*found) + "; try again when 'troupe store shards' shows no move");
+task<> session_state::prepare() {
+  std::optional<std::uint32_t> shard; // Unset while the map is being read
+  try {
+    for (;;) {
+      for (const auto& each : sources) self->send_exit(each.reader, caf::exit_reason::user_shutdown);
+      sources.clear();
+      const auto before = co_await read_map();
+      if (cluster::unfinished(*before)) {
+        if (self->clock().now() < until) co_return self->delayed_send(self, config.retry_delay, retry_atom::value);
+        co_return refuse(described(*before) + "; try again when 'troupe store shards' shows no move");
+      }
+      map = before;
+      shards_left = map->shards.size();
+      while (shards_left > 0) {
+        shard = map->shards[--shards_left].id;
+        co_await take_view(shard.value());
+      }
+      shard.reset();
+      const auto after = co_await read_map();
+      if (same_places(*before, *after)) co_return write_all();
     }
-    map = found;
-    missing.clear();
-    for (auto& s : map->shards) missing.push_back(s.id);
-    take_next();
-  });
-}
-
-void session_state::take_next() {
-  if (missing.empty())
-    return ask_map([this](const shared<shards::shard_map>& now) {
-      if (same_places(*map, *now)) write_all();
-      else prepare();
-    });
-  auto shard = missing.back();
-  missing.pop_back();
-  start_task(take_view(shard));
+  } catch (const request_error& error) {
+    const auto step = shard ? fmt::format("shard {}", *shard) : std::string("cannot read the shard map");
+    start_task(explain(shard.value_or(0), step + ": " + error.what()));
+  }
 }
 
 task<> session_state::take_view(std::uint32_t shard) {
-  const auto role = shards::store_role(shard);
-  try {
-    const auto found = co_await self->request(directory, config.timeout, lookup_atom::value, role);
-    // When this returns, the member has applied every write that was acknowledged until now.
-    co_await self->request(caf::actor_cast<store::store_actor>(found), config.timeout, read_atom::value);
-    const auto member = caf::actor_cast<store::backup_source_actor>(found);
-    const auto started = co_await self->request(member, config.timeout, load_atom::value);
-    const auto reader = caf::actor_cast<store::backup_reader_actor>(started);
-    const auto head = co_await self->request(reader, config.timeout, open_atom::value);
-    self->monitor(reader);
-    sources.push_back({shard, reader, head});
-  } catch (const request_error& error) {
-    co_return start_task(explain(shard, fmt::format("shard {}: {}", shard, text_of(error.cause()))));
-  }
-  take_next();
+  auto& core = self->core();
+  const auto member = co_await directory::client(core, directory, config.timeout).find(roles::store_shard(shard));
+  // When this returns, the member has applied every write that was acknowledged until now.
+  co_await store::client(core, member, config.timeout).committed_revision();
+  const source_client backups(core, member, config.timeout);
+  const auto reader = co_await backups.start_reader();
+  const auto head = co_await reader_client(core, reader, config.timeout).open();
+  self->monitor(reader);
+  sources.push_back({shard, reader, head});
 }
 
 /// Without a quorum, a read fails with one of several errors or times out. Only the member's status shows the cause.
 task<> session_state::explain(std::uint32_t shard, std::string error) {
   constexpr std::chrono::milliseconds timeout{500};
-  const auto role = shards::store_role(shard);
   try {
-    const auto found = co_await self->request(directory, timeout, lookup_atom::value, role);
-    const auto member = caf::actor_cast<store::store_actor>(found);
-    const auto status = co_await self->request(member, timeout, status_atom::value);
+    const auto member = co_await directory::client(self->core(), directory, timeout).find(roles::store_shard(shard));
+    const auto status = co_await store::client(self->core(), member, timeout).status();
     if (status.leader == 0)
       error = "the store has no quorum. Run 'troupe store members' to see which members are unreachable, and start "
               "them. To back up this node without a quorum, stop it and pass --data-dir";
@@ -110,12 +112,8 @@ void session_state::write_all() {
   spdlog::info("backup: begun revisions={}", revisions);
   auto now = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
   file = std::make_unique<storage::backup::writer>(storage::backup::header{now, config.about});
-  auto me = caf::actor_cast<caf::actor_addr>(self);
-  auto tell = [me](auto tag) {
-    if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(me))
-      actors::notify(caf::actor_cast<caf::actor>(strong), tag);
-  };
-  to->begin([=] { tell(close_atom::value); }, [=] { tell(run_atom::value); });
+  const weak_handle<> me(self);
+  to->begin([me] { me.notify(close_atom::value); }, [me] { me.notify(run_atom::value); });
   start_task(write_more());
 }
 
@@ -128,8 +126,8 @@ task<> session_state::write_more() {
         file->add(storage::backup::shard{sources.back().shard, head->header_revision});
         for (const auto& [id, seconds] : head->leases) file->add(storage::backup::lease{id, seconds});
       }
-      const auto reader = sources.back().reader;
-      const auto piece = co_await self->request(reader, config.timeout, read_atom::value);
+      const reader_client reader(self->core(), sources.back().reader, config.timeout);
+      const auto piece = co_await reader.next_piece();
       for (const auto& kv : piece->kvs) file->add(*kv);
       if (!piece->more) sources.pop_back();
       if (sources.empty()) file->end();
@@ -170,7 +168,7 @@ namespace {
 
 api::json::object describe(const session_state& s) {
   return {{"mapChange", s.map ? s.map->changes : -1},
-          {"shardsToView", s.missing.size()},
+          {"shardsToView", s.shards_left},
           {"views", s.sources.size()},
           {"writing", bool(s.file)},
           {"writtenBytes", s.written},
@@ -191,7 +189,7 @@ caf::behavior session(session_state::self_pointer self, environment_ptr env, dir
   self->send(self, retry_atom::value);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](retry_atom) { self->state.prepare(); },
+      [=](retry_atom) { start_task(self->state.prepare()); },
       [=](run_atom) { start_task(self->state.write_more()); },
       [=](close_atom) { self->state.give_up("the client disconnected"); },
   };

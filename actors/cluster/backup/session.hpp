@@ -30,9 +30,8 @@ struct session_state {
   using self_pointer = stateful<session_state>*;
   explicit session_state(self_pointer s) : self(s) {}
 
-  void ask_map(std::function<void(const shared<shards::shard_map>&)> then);
-  void prepare();
-  void take_next();
+  task<shared<shards::shard_map>> read_map() const;
+  task<> prepare();
   task<> take_view(std::uint32_t shard);
   /// Rejects the backup with `error`, or with advice if the shard has no quorum.
   task<> explain(std::uint32_t shard, std::string error);
@@ -49,7 +48,7 @@ struct session_state {
   outlet_ptr to;
   caf::actor_clock::time_point until;    ///< for moves to end
   shared<shards::shard_map> map;         ///< by which the views are taken
-  std::vector<std::uint32_t> missing;    ///< shards without a view, the next one last
+  std::size_t shards_left = 0;           ///< The number of shards whose view has not been requested
   struct source {
     std::uint32_t shard = 0;
     store::backup_reader_actor reader;

@@ -1,15 +1,14 @@
 #include "actors/cluster/link/channels.hpp"
 #include "actors/framework/base/send.hpp"
 #include "storage/raft/encoding.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {
 
 void channels::open(const store::member_actor& member) {
   std::lock_guard guard(mutex_);
-  std::erase_if(members_, [](auto& each) { return each.second.lock() == nullptr; });
-  members_[member.id()] = caf::actor_cast<caf::weak_actor_ptr>(member);
+  std::erase_if(members_, [](auto& each) { return !each.second.lock(); });
+  members_[member.id()] = member;
 }
 
 bool channels::carry(const store::member_actor& to, const storage::raft::envelope& message, bool may_wait) {
@@ -41,7 +40,7 @@ void channels::left(const caf::node_id& process) {
 }
 
 void channels::arrived(std::uint64_t to, std::string_view said) {
-  caf::strong_actor_ptr member;
+  store::member_actor member;
   {
     std::lock_guard guard(mutex_);
     if (auto found = members_.find(to); found != members_.end()) member = found->second.lock();
@@ -49,7 +48,7 @@ void channels::arrived(std::uint64_t to, std::string_view said) {
   if (!member) return; // It has ended, and the sender will hear of that.
   auto message = storage::raft::decode_envelope(said);
   if (!message) return spdlog::warn("link: raft_message_invalid bytes={}", said.size());
-  actors::notify(caf::actor_cast<store::member_actor>(member), peer_atom::value, share(std::move(*message)));
+  actors::notify(member, peer_atom::value, share(std::move(*message)));
 }
 
 } // namespace troupe::actors::link

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/handle.hpp"
 #include "actors/store/interface/channels.hpp"
 #include "net/link/connection.hpp"
 #include <caf/node_id.hpp>
@@ -24,7 +25,7 @@ private:
 
   std::mutex mutex_;
   std::map<caf::node_id, net::link::channel_ptr> links_;
-  std::map<std::uint64_t, caf::weak_actor_ptr> members_; ///< by actor id
+  std::map<std::uint64_t, weak_handle<store::member_actor>> members_; ///< by actor id
 };
 
 } // namespace troupe::actors::link

@@ -8,7 +8,6 @@
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/send.hpp>
@@ -155,11 +154,8 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   l.gateway = self->spawn(gateway, number, config.self, *peer, links_actor(self), directory);
   l.ids->allow(l.gateway.id());
   if (has_channel(*peer)) c->hear(config.channels->hearer());
-  auto fd = c->attach(judge_for(*peer, claims, l.ids),
-                      [me = caf::actor_cast<caf::weak_actor_ptr>(self->ctrl()), number] {
-                        if (auto to = caf::actor_cast<caf::actor>(me.lock()))
-                          actors::notify(to, close_atom::value, number);
-                      });
+  const weak_handle<links_actor> me(self);
+  auto fd = c->attach(judge_for(*peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
   if (!fd) return drop(number, fd.error());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
   if (dialed != 0) connect(l, std::move(scribe));
@@ -288,15 +284,13 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
     self->state.stop();
     self->quit(std::move(m.reason));
   });
-  self->send(s.directory, offer_atom::value, "node/" + std::to_string(s.config.self.id),
-             caf::actor_cast<caf::strong_actor_ptr>(s.presence));
-  self->send(s.directory, watch_atom::value, caf::actor_cast<caf::actor>(self));
+  directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
+  self->send(s.directory, watch_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
-  const auto me = caf::actor_cast<caf::strong_actor_ptr>(self);
-  self->send(s.directory, offer_atom::value, std::string(roster_role), me);
-  if (s.config.self.control_plane) needs.subscribe("membership");
-  else self->send(s.directory, offer_atom::value, std::string("membership"), me);
-  needs.bind("service_proxy", s.service_proxy, [&s] {
+  directory::offer(s.directory, roles::saved_roster, self);
+  if (s.config.self.control_plane) needs.subscribe(roles::membership);
+  else directory::offer(s.directory, roles::membership, self);
+  needs.bind(roles::service_proxy, s.service_proxy, [&s] {
     if (s.nodes) actors::notify(s.service_proxy, nodes_atom::value, s.nodes);
   });
   s.outside->set(links_actor(self));

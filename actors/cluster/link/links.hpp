@@ -6,6 +6,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/proxy/interface/service_proxy.hpp"
 #include <caf/io/scribe.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
@@ -100,7 +101,7 @@ struct links_state {
   std::optional<random_source> random;
   shared<node_list> nodes;
   std::vector<caf::actor> subscribers;
-  caf::actor service_proxy; ///< gets `nodes`, so that no Service captures the traffic between them
+  proxy::service_proxy_actor service_proxy; ///< gets `nodes`, so that no Service captures the traffic between them
   std::map<std::uint64_t, peer_link> links;   ///< by number
   std::map<std::uint64_t, dialing> dials;     ///< by node
   std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process

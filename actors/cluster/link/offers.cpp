@@ -18,13 +18,11 @@ void links_state::apply_record(peer_link& l) {
   admit_offers(l);
   // A node that is about to restart as an API server keeps what it has until then.
   if (!config.make_node_api || components.has(policies::cluster::component::apiserver)) return;
-  if (!l.api)
-    l.api = config.make_node_api(self->system(), l.peer,
-                                 [me = caf::actor_cast<caf::weak_actor_ptr>(self->ctrl()),
-                                  link = l.number](const std::string& role, const caf::strong_actor_ptr& player) {
-                                   actors::notify(caf::actor_cast<caf::actor>(me.lock()), offer_atom::value, link, role,
-                                                  player);
-                                 });
+  const weak_handle<links_actor> me(self);
+  const auto on_offer = [me, number = l.number](const std::string& role, const caf::strong_actor_ptr& provider) {
+    me.notify(offer_atom::value, number, role, provider);
+  };
+  if (!l.api) l.api = config.make_node_api(self->system(), l.peer, on_offer);
   actors::notify(l.api, changed_atom::value, to_text(components));
 }
 

@@ -59,7 +59,7 @@ task<std::string> applier_state::apply(const api::json::object& object) {
   const auto call = apply_call(object, *env->types());
   if (!call) co_return call.error();
   try {
-    const auto reply = co_await self->request(api, apply_timeout, call_atom::value, *call);
+    const auto reply = co_await apiserver::client(self->core(), api, apply_timeout).execute(*call);
     if (reply->ok()) co_return std::string();
     if (api::string_at(object, {"kind"}) != "Secret") co_return std::string(reply->message());
     // The message may quote a value, and users who cannot read Secrets can read Events.
@@ -113,7 +113,7 @@ caf::behavior manifest_applier(applier_state::self_pointer self, const environme
   s.env = env;
   s.config = config;
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.api);
+  needs.bind(roles::api_server, s.api);
   s.reporter.start(needs, env, {config.node_name, "manifests", "ManifestsNotApplied"});
   tell_state(self, [&s] {
     return api::json::object{{"objects", s.manifests.objects.size()},
