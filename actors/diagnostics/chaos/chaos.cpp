@@ -1,8 +1,8 @@
 #include "actors/diagnostics/chaos/chaos.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/trace.hpp"
+#include "actors/framework/directory/client.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -153,7 +153,7 @@ chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr
                                  directory::directory_actor directory, chaos_config config) {
   self->state.config = std::move(config);
   self->state.chance = env->random();
-  self->send(directory, offer_atom::value, std::string(chaos_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::fault_injector, self);
   tell_state(self, [self] { return self->state.answer({{"order", "list"}}); });
   return {[=](call_atom, const std::string& text) {
             boost::system::error_code error;

@@ -1,12 +1,10 @@
 #pragma once
-#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
+#include "actors/framework/directory/role.hpp"
 #include <caf/typed_actor.hpp>
 #include <string>
-#include <string_view>
 
 namespace troupe::actors::chaos {
-
-inline constexpr std::string_view chaos_role = "chaos"; ///< in the own process; others ask its inspector
 
 /// Breaks its own node on purpose: there is one only where the node was started for that.
 using chaos_actor = caf::typed_actor<
@@ -19,4 +17,15 @@ using chaos_actor = caf::typed_actor<
   /// Its own timer: the time of a fault is up.
   caf::reacts_to<stop_atom, std::uint64_t>>;
 
+class client : public basic_client<chaos_actor> {
+public:
+  using basic_client::basic_client;
+  auto order(const std::string& document) const { return request(call_atom::value, document); }
+};
+
 } // namespace troupe::actors::chaos
+
+namespace troupe::actors::roles {
+/// Only this process can reach it. Other nodes send their orders to the inspector.
+inline const typed_role<chaos::chaos_actor> fault_injector{"chaos"};
+} // namespace troupe::actors::roles

@@ -2,10 +2,12 @@
 #include "actors/diagnostics/inspector/inspector.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/status.hpp"
-#include <optional>
 #include <tl/expected.hpp>
 
 namespace troupe::actors::inspector {
+
+/// To begin or end a fault on a pod, the node runs other programs.
+inline constexpr caf::timespan fault_timeout{std::chrono::seconds(20)};
 
 /// What a request wants to know or to have done, for the inspectors of the nodes.
 struct asked {
@@ -20,9 +22,13 @@ struct asked {
 void respond(const apiserver::http_exchange& x, int code, const api::json::object& body);
 void refuse(const apiserver::http_exchange& x, const api::status& s);
 
-/// A path below `/troupe/v1/chaos/` without that prefix.
-[[nodiscard]] tl::expected<asked, api::status> chaos_asked_by(const inspector_state& s, std::string_view path,
-                                                              const net::http::query_parameters& query);
+/// Serves a request that an API server has passed on.
+void serve(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& who);
+/// Serves a request to this node's own port. `everybody` says whether its certificate is valid for other nodes.
+void serve_visitor(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& who,
+                   bool everybody);
+/// Responds with what blocks an object, or with its path through the cluster. Reads only what the user may read.
+task<> serve_object(inspector_state& state, apiserver::http_exchange_ptr x, apiserver::user user, bool follow);
 
 /// `action` is the path below `/troupe/v1/upgrade/`.
 [[nodiscard]] tl::expected<asked, api::status>

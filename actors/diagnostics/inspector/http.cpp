@@ -1,18 +1,20 @@
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/diagnostics/inspector/asked.hpp"
-#include "actors/framework/base/error.hpp"
+#include "policies/api/documents/document.hpp"
 #include "policies/apiserver/interface/query.hpp"
+#include "policies/diagnostics/chaos/order.hpp"
+#include "policies/text/base64.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
+#include <sstream>
 
-// What people ask, and how the answers of all nodes become one.
+// Turns HTTP requests into queries for the nodes, and their results into responses.
 namespace troupe::actors::inspector {
 
 namespace {
 
-namespace json = api::json;
 constexpr std::string_view prefix = "/troupe/v1/inspect/", chaos_prefix = "/troupe/v1/chaos/";
 constexpr std::string_view upgrade_prefix = "/troupe/v1/upgrade/";
 
@@ -64,7 +66,136 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
   return out;
 }
 
+/// How the nodes of that name are reached, they and their pods; all but `but` if there is no name.
+tl::expected<json::array, api::status> addresses_of(const peer_table& peers, std::string_view names,
+                                                    const std::string& but) {
+  json::array out;
+  auto add = [&](const std::vector<std::string>& of) {
+    for (auto& a : of) out.emplace_back(a);
+  };
+  if (names.empty())
+    for (auto& [name, of] : peers.addresses())
+      if (name != but) add(of);
+  std::istringstream words{std::string(names)};
+  for (std::string name; std::getline(words, name, ',');) {
+    auto of = peers.addresses().find(name);
+    if (of == peers.addresses().end())
+      return tl::unexpected(api::bad_request("there is no node \"" + name + "\" in the cluster"));
+    if (name == but) return tl::unexpected(api::bad_request("a node cannot be partitioned from itself"));
+    add(of->second);
+  }
+  return out;
+}
+
+tl::expected<asked, api::status> chaos_asked_by(const peer_table& peers, std::string_view path,
+                                                const net::http::query_parameters& query) {
+  asked out{{{"what", "chaos"}}, true, false, "Chaos"};
+  if (path == "begin" || path == "end") out.work_timeout = fault_timeout;
+  if (path == "heal") {
+    out.question["order"] = "heal";
+    return out;
+  }
+  if (path == "end") {
+    out.question.insert({{"order", "endApp"}, {"id", net::http::first(query, "id")}});
+    return out;
+  }
+  if (path == "begin") {
+    auto order = policies::documents::read_object(net::http::first(query, "order"));
+    if (!order) return tl::unexpected(api::bad_request("invalid order: " + order.error()));
+    out.question.insert({{"order", "beginApp"}, {"app", std::move(*order)}});
+    out.of_a_node = !net::http::first(query, "node").empty();
+    return out;
+  }
+  if (path != "faults") return tl::unexpected(api::unknown_resource());
+  auto fault = net::http::first(query, "fault");
+  if (fault.empty()) {
+    out.question["order"] = "list";
+    out.changes = false;
+    return out;
+  }
+  std::string node(net::http::first(query, "node"));
+  if (node.empty()) return tl::unexpected(api::bad_request("a fault applies to one node: select it with ?node="));
+  out.of_a_node = true;
+  out.question["order"] = "begin";
+  for (auto [text, field] : {std::pair("fault", "fault"), {"actor", "actor"}})
+    out.question[field] = net::http::first(query, text);
+  for (auto [text, field] : {std::pair("for", "forMs"), {"by", "byMs"}})
+    out.question[field] = std::strtoll(std::string(net::http::first(query, text)).c_str(), nullptr, 10);
+  auto kind = policies::chaos::read_fault_kind(fault);
+  if (!kind || !policies::chaos::of_ways(*kind)) return out;
+  auto others = addresses_of(peers, net::http::first(query, "other"), node);
+  if (!others) return tl::unexpected(others.error());
+  out.question["addresses"] = std::move(*others);
+  return out;
+}
+
+/// Records an Event about each node that has changed something.
+void record_changes(inspector_state& state, const asked& query, const json::array& results) {
+  for (auto& result : results) {
+    const auto done = api::string_at(result, {"done"});
+    if (done.empty()) continue;
+    const std::string node(api::string_at(result, {"name"}));
+    events::report r;
+    r.who = apiserver::admin();
+    r.what.about = {"v1", "Node", "", node, node, "", ""};
+    r.what.reason = query.reason;
+    r.what.message = fmt::format("{}: {}", api::string_at(query.question, {"by"}), done);
+    r.what.component = "inspector";
+    state.record(std::move(r));
+  }
+}
+
+void send_results(const apiserver::http_exchange& x, const asked& query, const std::string& node, json::array all) {
+  if (!node.empty() && all.empty())
+    return refuse(x, api::bad_request("there is no node \"" + node + "\" in the cluster"));
+  if (!query.of_a_node) return respond(x, 200, {{"nodes", std::move(all)}});
+  const auto error = api::string_at(all[0], {"error"});
+  if (error.empty()) return respond(x, 200, all[0].get_object());
+  const auto message = fmt::format("node {}: {}", node, error);
+  refuse(x, {query.changes ? 409 : 404, query.changes ? "Conflict" : "NotFound", message});
+}
+
+task<> serve_query(inspector_state& state, apiserver::http_exchange_ptr x, asked query, std::string node) {
+  auto results = co_await state.gather(query.question, node, query.work_timeout);
+  if (query.changes) record_changes(state, query, results);
+  send_results(*x, query, node, std::move(results));
+}
+
+void route(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& who,
+           std::string_view path, std::string node) {
+  auto& r = x->request;
+  const auto query = net::http::parse_query(r.query);
+  bool way = path == "/troupe/v1/inspect/follow";
+  if (way || path == "/troupe/v1/inspect/why")
+    return r.method == "GET" ? start_task(serve_object(state, x, who, way)) : refuse(*x, apiserver::wrong_method());
+  auto q = path.starts_with(upgrade_prefix)
+             ? parse_upgrade_request(state.config(), path.substr(upgrade_prefix.size()), query, r.body)
+           : path.starts_with(chaos_prefix) ? chaos_asked_by(state.peers(), path.substr(chaos_prefix.size()), query)
+                                            : asked_by(state.config(), path.substr(prefix.size()), query);
+  if (!q) return refuse(*x, q.error());
+  if (r.method != (q->changes ? "POST" : "GET")) return refuse(*x, apiserver::wrong_method());
+  if (q->of_a_node && node.empty())
+    return refuse(*x, api::bad_request("actor IDs are unique only within a node: select one with ?node="));
+  if (q->changes) q->question["by"] = who.name;
+  start_task(serve_query(state, x, std::move(*q), std::move(node)));
+}
+
 } // namespace
+
+tl::expected<asked, api::status> parse_upgrade_request(const inspector_config& config, std::string_view action,
+                                                       const net::http::query_parameters& query,
+                                                       std::string_view body) {
+  const bool changes = action != "status";
+  if (changes && net::http::first(query, "node").empty())
+    return tl::unexpected(api::bad_request("nodes are upgraded one at a time: select one with ?node="));
+  asked out{{{"what", "upgrade"}, {"action", action}}, changes, changes, "Upgrade"};
+  // A status request must quickly report a node that does not respond.
+  if (changes) out.work_timeout = config.upgrade_timeout;
+  for (const auto* key : {"offset", "size", "sha256", "timeout"})
+    out.question[key] = net::http::first(query, key);
+  if (action == "upload") out.question["data"] = text::encode_base64(body);
+  return out;
+}
 
 void respond(const apiserver::http_exchange& x, int code, const json::object& body) {
   auto fields = apiserver::answer_headers("application/json");
@@ -74,65 +205,7 @@ void respond(const apiserver::http_exchange& x, int code, const json::object& bo
 
 void refuse(const apiserver::http_exchange& x, const api::status& s) { respond(x, s.code, s.document()); }
 
-struct inspector_state::gathering {
-  std::map<std::uint64_t, json::object> answers; ///< by node
-  std::map<std::uint64_t, policies::inspection::node_sample> placements; ///< To add to the responses
-  std::size_t missing = 0;
-  std::function<void(json::array)> then;
-
-  void arrived(std::uint64_t node, json::object answer) {
-    if (const auto placed = placements.find(node); placed != placements.end()) add_components(placed->second, answer);
-    answers[node] = std::move(answer);
-    if (--missing > 0) return;
-    json::array all;
-    for (auto& [id, each] : answers) all.push_back(std::move(each));
-    then(std::move(all));
-  }
-};
-
-void inspector_state::gather(const json::object& question, std::string_view node,
-                             std::function<void(json::array)> then, caf::timespan work_timeout) {
-  auto g = std::make_shared<gathering>();
-  g->then = std::move(then);
-  if (api::string_at(question, {"what"}) == "actors") g->placements = placements;
-  std::vector<std::pair<std::uint64_t, std::string>> asked;
-  for (auto& [id, its_name] : nodes)
-    if (node.empty() || node == its_name) asked.emplace_back(id, its_name);
-  g->missing = asked.size();
-  if (asked.empty()) return g->then({});
-  auto text = text::valid_utf8(json::serialize(question));
-  for (auto& [node_id, node_name] : asked) {
-    auto id = node_id;
-    auto failed = [id, called = node_name](const std::string& why) {
-      return json::object{{"node", id}, {"name", called}, {"error", why}};
-    };
-    if (id == config.node_id) {
-      answer(question, [=](json::object o) { g->arrived(id, std::move(o)); });
-      continue;
-    }
-    auto peer = peers.find(id);
-    if (peer == peers.end() || !peer->second) {
-      g->arrived(id, failed("the node is not connected"));
-      continue;
-    }
-    self->request(peer->second, config.node_timeout + work_timeout, call_atom::value, text)
-      .then(
-        [=, called = node_name](const std::string& told) {
-          boost::system::error_code error;
-          auto value = json::parse(told, error);
-          auto* o = error ? nullptr : value.if_object();
-          if (!o) return g->arrived(id, failed("the response is not valid JSON"));
-          (*o)["node"] = id; // Nobody speaks for another node.
-          (*o)["name"] = called;
-          g->arrived(id, std::move(*o));
-        },
-        [=](caf::error& e) {
-          g->arrived(id, failed(e == caf::sec::request_timeout ? "the node did not respond" : text_of(e)));
-        });
-  }
-}
-
-void inspector_state::serve(const apiserver::http_exchange_ptr& x, const apiserver::user& who) {
+void serve(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& who) {
   auto& r = x->request;
   auto path = net::http::percent_decode(r.path);
   if (!path || !(path->starts_with(chaos_prefix) || path->starts_with(prefix) || path->starts_with(upgrade_prefix)))
@@ -141,57 +214,24 @@ void inspector_state::serve(const apiserver::http_exchange_ptr& x, const apiserv
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={}", net::http::percent_encode(who.name),
                r.method, r.path, r.query.empty() ? "" : "?", r.query, x->allowed.has_value());
   if (!x->allowed) return refuse(*x, x->allowed.error());
-  reply(x, who, *path, std::string(net::http::first(net::http::parse_query(r.query), "node")));
+  route(state, x, who, *path, std::string(net::http::first(net::http::parse_query(r.query), "node")));
 }
 
-void inspector_state::serve_visitor(const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool everybody) {
+void serve_visitor(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& who,
+                   bool everybody) {
   auto& r = x->request;
   auto path = net::http::percent_decode(r.path);
   if (!path || !path->starts_with(prefix)) return refuse(*x, api::unknown_resource());
   auto node = std::string(net::http::first(net::http::parse_query(r.query), "node"));
-  bool allowed = everybody || node.empty() || node == config.node_name;
+  bool allowed = everybody || node.empty() || node == state.config().node_name;
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={} address={}",
                net::http::percent_encode(who.name), r.method, r.path, r.query.empty() ? "" : "?", r.query, allowed,
                r.peer->address);
-  if (allowed) return reply(x, who, *path, everybody ? std::move(node) : config.node_name);
+  if (allowed) return route(state, x, who, *path, everybody ? std::move(node) : state.config().node_name);
   refuse(*x, {403, "Forbidden",
               fmt::format("forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate is valid for that "
                           "node only",
                           who.name, node)});
-}
-
-void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserver::user& who, std::string_view path,
-                            std::string node) {
-  auto& r = x->request;
-  const auto query = net::http::parse_query(r.query);
-  bool way = path == "/troupe/v1/inspect/follow";
-  if (way || path == "/troupe/v1/inspect/why")
-    return r.method == "GET" ? serve_object(x, who, way) : refuse(*x, apiserver::wrong_method());
-  auto q = path.starts_with(upgrade_prefix)
-             ? parse_upgrade_request(config, path.substr(upgrade_prefix.size()), query, r.body)
-           : path.starts_with(chaos_prefix) ? chaos_asked_by(*this, path.substr(chaos_prefix.size()), query)
-                                            : asked_by(config, path.substr(prefix.size()), query);
-  if (!q) return refuse(*x, q.error());
-  if (r.method != (q->changes ? "POST" : "GET")) return refuse(*x, apiserver::wrong_method());
-  if (q->of_a_node && node.empty())
-    return refuse(*x, api::bad_request("actor IDs are unique only within a node: select one with ?node="));
-  if (q->changes) q->question["by"] = who.name;
-  gather(q->question, node, [=, this, one = q->of_a_node, changes = q->changes, reason = q->reason](json::array all) {
-    if (!node.empty() && all.empty())
-      return refuse(*x, api::bad_request("there is no node \"" + node + "\" in the cluster"));
-    if (changes) record_all(who.name, std::string(reason), all);
-    if (!one) return respond(*x, 200, {{"nodes", std::move(all)}});
-    auto& o = all[0].get_object();
-    auto why = api::string_at(o, {"error"});
-    if (why.empty()) return respond(*x, 200, o);
-    refuse(*x, {changes ? 409 : 404, changes ? "Conflict" : "NotFound", fmt::format("node {}: {}", node, why)});
-  }, q->work_timeout);
-}
-
-void inspector_state::record_all(const std::string& by, const std::string& reason, const json::array& answers) {
-  for (auto& each : answers)
-    if (auto done = api::string_at(each, {"done"}); !done.empty())
-      record(std::string(api::string_at(each, {"name"})), reason, fmt::format("{}: {}", by, done));
 }
 
 } // namespace troupe::actors::inspector

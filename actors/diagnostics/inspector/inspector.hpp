@@ -1,10 +1,13 @@
 #pragma once
+#include "actors/diagnostics/chaos/interface.hpp"
 #include "actors/diagnostics/inspector/interface.hpp"
+#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/base/trace.hpp"
-#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/store/interface/shards.hpp"
 #include "actors/store/interface/sync_board.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/metrics/interface/history.hpp"
@@ -12,13 +15,15 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <vector>
 
 namespace troupe::actors::inspector {
 
+namespace json = api::json;
 class window;
+class inspector_state;
+using self_pointer = stateful<inspector_state, inspector_actor::base>*;
 
 struct inspector_config {
   std::uint64_t node_id = 1;
@@ -40,119 +45,142 @@ struct inspector_config {
   caf::timespan upgrade_timeout{std::chrono::seconds(110)};
 };
 
-struct inspector_state {
-  static inline const char* name = "inspector";
-  using self_pointer = stateful<inspector_state, inspector_actor::base>*;
-  explicit inspector_state(self_pointer s) : self(s) {}
-  ~inspector_state(); ///< Its traces end with it.
-  using on_answer = std::function<void(api::json::object)>;
+inline json::object error_result(std::string_view text) { return {{"error", text}}; }
+inline json::object done_result(std::string_view text) { return {{"done", text}}; }
+/// Returns `base` with the members of `more` added or replaced.
+[[nodiscard]] json::object merged(json::object base, json::object more);
+/// Returns an actor of this process, or null if it has exited.
+[[nodiscard]] caf::actor living_actor(self_pointer self, std::uint64_t id);
 
-  // sample.cpp
-  /// Returns a response with this node's ID and name, and with `text` under `key` ("done" or "error") if one is given.
-  [[nodiscard]] api::json::object response(std::string_view key = {}, std::string_view text = {}) const;
+/// The nodes of the cluster, and the handles of their inspectors.
+class peer_table {
+public:
+  struct peer {
+    std::string name;
+    bool control_plane = false;
+    policies::inspection::node_sample placement; ///< Only the components are set.
+    inspector_actor handle;                      ///< Null for this node, and for a node that is not connected
+  };
+  using address_map = std::map<std::string, std::vector<std::string>>;
+
+  void update(const node_list& records, const inspector_config& config, const dependencies& needs);
+  /// Includes this node, but no removed nodes.
+  [[nodiscard]] const std::map<std::uint64_t, peer>& nodes() const { return nodes_; }
+  /// Returns the addresses of each node and its pods, by the node's name.
+  [[nodiscard]] const address_map& addresses() const { return addresses_; }
+  [[nodiscard]] bool is_control_plane_inspector(const caf::strong_actor_ptr& actor) const;
+  /// Returns the name of the control-plane node whose process has or had this CAF ID.
+  [[nodiscard]] std::string node_of_process(const std::string& id) const;
+
+private:
+  std::map<std::uint64_t, peer> nodes_;
+  address_map addresses_;
+  std::map<std::string, std::string> store_processes_;
+};
+
+/// Describes and controls the actors of this process. `by` names the user for the log.
+class local_actors {
+public:
+  local_actors(self_pointer self, const inspector_config& config) : self_(self), config_(config) {}
+  void bind(const dependencies& needs) { needs.bind(roles::shard_manager, shards_); }
+  void role_changed(const std::string& role, const caf::strong_actor_ptr& provider);
+
   [[nodiscard]] policies::inspection::node_sample sample(bool all) const;
-  /// What the question is about in this process.
-  void answer(const api::json::object& question, on_answer then);
-  void describe_actor(std::uint64_t id, on_answer then);
-  void describe_store(on_answer then);
+  task<json::object> describe_actor(std::uint64_t id) const;
+  /// Lists the state of each member under "shards".
+  task<json::object> describe_store() const;
+  /// Makes this node's member of a shard sync its state and truncate its log.
+  task<json::object> take_snapshot(std::uint32_t shard, std::string by) const;
+
+  task<json::object> restart_actor(std::uint64_t id, std::string by) const;
+  json::object pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by) const;
+  json::object resume_actor(std::uint64_t id, const std::string& by) const;
+  /// Returns why the actor must not be paused, or an empty string.
+  [[nodiscard]] std::string pause_obstacle(std::uint64_t id) const;
+
+private:
   /// Returns this node's own member of the shard, or null. The directory may resolve the role to another node's.
   [[nodiscard]] caf::actor own_member(std::uint32_t shard) const;
-  /// What has happened to these objects lately, as far as this process took part.
-  [[nodiscard]] api::json::array steps_of(const api::json::object& question) const;
-  /// Takes a reading, and sets the timer for the next.
-  void note_load();
-  [[nodiscard]] api::json::object history_of(const api::json::object& question) const;
+  /// The result has a "state", or a "stateError" with the reason why there is none.
+  task<json::object> read_state(caf::actor target, std::string kind) const;
 
-  // actions.cpp
-  /// Whether the asker is this process, or the inspector of a control-plane node: these ask for administrators.
-  [[nodiscard]] bool trusts(const caf::strong_actor_ptr& asker) const;
-  /// Ends an actor that a supervisor makes again.
-  void restart_actor(std::uint64_t id, const std::string& by, const on_answer& then);
-  /// Holds an actor for so long, or lets it go on. Who is needed to let others go on is not held.
-  void pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by, const on_answer& then);
-  void resume_actor(std::uint64_t id, const std::string& by, const on_answer& then);
-  /// Why an actor is not held; empty: it may be.
-  [[nodiscard]] std::string never_held(std::uint64_t id) const;
-  void set_log_level(const std::string& level, const std::string& by, const on_answer& then);
-  /// An Event about the node, for all to see what was done there.
-  void record(const std::string& node, const std::string& reason, const std::string& message);
-  void record_all(const std::string& by, const std::string& reason, const api::json::array& answers);
-  /// Has this node's member of a shard make its state durable and cut its log.
-  void take_snapshot(std::uint32_t shard, const std::string& by, const on_answer& then);
+  self_pointer self_;
+  const inspector_config& config_;
+  std::map<std::string, caf::actor_id> roles_; ///< The providers in this process
+  shards::shards_actor shards_;                ///< Null on workers
+};
 
-  // chaos.cpp
-  void order_chaos(const api::json::object& question, const on_answer& then);
+/// Traces messages and drains mailboxes. Destroying it ends its traces.
+class message_tracer {
+public:
+  message_tracer(self_pointer self, const inspector_config& config, const local_actors& local, const peer_table& peers)
+      : self_(self), config_(config), local_(local), peers_(peers) {}
+  ~message_tracer();
 
-  // upgrade.cpp
-  void run_upgrade_job(const api::json::object& request, const on_answer& then);
+  /// Returns the messages since the session's last request. The first request begins the trace.
+  json::object trace(const json::object& question);
+  /// Ends the trace if its count of requests is still `polls`.
+  void expire(const std::string& session, std::uint64_t polls);
+  /// Removes messages from an actor's mailbox, and returns those removed since the last call.
+  json::object drain_actor(std::uint64_t id, bool end, const std::string& by) const;
 
-  // traces.cpp
-  /// What a trace has found since its last question, which begins it. Without more questions it ends.
-  void trace(const api::json::object& question, const on_answer& then);
-  void end_if_forgotten(const std::string& session, std::uint64_t asked);
-  /// Takes messages out of an actor's mailbox; what was found since the last time.
-  void drain_actor(std::uint64_t id, bool end, const std::string& by, const on_answer& then);
-  /// Adds messages to an answer, with the names of those who take part.
-  void tell_messages(const std::vector<traced_message>& found, api::json::object& to) const;
-
-  // http.cpp
-  void serve(const apiserver::http_exchange_ptr& x, const apiserver::user& who);
-  /// For somebody who has come to this node's own port: a certificate has told whom he may ask about.
-  void serve_visitor(const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool everybody);
-  void reply(const apiserver::http_exchange_ptr& x, const apiserver::user& who, std::string_view path,
-             std::string node);
-  struct gathering;
-  /// Asks all nodes, or the one of that name. Waits for `node_timeout` plus `work_timeout`.
-  void gather(const api::json::object& question, std::string_view node, std::function<void(api::json::array)> then,
-              caf::timespan work_timeout = {});
-
-  // objects.cpp
-  /// Answers what blocks an object, or what way it has taken, with what the asker may read.
-  void serve_object(const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool way);
-  struct inquiry;
-  void go_on(const std::shared_ptr<inquiry>& i);
-  void tell_reasons(const inquiry& i, api::json::array node_problems);
-  void tell_way(const std::shared_ptr<inquiry>& i);
-
-  // inspector.cpp
-  void nodes_changed(const node_list& all);
-  void peer_changed(std::uint64_t node, const caf::strong_actor_ptr& provider);
-  [[nodiscard]] bool has_api_server() const;
-
-  self_pointer self;
-  directory::directory_actor directory;
-  inspector_config config;
-  std::map<std::uint64_t, std::string> nodes;             ///< of the membership, without those that were removed
-  std::set<std::uint64_t> masters;                        ///< those of them that are of the control plane
-  std::map<std::uint64_t, inspector_actor> peers;         ///< of other nodes, as far as they are reached
-  std::map<std::uint64_t, policies::inspection::node_sample> placements; ///< Only their components are set.
-  std::map<std::string, std::string> store_processes;     ///< Names of control-plane nodes by past CAF IDs
-  std::map<std::string, caf::actor_id> roles;             ///< that this process plays
+private:
   struct open_trace {
     std::uint32_t number = 0;
-    std::uint64_t asked = 0; ///< so often
+    std::uint64_t polls = 0;
   };
-  std::map<std::string, open_trace> traces;               ///< by the name that the asker has given
-  std::map<std::string, std::vector<std::string>> addresses; ///< of nodes and their pods, by the node's name
-  policies::metrics::load_history history;
-  apiserver::apiserver_actor api;                         ///< null on workers, and while there is none
-  caf::actor chaos;                                       ///< null where it is not allowed
-  caf::actor shards;                                      ///< null on workers, and while there is none
+  void add_messages(const std::vector<traced_message>& found, json::object& to) const;
+
+  self_pointer self_;
+  const inspector_config& config_;
+  const local_actors& local_;
+  const peer_table& peers_;
+  std::map<std::string, open_trace> traces_; ///< By the name of the session
+};
+
+/// Dispatches queries to the parts of this inspector, and to the inspectors of other nodes.
+class inspector_state {
+public:
+  static inline const char* name = "inspector";
+  explicit inspector_state(self_pointer self) : self_(self) {}
+  inspector_actor::behavior_type start(const directory::directory_actor& directory, inspector_config settings);
+
+  /// Queries the named node, or all nodes if `node` is empty. Waits for `node_timeout` plus `work_timeout`.
+  task<json::array> gather(json::object question, std::string node, caf::timespan work_timeout);
+  void record(events::report event);
+  [[nodiscard]] const inspector_config& config() const { return config_; }
+  [[nodiscard]] const peer_table& peers() const { return peers_; }
+  [[nodiscard]] bool has_api_server() const;
+  [[nodiscard]] apiserver::client api_client() const;
+
+private:
+  /// Only this process and the inspectors of control-plane nodes act for administrators.
+  [[nodiscard]] bool trusts(const caf::strong_actor_ptr& caller) const;
+  task<std::string> serve_peer(json::object question);
+  task<> query_node(std::uint64_t id, const json::object& question, caf::timespan timeout, json::value& result);
+  /// Executes a query in this process, and adds the node's ID and name.
+  task<json::object> query_self(const json::object& question);
+  task<json::object> execute(const json::object& question);
+  task<json::object> order_chaos(const json::object& question);
+  task<json::object> run_upgrade_job(const json::object& request);
+  /// Returns what this process has recently done with the objects.
+  [[nodiscard]] json::array steps_of(const json::object& question) const;
+  [[nodiscard]] json::object history_of(const json::object& question) const;
+  /// Takes a reading, and sets the timer for the next.
+  void note_load();
+
+  self_pointer self_;
+  inspector_config config_;
+  peer_table peers_;
+  local_actors local_{self_, config_};
+  message_tracer tracer_{self_, config_, local_, peers_};
+  policies::metrics::load_history history_;
+  apiserver::apiserver_actor api_; ///< Null on workers
+  chaos::chaos_actor chaos_;       ///< Null without --allow-chaos
 };
 
 /// `inspector(self, directory, config)`. One in each process.
-inspector_actor::behavior_type inspector(inspector_state::self_pointer self, directory::directory_actor directory,
+inspector_actor::behavior_type inspector(self_pointer self, directory::directory_actor directory,
                                          inspector_config config);
-
-/// Asks an actor of that kind for its state. What `then` gets has a "state", or a "stateError" that says why not.
-void ask_state(inspector_state::self_pointer self, const caf::actor& target, const std::string& kind,
-               caf::timespan timeout, inspector_state::on_answer then);
-
-/// An actor of this process; null if it has ended.
-[[nodiscard]] caf::actor living_actor(inspector_state::self_pointer self, std::uint64_t id);
-
-/// Asks the store of this process for its shards: "shards" is a list of the state of each member.
-void ask_store(inspector_state::self_pointer self, const caf::actor& store, const caf::actor& shards,
-               caf::timespan timeout, inspector_state::on_answer then);
 
 } // namespace troupe::actors::inspector

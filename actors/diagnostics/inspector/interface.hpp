@@ -3,11 +3,8 @@
 #include "actors/framework/directory/nodes.hpp"
 #include <caf/typed_actor.hpp>
 #include <string>
-#include <string_view>
 
 namespace troupe::actors::inspector {
-
-inline constexpr std::string_view inspector_role = "inspector"; ///< in the own process; to others "inspector/<node id>"
 
 /// Shows what happens in its process to people, and on a control-plane node what happens in all of them.
 ///   GET    inspect/actors[?all=true][&node=<name>]    a sample of all actors of each node
@@ -53,3 +50,9 @@ using inspector_actor = apiserver::extension_actor::extend<
     caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>>;
 
 } // namespace troupe::actors::inspector
+
+namespace troupe::actors::roles {
+inline auto inspector_of(std::uint64_t node) {
+  return typed_role<inspector::inspector_actor>("inspector/" + std::to_string(node));
+}
+} // namespace troupe::actors::roles

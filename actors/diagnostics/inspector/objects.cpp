@@ -12,7 +12,6 @@ namespace troupe::actors::inspector {
 namespace {
 
 namespace inspection = policies::inspection;
-namespace json = api::json;
 
 shared<apiserver::call> call_for(const apiserver::user& who, const inspection::reading& r) {
   apiserver::call c;
@@ -27,7 +26,9 @@ shared<apiserver::call> call_for(const apiserver::user& who, const inspection::r
   return share(std::move(c));
 }
 
-inspection::read_answer answer_of(const apiserver::reply& r) {
+inspection::read_answer answer_of(const response_or_error<shared<apiserver::reply>>& response) {
+  if (!response) return tl::make_unexpected(inspection::read_error{0, "the API server: " + text_of(response.error())});
+  const auto& r = **response;
   if (!r.ok())
     return tl::make_unexpected(inspection::read_error{r.code, std::string(r.message()), std::string(r.reason())});
   std::vector<json::object> out;
@@ -40,67 +41,39 @@ api::status status_of(const inspection::read_error& e) {
   return e.code == 0 ? api::service_unavailable(e.message) : api::status{e.code, e.reason, e.message};
 }
 
-} // namespace
+using evidence_or_error = tl::expected<inspection::evidence, inspection::read_error>;
 
-struct inspector_state::inquiry {
-  apiserver::http_exchange_ptr x;
-  apiserver::user who;
-  std::string object, ns;
-  bool way = false;
-  inspection::target of = {};
-  inspection::notebook notes = inspection::notebook();
-  std::size_t missing = 0; ///< answers of this round
-  tl::expected<inspection::evidence, inspection::read_error> found = {};
-};
-
-void inspector_state::serve_object(const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool way) {
-  const auto query = net::http::parse_query(x->request.query);
-  std::string object(net::http::first(query, "object")), ns(net::http::first(query, "namespace"));
-  go_on(std::make_shared<inquiry>(inquiry{x, who, std::move(object), ns.empty() ? "default" : std::move(ns), way}));
+/// Returns `{"nodes": [...]}` with the result of each node.
+task<json::object> query_all(inspector_state& state, const char* kind, const std::string* objects = nullptr) {
+  json::object question;
+  question["what"] = kind;
+  if (objects) question["objects"] = *objects;
+  auto query = state.gather(std::move(question), "", caf::timespan::zero());
+  auto results = co_await query;
+  json::object out;
+  out["nodes"] = std::move(results);
+  co_return out;
 }
 
-void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
-  const auto of = inspection::resolve_target(i->object, i->notes);
-  if (of) {
-    i->of = *of;
-    i->found = inspection::gather(i->of, i->ns, i->notes);
-  }
-  auto gaps = i->notes.take_gaps();
-  if (gaps.empty() && !of) return refuse(*i->x, status_of(of.error()));
-  if (gaps.empty() && i->way) return tell_way(i);
-  if (gaps.empty())
-    return gather({{"what", "problems"}}, {}, [=, this](json::array all) { tell_reasons(*i, std::move(all)); });
-  if (!has_api_server())
-    return refuse(*i->x, api::service_unavailable("there is no API server in this process: use a node that has one"));
-  i->missing = gaps.reads.size() + (gaps.actors ? 1 : 0);
-  auto arrived = [=, this] {
-    if (--i->missing == 0) go_on(i);
-  };
-  for (auto& r : gaps.reads)
-    self->request(api, config.api_timeout, call_atom::value, call_for(i->who, r))
-      .then(
-        [=](const shared<apiserver::reply>& told) {
-          i->notes.learn(r, answer_of(*told));
-          arrived();
-        },
-        [=](caf::error& e) {
-          i->notes.learn(r, tl::make_unexpected(inspection::read_error{0, "the API server: " + text_of(e)}));
-          arrived();
-        });
-  if (gaps.actors)
-    gather({{"what", "actors"}}, {}, [=](json::array all) {
-      i->notes.learn(inspection::read_nodes({{"nodes", std::move(all)}}));
-      arrived();
-    });
+task<> fetch_objects(apiserver::client server, const apiserver::user& user, const inspection::reading& wanted,
+                     inspection::notebook& notes) {
+  const auto response = co_await server.execute(call_for(user, wanted)).or_error();
+  notes.learn(wanted, answer_of(response));
 }
 
-void inspector_state::tell_reasons(const inquiry& i, json::array node_problems) {
-  if (!i.found) return refuse(*i.x, status_of(i.found.error()));
+task<> fetch_actors(inspector_state& state, inspection::notebook& notes) {
+  const auto samples = co_await query_all(state, "actors");
+  notes.learn(inspection::read_nodes(samples));
+}
+
+void send_reasons(const apiserver::http_exchange& x, const inspector_config& config, const evidence_or_error& found,
+                  const json::object& problems) {
+  if (!found) return refuse(x, status_of(found.error()));
   json::array out;
-  auto reasons = inspection::why(*i.found, config.env ? config.env->now() : api::time_point());
-  const auto report = inspection::read_health_report({{"nodes", std::move(node_problems)}});
-  inspection::add_health_reasons(reasons, *i.found, report);
-  auto unreadable = i.found->unreadable;
+  auto reasons = inspection::why(*found, config.env ? config.env->now() : api::time_point());
+  const auto report = inspection::read_health_report(problems);
+  inspection::add_health_reasons(reasons, *found, report);
+  auto unreadable = found->unreadable;
   if (!report.unchecked.empty()) unreadable.insert("the health of some nodes");
   const auto* cause = inspection::root_cause(reasons);
   for (auto& r : reasons) {
@@ -108,31 +81,74 @@ void inspector_state::tell_reasons(const inquiry& i, json::array node_problems) 
     entry["rootCause"] = &r == cause;
     out.push_back(std::move(entry));
   }
-  const auto scope = inspection::scope_of_checks(i.found->object);
-  respond(*i.x, 200,
-          {{"object", inspection::name_of(i.found->object)},
+  const auto scope = inspection::scope_of_checks(found->object);
+  respond(x, 200,
+          {{"object", inspection::name_of(found->object)},
            {"reasons", std::move(out)},
            {"checked", scope.checked},
            {"notChecked", scope.not_checked},
            {"unreadable", json::array(unreadable.begin(), unreadable.end())},
-           {"healthy", scope.has_rules && inspection::settled(i.found->object) && reasons.empty()}});
+           {"healthy", scope.has_rules && inspection::settled(found->object) && reasons.empty()}});
 }
 
-void inspector_state::tell_way(const std::shared_ptr<inquiry>& i) {
+task<> send_stations(inspector_state& state, const apiserver::http_exchange& x, const evidence_or_error& found,
+                     const inspection::target& target, const std::string& ns) {
   constexpr int not_found = 404;
-  if (!i->found && i->found.error().code != not_found) return refuse(*i->x, status_of(i->found.error()));
+  if (!found && found.error().code != not_found) {
+    refuse(x, status_of(found.error()));
+    co_return;
+  }
   inspection::cast_of_objects cast;
-  if (i->found) cast = inspection::flatten(*i->found);
-  else cast.objects.push_back(inspection::trace_of(i->of, i->ns)); // What is gone has had its way all the same.
+  if (found) cast = inspection::flatten(*found);
+  else cast.objects.push_back(inspection::trace_of(target, ns)); // A deleted object still has its recorded steps.
   std::string names;
   for (auto& o : cast.objects) names += (names.empty() ? "" : ",") + inspection::noted_name(o);
-  gather({{"what", "steps"}, {"objects", names}}, {}, [=, cast = std::move(cast)](json::array all) {
-    auto ways = inspection::read_ways({{"nodes", std::move(all)}}, cast.objects);
-    if (!i->found && ways.empty()) return refuse(*i->x, status_of(i->found.error()));
-    json::array out;
-    for (auto& station : inspection::follow(cast.objects, cast.events, ways)) out.push_back(document(station));
-    respond(*i->x, 200, {{"object", inspection::name_of(cast.objects.front())}, {"stations", std::move(out)}});
-  });
+  const auto steps = co_await query_all(state, "steps", &names);
+  auto ways = inspection::read_ways(steps, cast.objects);
+  if (!found && ways.empty()) {
+    refuse(x, status_of(found.error()));
+    co_return;
+  }
+  json::object out;
+  out["object"] = inspection::name_of(cast.objects.front());
+  auto& stations = out["stations"].emplace_array();
+  for (auto& station : inspection::follow(cast.objects, cast.events, ways)) stations.push_back(document(station));
+  respond(x, 200, out);
+}
+
+} // namespace
+
+task<> serve_object(inspector_state& state, apiserver::http_exchange_ptr x, apiserver::user user, bool follow) {
+  const auto query = net::http::parse_query(x->request.query);
+  const std::string object(net::http::first(query, "object"));
+  std::string ns(net::http::first(query, "namespace"));
+  if (ns.empty()) ns = "default";
+  inspection::notebook notes;
+  tl::expected<inspection::target, inspection::read_error> target;
+  evidence_or_error found;
+  // Each round reads what the rules found missing, which can lead to further objects.
+  while (true) {
+    target = inspection::resolve_target(object, notes);
+    if (target) found = inspection::gather(*target, ns, notes);
+    const auto gaps = notes.take_gaps();
+    if (gaps.empty()) break;
+    if (!state.has_api_server()) {
+      refuse(*x, api::service_unavailable("there is no API server in this process: use a node that has one"));
+      co_return;
+    }
+    std::vector<task<>> reads;
+    for (const auto& wanted : gaps.reads) reads.push_back(fetch_objects(state.api_client(), user, wanted, notes));
+    if (gaps.actors) reads.push_back(fetch_actors(state, notes));
+    co_await when_all(std::move(reads));
+  }
+  if (!target) {
+    refuse(*x, status_of(target.error()));
+  } else if (follow) {
+    co_await send_stations(state, *x, found, *target, ns);
+  } else {
+    const auto problems = co_await query_all(state, "problems");
+    send_reasons(*x, state.config(), found, problems);
+  }
 }
 
 } // namespace troupe::actors::inspector

@@ -1,17 +1,17 @@
+#include "actors/cluster/interface/links.hpp"
 #include "actors/diagnostics/inspector/inspector.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/insight.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vitals.hpp"
-#include "actors/framework/health/reporter.hpp"
-#include "actors/store/interface/stores.hpp"
-#include "policies/diagnostics/inspector/health_report.hpp"
+#include "actors/store/interface/client.hpp"
+#include "policies/diagnostics/inspector/redact.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
-#include <caf/actor_clock.hpp>
+#include <fmt/format.h>
 #include <fstream>
-#include <sstream>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 namespace troupe::actors::inspector {
@@ -19,7 +19,6 @@ namespace troupe::actors::inspector {
 namespace {
 
 namespace inspection = policies::inspection;
-namespace json = api::json;
 
 /// Resident pages; 0 where the kernel does not tell.
 std::uint64_t memory_bytes() {
@@ -48,36 +47,86 @@ void tell_bonds(const bonds& b, const inspection::node_sample& all, json::object
   if (b.asks_elsewhere) to["asks"].get_array().push_back(json::object{{"name", "actors on other nodes"}});
 }
 
-policies::metrics::load_history::moment moment_of(inspector_state::self_pointer self) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(self->clock().now().time_since_epoch());
+json::object describe(std::uint32_t shard, const store::store_status& s) {
+  json::array members;
+  for (auto& m : s.members)
+    members.push_back(json::object{{"id", m.id}, {"voter", m.voter}, {"match", m.match}, {"alive", m.alive}});
+  return {{"shard", shard},
+          {"self", s.self},
+          {"leader", policies::cluster::node_of(s.leader)},
+          {"leading", s.leading},
+          {"term", s.term},
+          {"revision", s.revision},
+          {"compactRevision", s.compact_revision},
+          {"commitIndex", s.commit_index},
+          {"appliedIndex", s.applied_index},
+          {"lastIndex", s.last_index},
+          {"snapshotIndex", s.snapshot_index},
+          {"databaseBytes", s.database_bytes},
+          {"watches", s.watches},
+          {"leases", s.leases},
+          {"waiting", s.waiting},
+          {"failed", s.failed},
+          {"changing", s.changing},
+          {"members", std::move(members)}};
 }
 
-/// Adds what is told to an answer.
-inspector_state::on_answer with(inspector_state::on_answer then, json::object to) {
-  return [then = std::move(then), to = std::move(to)](json::object told) mutable {
-    for (auto& m : told) to[m.key()] = m.value();
-    then(std::move(to));
-  };
+json::array describe(const std::vector<link::link_view>& all) {
+  json::array out;
+  for (auto& l : all)
+    out.push_back(
+      json::object{{"node", l.node}, {"name", l.name}, {"address", l.address}, {"up", l.up}, {"error", l.error}});
+  return out;
+}
+
+json::array describe(const shards::shards_status& all) {
+  json::array out;
+  for (auto& [id, status] : all.members) {
+    auto one = describe(id, status);
+    json::array types;
+    for (auto& [type, at] : all.map.types)
+      if (at.shard == id && id != 0) types.push_back(json::value(type));
+    one["types"] = std::move(types);
+    auto* shard = all.map.find(id);
+    one["volatile"] = shard && shard->in_memory;
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
+/// The table of actors has no types, so the caller must know from its name or role that `member` is a store.
+store::client store_client(self_pointer self, const caf::actor& member, caf::timespan timeout) {
+  return {self->core(), caf::actor_cast<store::store_actor>(member), timeout};
+}
+
+std::string state_error(const caf::error& e) {
+  if (e == caf::sec::unexpected_message) return "actors of this kind do not report their state";
+  return e == caf::sec::request_timeout ? "the actor did not respond" : text_of(e);
 }
 
 } // namespace
 
-json::object inspector_state::response(std::string_view key, std::string_view text) const {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
-  if (!key.empty()) out[key] = text;
-  return out;
+caf::actor living_actor(self_pointer self, std::uint64_t id) {
+  for (auto& a : probe_table::instance().actors_of(self->system()))
+    if (a->id() == id) return caf::actor_cast<caf::actor>(a);
+  return {};
 }
 
-inspection::node_sample inspector_state::sample(bool all) const {
+void local_actors::role_changed(const std::string& role, const caf::strong_actor_ptr& provider) {
+  if (provider) roles_[role] = provider->id();
+  else roles_.erase(role);
+}
+
+inspection::node_sample local_actors::sample(bool all) const {
   // Ages are of the machine's clock, as are the times in handlers.
   auto now = std::chrono::steady_clock::now();
-  inspection::node_sample out{.node = config.node_id, .name = config.node_name};
+  inspection::node_sample out{.node = config_.node_id, .name = config_.node_name};
   out.at_ns = now.time_since_epoch().count();
   out.memory_bytes = memory_bytes();
   auto known = vitals();
   auto paused = paused_actors();
   std::multimap<std::uint64_t, const std::string*> played;
-  for (auto& [role, id] : roles) played.emplace(id, &role);
+  for (auto& [role, id] : roles_) played.emplace(id, &role);
   for (auto& row : probe_table::instance().rows()) {
     inspection::actor_sample a;
     a.id = row.id;
@@ -103,127 +152,106 @@ inspection::node_sample inspector_state::sample(bool all) const {
   return out;
 }
 
-void inspector_state::answer(const json::object& question, on_answer then) {
-  auto what = api::string_at(question, {"what"});
-  if (what == "actors") return then(document(sample(api::bool_at(question, {"all"}))));
-  if (what == "actor")
-    return describe_actor(static_cast<std::uint64_t>(api::int_at(question, {"id"})), std::move(then));
-  if (what == "store") return describe_store(std::move(then));
-  if (what == "history") return then(history_of(question));
-  if (what == "problems") {
-    auto out = response();
-    out["problems"] = inspection::problem_documents(health::problems_of(self->home_system()));
-    return then(std::move(out));
-  }
-  if (what == "steps") {
-    auto out = response();
-    out["steps"] = steps_of(question);
-    return then(std::move(out));
-  }
-  std::string by(api::string_at(question, {"by"}));
-  if (what == "trace") return trace(question, then);
-  if (what == "snapshot")
-    return take_snapshot(static_cast<std::uint32_t>(api::int_at(question, {"shard"})), by, then);
-  auto id = static_cast<std::uint64_t>(api::int_at(question, {"id"}));
-  if (what == "pause")
-    return pause_actor(id, std::chrono::seconds(api::int_at(question, {"seconds"})), by, then);
-  if (what == "resume") return resume_actor(id, by, then);
-  if (what == "drain") return drain_actor(id, api::bool_at(question, {"end"}), by, then);
-  if (what == "restart") return restart_actor(id, by, then);
-  if (what == "chaos") return order_chaos(question, then);
-  if (what == "upgrade") return run_upgrade_job(question, then);
-  if (what == "logLevel") return set_log_level(std::string(api::string_at(question, {"level"})), by, then);
-  then(response("error", "this version does not support the query \"" + std::string(what) + "\""));
-}
-
-void inspector_state::describe_actor(std::uint64_t id, on_answer then) {
-  auto out = response();
+task<json::object> local_actors::describe_actor(std::uint64_t id) const {
+  json::object out;
   auto now = sample(true);
   auto row = std::find_if(now.actors.begin(), now.actors.end(), [&](auto& a) { return a.id == id; });
-  if (row == now.actors.end()) return then(response("error", "no actor " + std::to_string(id) + " runs on that node"));
+  if (row == now.actors.end()) co_return error_result("no actor " + std::to_string(id) + " runs on that node");
   json::array children;
   for (auto& a : now.actors)
     if (a.parent == id) children.push_back(json::object{{"id", a.id}, {"name", a.shown_name()}});
   out["children"] = std::move(children);
-  auto target = living_actor(self, id);
+  auto target = living_actor(self_, id);
   if (target) tell_bonds(bonds_of(target), now, out);
   auto kind = row->name;
   bool paused = row->paused;
   now.actors = {inspection::actor_sample(*row)};
   out["actor"] = document(now)["actors"].as_array()[0];
-  if (!target) { // It is on its way out.
-    out["stateError"] = "the actor has exited";
-    return then(std::move(out));
+  if (!target || target == self_) {
+    out["stateError"] = target ? "this actor is handling the request" : "the actor has exited";
+    co_return out;
   }
-  if (target == self) return ask_state(self, target, kind, config.actor_timeout, with(then, std::move(out)));
-  auto go_on = [=, this](json::object so_far) {
-    if (!paused) return ask_state(self, target, kind, config.actor_timeout, with(then, std::move(so_far)));
-    so_far["stateError"] = "the actor is paused";
-    then(std::move(so_far));
-  };
   expect_question(target);
-  self->request<caf::message_priority::high>(target, config.actor_timeout, waiting_atom::value)
-    .then(
-      [=](const std::string& types) {
-        auto more = out;
-        boost::system::error_code error;
-        more["waiting"] = json::parse(types, error);
-        go_on(std::move(more));
-      },
-      [=](caf::error&) { // Its handler takes long: what waits is known by number alone.
-        auto more = out;
-        more["waitingError"] = "the actor did not respond";
-        go_on(std::move(more));
-      });
+  const auto pending = self_->request<caf::message_priority::high>(target, config_.actor_timeout, waiting_atom::value);
+  const auto waiting = co_await pending.as<std::string>().or_error();
+  boost::system::error_code error;
+  if (waiting) out["waiting"] = json::parse(*waiting, error);
+  else out["waitingError"] = "the actor did not respond"; // Its handler is slow, so only the mailbox size is known.
+  if (paused) {
+    out["stateError"] = "the actor is paused";
+    co_return out;
+  }
+  auto state = co_await read_state(target, kind);
+  json::value redacted = std::move(state);
+  inspection::redact(redacted);
+  co_return merged(std::move(out), std::move(redacted.get_object()));
 }
 
-json::array inspector_state::steps_of(const json::object& question) const {
-  json::array out;
-  std::istringstream objects{std::string(api::string_at(question, {"objects"}))};
-  for (std::string object; config.env && std::getline(objects, object, ',');)
-    for (auto& s : config.env->steps().of("/registry/" + object)) {
-      if (s.who.starts_with(inspection::remote_store_prefix)) {
-        const auto known = store_processes.find(s.who.substr(inspection::remote_store_prefix.size()));
-        s.node = known == store_processes.end() ? "<unknown>" : known->second;
-        s.who = "store";
-      }
-      auto shown = document(s);
-      shown["object"] = object;
-      out.push_back(std::move(shown));
+task<json::object> local_actors::read_state(caf::actor target, std::string kind) const {
+  const auto timeout = config_.actor_timeout;
+  json::object out;
+  try {
+    if (kind == "store") {
+      const auto status = co_await store_client(self_, target, timeout).status();
+      out["state"] = describe(0, status);
+      out["state"].get_object().erase("shard"); // A member does not report its shard.
+    } else if (kind == "links") {
+      const auto all = co_await self_->request(target, timeout, status_atom::value).as<std::vector<link::link_view>>();
+      out["state"] = describe(all);
+    } else {
+      const auto encoded = co_await self_->request(target, timeout, inspect_atom::value).as<std::string>();
+      boost::system::error_code error;
+      auto state = json::parse(encoded, error);
+      if (error) out["stateError"] = "the actor's state is not valid JSON";
+      else out["state"] = std::move(state);
     }
-  return out;
+  } catch (const request_error& error) {
+    out["stateError"] = state_error(error.cause());
+  }
+  co_return out;
 }
 
-caf::actor inspector_state::own_member(std::uint32_t shard) const {
-  const auto own = roles.find(shards::store_role(shard));
-  return own == roles.end() ? caf::actor() : living_actor(self, own->second);
+caf::actor local_actors::own_member(std::uint32_t shard) const {
+  const auto own = roles_.find(roles::store_shard(shard).name());
+  return own == roles_.end() ? caf::actor() : living_actor(self_, own->second);
 }
 
-void inspector_state::describe_store(on_answer then) {
-  const auto store = own_member(0);
-  if (!store) return then(response("error", policies::inspection::no_store));
-  auto add_syncs = [then, syncs = config.syncs](json::object out) {
-    if (auto* all = api::array_at(out, {"shards"}); all && syncs)
-      for (auto& [shard, counts] : syncs->all())
-        for (auto& member : out["shards"].get_array())
-          if (api::int_at(member, {"shard"}) == shard) member.get_object()["syncs"] = document(counts);
-    then(std::move(out));
-  };
-  ask_store(self, store, shards, config.actor_timeout, with(add_syncs, response()));
+task<json::object> local_actors::describe_store() const {
+  const auto first = own_member(0);
+  if (!first) co_return error_result(inspection::no_store);
+  json::object out;
+  if (shards_) {
+    const shards::client manager(self_->core(), shards_, config_.actor_timeout);
+    const auto all = co_await manager.status().or_error();
+    if (all) out["shards"] = describe(**all);
+    else out["error"] = "cannot list the shards other than 0: " + text_of(all.error());
+  }
+  if (!out.contains("shards")) {
+    const auto status = co_await store_client(self_, first, config_.actor_timeout).status().or_error();
+    if (!status) co_return error_result("the store did not respond: " + text_of(status.error()));
+    out["shards"].emplace_array().push_back(describe(0, *status));
+  }
+  if (config_.syncs)
+    for (auto& [shard, counts] : config_.syncs->all())
+      for (auto& member : out["shards"].get_array())
+        if (api::int_at(member, {"shard"}) == shard) member.get_object()["syncs"] = document(counts);
+  co_return out;
 }
 
-void inspector_state::note_load() {
-  history.add(moment_of(self), config.read_load());
-  self->delayed_send(self, history.pause(), tick_atom::value);
-}
-
-api::json::object inspector_state::history_of(const api::json::object& question) const {
-  constexpr auto longest = std::chrono::duration_cast<std::chrono::minutes>(policies::metrics::load_history::kept);
-  std::chrono::minutes span(api::int_at(question, {"minutes"}));
-  auto out = history.document(moment_of(self), span.count() > 0 ? std::min(span, longest) : longest);
-  out["node"] = config.node_id;
-  out["name"] = config.node_name;
-  return out;
+task<json::object> local_actors::take_snapshot(std::uint32_t shard, std::string by) const {
+  if (!own_member(0)) co_return error_result(inspection::no_store);
+  const auto member = own_member(shard);
+  if (!member) co_return error_result(fmt::format("{} {}", inspection::not_a_member, shard));
+  spdlog::warn("inspector: snapshot shard={} by=\"{}\"", shard, by);
+  try {
+    const store::command_request snapshot = store::snapshot_request{};
+    co_await store_client(self_, member, config_.snapshot_timeout).execute(snapshot);
+    const auto status = co_await store_client(self_, member, config_.actor_timeout).status();
+    co_return done_result(fmt::format("shard {} has a snapshot at entry {} of its log", shard, status.snapshot_index));
+  } catch (const request_error& error) {
+    const char* reason = error.cause() == caf::sec::request_timeout ? "the store did not respond" : error.what();
+    co_return error_result(fmt::format("cannot take a snapshot of shard {}: {}", shard, reason));
+  }
 }
 
 } // namespace troupe::actors::inspector

@@ -13,7 +13,6 @@ namespace troupe::actors::inspector {
 
 namespace {
 
-namespace json = api::json;
 constexpr std::int64_t default_rate = 1'000;
 
 template <class T> void read(void (*tell)(const T&, const object_sink&)) {
@@ -88,18 +87,18 @@ json::object describe(const traced_message& m, const actor_names& names,
   return out;
 }
 
-trace_filter filter_of(const json::object& question, const inspector_state& s) {
+trace_filter filter_of(const json::object& question, self_pointer self, const local_actors& local) {
   trace_filter out;
-  out.hidden.insert(s.self->id());
+  out.hidden.insert(self->id());
   out.type = policies::inspection::current_name(api::string_at(question, {"type"}));
   out.object = api::string_at(question, {"object"});
   auto role = policies::inspection::current_name(api::string_at(question, {"role"}));
   auto actor = static_cast<std::uint64_t>(api::int_at(question, {"actor"}));
   if (actor == 0 && role.empty()) return out;
   out.every_actor = false;
-  if (actor != 0 && living_actor(s.self, actor)) out.actors.insert(actor);
+  if (actor != 0 && living_actor(self, actor)) out.actors.insert(actor);
   if (role.empty()) return out;
-  for (auto& a : s.sample(true).actors)
+  for (auto& a : local.sample(true).actors)
     if (a.name == role || a.label == role || std::find(a.roles.begin(), a.roles.end(), role) != a.roles.end())
       out.actors.insert(a.id);
   return out;
@@ -107,54 +106,50 @@ trace_filter filter_of(const json::object& question, const inspector_state& s) {
 
 } // namespace
 
-inspector_state::~inspector_state() {
-  for (auto& [session, t] : traces) end_trace(t.number);
+message_tracer::~message_tracer() {
+  for (auto& [session, t] : traces_) end_trace(t.number);
 }
 
-void inspector_state::trace(const json::object& question, const on_answer& then) {
-  auto out = response();
-  auto refuse = [&](std::string why) {
-    out["error"] = std::move(why);
-    then(std::move(out));
-  };
+json::object message_tracer::trace(const json::object& question) {
+  json::object out;
   std::string session(api::string_at(question, {"session"}));
-  if (session.empty()) return refuse("a trace requires a session name");
-  auto t = traces.find(session);
-  auto filter = filter_of(question, *this);
+  if (session.empty()) return error_result("a trace requires a session name");
+  auto t = traces_.find(session);
+  auto filter = filter_of(question, self_, local_);
   if (api::bool_at(question, {"end"})) {
-    if (t != traces.end()) end_trace(t->second.number);
-    traces.erase(session);
-    return then(std::move(out));
+    if (t != traces_.end()) end_trace(t->second.number);
+    traces_.erase(session);
+    return out;
   }
   if (!filter.every_actor) out["receivers"] = filter.actors.size();
-  if (t == traces.end()) {
+  if (t == traces_.end()) {
     know_contents();
     auto rate = api::int_at(question, {"limit"});
     if (rate <= 0) rate = default_rate;
     rate = std::min<std::int64_t>(rate, trace_rate_max);
-    auto number = begin_trace(self->system(), std::move(filter), static_cast<std::uint32_t>(rate));
-    if (!number) return refuse(fmt::format("too many active traces (the limit is {})", traces_max));
-    t = traces.emplace(session, open_trace{*number}).first;
+    auto number = begin_trace(self_->system(), std::move(filter), static_cast<std::uint32_t>(rate));
+    if (!number)
+      return merged(std::move(out), error_result(fmt::format("too many active traces (the limit is {})", traces_max)));
+    t = traces_.emplace(session, open_trace{*number}).first;
     spdlog::warn("inspector: trace limit={} by=\"{}\"", rate, api::string_at(question, {"by"}));
     out["done"] = fmt::format("tracing up to {} messages per second", rate);
   } else if (!filter.every_actor) {
     aim_trace(t->second.number, std::move(filter)); // Actors of a role come and go.
   }
-  self->delayed_send(self, config.trace_lease, tick_atom::value, session, ++t->second.asked);
+  self_->delayed_send(self_, config_.trace_lease, tick_atom::value, session, ++t->second.polls);
   auto found = take_trace(t->second.number);
-  tell_messages(found.messages, out);
+  add_messages(found.messages, out);
   out["dropped"] = found.dropped;
   out["unseen"] = found.unseen;
-  then(std::move(out));
+  return out;
 }
 
-void inspector_state::tell_messages(const std::vector<traced_message>& found, json::object& to) const {
+void message_tracer::add_messages(const std::vector<traced_message>& found, json::object& to) const {
   std::map<std::string, std::string> others;
-  for (auto& [id, peer] : peers)
-    if (auto called = nodes.find(id); peer && called != nodes.end())
-      others[caf::to_string(peer.node())] = called->second;
+  for (auto& [id, peer] : peers_.nodes())
+    if (peer.handle) others[caf::to_string(peer.handle.node())] = peer.name;
   policies::inspection::node_sample living;
-  if (!found.empty()) living = sample(true);
+  if (!found.empty()) living = local_.sample(true);
   actor_names names(living);
   json::array messages;
   messages.reserve(found.size());
@@ -163,17 +158,17 @@ void inspector_state::tell_messages(const std::vector<traced_message>& found, js
   to["messages"] = std::move(messages);
 }
 
-void inspector_state::drain_actor(std::uint64_t id, bool end, const std::string& by, const on_answer& then) {
-  auto out = response();
-  if (auto why = never_held(id); !why.empty()) return then(response("error", why));
-  auto target = living_actor(self, id);
+json::object message_tracer::drain_actor(std::uint64_t id, bool end, const std::string& by) const {
+  json::object out;
+  if (auto why = local_.pause_obstacle(id); !why.empty()) return error_result(why);
+  auto target = living_actor(self_, id);
   if (end) {
     (void)wake(target);
-    return then(std::move(out));
+    return out;
   }
   know_contents();
-  auto found = drain(target, config.drain_lease);
-  if (!found) return then(response("error", fmt::format("actor {} has exited", id)));
+  auto found = drain(target, config_.drain_lease);
+  if (!found) return error_result(fmt::format("actor {} has exited", id));
   if (found->begun) {
     spdlog::warn("inspector: drain actor={} by=\"{}\"", id, by);
     out["done"] = fmt::format("removing messages from the mailbox of actor {}", id);
@@ -184,17 +179,17 @@ void inspector_state::drain_actor(std::uint64_t id, bool end, const std::string&
         fmt::format("{} messages were removed from the mailbox of actor {}; the senders of {} requests were notified",
                     found->all, id, found->refused);
   }
-  tell_messages(found->messages, out);
+  add_messages(found->messages, out);
   for (auto& m : out["messages"].get_array()) m.get_object().erase("handledNs");
   out["over"] = found->over;
-  then(std::move(out));
+  return out;
 }
 
-void inspector_state::end_if_forgotten(const std::string& session, std::uint64_t asked) {
-  auto t = traces.find(session);
-  if (t == traces.end() || t->second.asked != asked) return;
+void message_tracer::expire(const std::string& session, std::uint64_t polls) {
+  auto t = traces_.find(session);
+  if (t == traces_.end() || t->second.polls != polls) return;
   end_trace(t->second.number);
-  traces.erase(t);
+  traces_.erase(t);
 }
 
 } // namespace troupe::actors::inspector

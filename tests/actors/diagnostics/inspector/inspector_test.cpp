@@ -197,17 +197,22 @@ TEST_F(inspector_test, a_question_that_is_not_understood_is_answered_with_an_err
   EXPECT_FALSE(api::string_at(ask({}), {"error"}).empty());
 }
 
+task<> when_gathered(task<json::array> gathering, std::function<void(json::array)> done) {
+  auto results = co_await gathering;
+  done(std::move(results));
+}
+
 struct gathering_test : inspector_test {
   json::array gather(std::string_view node = {}, caf::timespan wait = 0s, const char* what = "store") {
     json::array out;
     bool done = false;
-    auto* asker = caf::actor_cast<inspector_state::self_pointer>(one);
+    auto* asker = caf::actor_cast<self_pointer>(one);
     caf::scoped_execution_unit here(&sys); // As if it ran.
     asker->context(&here);
-    asker->state.gather({{"what", what}}, node, [&](json::array all) {
+    start_task(when_gathered(asker->state.gather({{"what", what}}, std::string(node), 0s), [&](json::array all) {
       out = std::move(all);
       done = true;
-    });
+    }));
     asker->context(nullptr);
     run();
     pass(wait);
@@ -305,10 +310,11 @@ TEST_F(gathering_test, the_request_sets_how_long_a_node_may_work) {
   link(2, caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(silent))));
   const auto began = sys.clock().now();
   auto ended = began;
-  auto* asker = caf::actor_cast<inspector_state::self_pointer>(one);
+  auto* asker = caf::actor_cast<self_pointer>(one);
   caf::scoped_execution_unit here(&sys);
   asker->context(&here);
-  asker->state.gather({{"what", "store"}}, "host2", [&](const json::array&) { ended = sys.clock().now(); }, 20s);
+  start_task(when_gathered(asker->state.gather({{"what", "store"}}, "host2", 20s),
+                           [&](const json::array&) { ended = sys.clock().now(); }));
   asker->context(nullptr);
   run();
   pass(22s);
