@@ -27,5 +27,5 @@ namespace troupe::actors::roles {
 /// Publishes `(nodes_atom, shared<node_list>)`.
 inline const typed_role<publisher_actor> membership{"membership"};
 /// Has a provider while this host has a link to that node. The provider accepts no messages.
-inline typed_role<caf::actor> presence(std::uint64_t node) { return typed_role<caf::actor>("node/" + std::to_string(node)); }
+inline auto presence(std::uint64_t node) { return typed_role<caf::actor>("node/" + std::to_string(node)); }
 } // namespace troupe::actors::roles
