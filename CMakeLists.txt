@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(troupe VERSION 0.1.0 LANGUAGES CXX C)
+project(troupe VERSION 0.2.0 LANGUAGES CXX C)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -62,7 +62,8 @@ troupe_library(plain_tools COLD SOURCES ${plain_tools} SEPARATE tools/bench/mach
 troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troupe/main.cpp
   SEPARATE tools/troupe/version.cpp tools/doctor/examine_pod_traffic.cpp ${dashboard_files} LINKS plain_tools actors)
 
-add_executable(troupe tools/troupe/main.cpp)
+add_executable(troupe tools/troupe/main.cpp ${commit_source})
+add_dependencies(troupe commit)
 troupe_compile_as(troupe actor_cold)
 # The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
 target_link_libraries(troupe PRIVATE hot_actors hot_policies storage hot_net text tools troupe_allocator)

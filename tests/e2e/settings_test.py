@@ -56,6 +56,9 @@ def test_version_flag_and_help_command(k):
         return run_command([k.cluster.troupe, *args]).stdout
 
     expect_equal(output("--version"), output("version"))
+    commit = json.loads(output("version", "--json"))["gitCommit"]
+    expect(commit or not (pathlib.Path(__file__).parents[2] / ".git").exists(), "a build from a clone has no commit")
+    expect_in(f") commit {commit[:12] or 'unknown'}", output("version"))
     expect_in("--purge", output("help", "down"))
 
 

@@ -95,3 +95,10 @@ if(TROUPE_SANITIZE)
 endif()
 set_source_files_properties(tools/bench/machine.cpp tools/troupe/version.cpp PROPERTIES
   COMPILE_DEFINITIONS "TROUPE_VERSION=\"${PROJECT_VERSION}\";TROUPE_BUILD_TYPE=\"${build_type}\"")
+
+# Every build looks up the commit. Its file is in no library, so that a new commit does not relink the tests.
+set(commit_source ${generated}/commit.cpp)
+add_custom_target(commit BYPRODUCTS ${commit_source}
+  COMMAND ${CMAKE_COMMAND} -DFROM=${CMAKE_SOURCE_DIR} -DTO=${commit_source} -P ${CMAKE_CURRENT_LIST_DIR}/Commit.cmake
+  COMMENT "Looking up the commit" VERBATIM)
+set_source_files_properties(${commit_source} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)

@@ -1,4 +1,3 @@
-#include "policies/api/release.hpp"
 #include "tools/bench/bench.hpp"
 #include "tools/chaos/command.hpp"
 #include "tools/options/command_error.hpp"
@@ -116,7 +115,7 @@ int run_troupe(int argc, char** argv) {
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};
   use_readable_help(app);
   app.require_subcommand(1);
-  const auto version_line = fmt::format("troupe {} (Kubernetes API " TROUPE_KUBERNETES_RELEASE ")", program_version());
+  const auto version_line = version_text();
   app.set_version_flag("--version", version_line, "Print the version and exit");
   app.footer("Examples:\n  troupe up --detach          Start a cluster on this machine\n"
              "  troupe kubectl get nodes    Use the built-in kubectl\n"
