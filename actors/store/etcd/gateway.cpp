@@ -20,7 +20,7 @@ void gateway::take(net::etcd::any_call c) {
   const bool alone = std::visit([](auto& each) { return each->alone(); }, c);
   if (!to.waiting->push(std::move(c))) return;
   if (!alone) return actors::notify(to.worker, call_atom::value, arrived{to.waiting});
-  caller_thread here(caf::actor_cast<caf::abstract_actor*>(to.worker)->home_system());
+  caller_thread here(to.worker->home_system());
   here.send(to.worker, call_atom::value, arrived{to.waiting});
 }
 void gateway::open(std::shared_ptr<net::etcd::watch_stream> s) {

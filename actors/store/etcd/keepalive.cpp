@@ -34,8 +34,7 @@ keepalive_session_actor::behavior_type keepalive_session(pointer self, session_d
   });
   return {[self, with](data_atom, const std::shared_ptr<const pb::LeaseKeepAliveRequest>& r) {
             auto id = r->id();
-            self->request(with.store, with.config.request_timeout, call_atom::value,
-                          share(store::command_request(store::lease_keepalive{id})))
+            with.store_client(self->core()).execute(store::lease_keepalive{id})
               .then([self, who = with.who, id](const shared<store::command_response>& a) { answer(self, who, id, *a); },
                     [self, who = with.who, id](caf::error& e) {
                       auto s = to_status(e);

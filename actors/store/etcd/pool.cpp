@@ -4,17 +4,10 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/etcd/gateway.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::etcd {
-
-void pool_state::store_changed(const caf::strong_actor_ptr& player) {
-  close();
-  store = caf::actor_cast<store::local_store_actor>(player);
-  open();
-}
 
 void pool_state::open() {
   if (!store) return;
@@ -62,9 +55,12 @@ caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, cons
     self->state.close();
     self->quit(std::move(m.reason));
   });
-  dependencies(self, directory).watch("store/0", [self](const caf::strong_actor_ptr& provider) {
+  dependencies(self, directory).watch(roles::store_shard(0), [&s](const store::replica_actor& member) {
+    s.close();
     // The workers send groups of requests, which cannot cross a link.
-    self->state.store_changed(provider && provider->node() == self->node() ? provider : nullptr);
+    s.store = nullptr;
+    if (member && member.node() == s.self->node()) s.store = caf::actor_cast<store::local_store_actor>(member);
+    s.open();
   });
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -18,7 +18,6 @@ struct pool_state {
   using self_pointer = stateful<pool_state>*;
   explicit pool_state(self_pointer s) : self(s) {}
 
-  void store_changed(const caf::strong_actor_ptr& player);
   void open();
   void close();
   void down(const caf::down_msg& message);

@@ -8,9 +8,11 @@ namespace troupe::actors::etcd {
 struct session_dependencies {
   store::store_actor store;
   environment_ptr environment;
-  caf::actor worker;
+  worker_actor worker;
   identity who;
   worker_config config;
+
+  [[nodiscard]] store::client store_client(actor_core& caller) const { return {caller, store, config.request_timeout}; }
 };
 
 using written_atom = caf::atom_constant<caf::atom("written")>;
@@ -62,7 +64,7 @@ void attach(Self* self, const session_dependencies& with, Stream& stream) {
   self->monitor(with.store);
   self->monitor(with.worker);
   self->set_down_handler([self](caf::down_msg&) { self->quit(); });
-  auto me = caf::actor_cast<caf::actor>(self);
+  const session_actor<Request> me(self);
   stream.listen({[me](Request r) {
                    actors::notify(me, data_atom::value, std::make_shared<const Request>(std::move(r)));
                  },

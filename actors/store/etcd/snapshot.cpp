@@ -17,13 +17,10 @@ public:
       : self_(self), with_(std::move(with)), stream_(std::move(stream)) {}
   ~snapshot() { stream_->finish(server_stopped()); }
 
-  void start() {
-    self_->request(with_.store, with_.config.request_timeout, read_atom::value)
-      .then([this](mvcc::revision at) { list_leases(at); }, [this](caf::error& e) { fail(e); });
-  }
+  void start() { start_task(send_piece()); }
   /// The piece before is on its way.
   void written() {
-    if (!done_) return read_page();
+    if (!done_) return start_task(send_piece());
     stream_->finish({});
     self_->quit();
   }
@@ -36,49 +33,48 @@ public:
   }
 
 private:
-  void fail(const caf::error& e) {
-    stream_->finish(to_status(e));
-    self_->quit();
-  }
-  void list_leases(mvcc::revision at) {
-    at_ = at;
-    self_->request(with_.store, with_.config.request_timeout, call_atom::value,
-                   share(store::command_request(store::lease_list{})))
-      .then(
-        [this](const shared<store::command_response>& a) {
-          auto now = with_.environment->now().time_since_epoch();
-          file_ = std::make_unique<backup::writer>(
-            backup::header{std::chrono::duration_cast<std::chrono::seconds>(now).count(), {}});
-          file_->add(backup::shard{0, at_});
-          for (auto& [id, ttl] : a->leases) file_->add(backup::lease{id, ttl});
-          read_page();
-        },
-        [this](caf::error& e) { fail(e); });
-  }
-  void read_page() {
-    constexpr std::int64_t page_keys = 64;
-    mvcc::range_request r;
-    r.keys = with_.config.keys.inside(next_, std::string(1, '\0'));
-    r.at = at_;
-    r.limit = page_keys;
-    r.skip_count = true;
-    self_->request(with_.store, with_.config.request_timeout, list_atom::value, share(std::move(r)))
-      .then([this](const shared<mvcc::range_response>& page) { add(*page); }, [this](caf::error& e) { fail(e); });
-  }
-  void add(const mvcc::range_response& page) {
+  task<> send_piece() {
     constexpr std::size_t piece_bytes = 32 << 10;
-    for (auto& kv : page.kvs) {
+    try {
+      if (!file_) co_await add_header();
+      do {
+        co_await add_page();
+      } while (!done_ && file_->pending_bytes() < piece_bytes);
+      pb::SnapshotResponse out;
+      out.set_blob(file_->take());
+      stream_->write(std::move(out));
+    } catch (const request_error& error) {
+      stream_->finish(to_status(error.cause()));
+      self_->quit();
+    }
+  }
+  task<> add_header() {
+    const auto shard = with_.store_client(self_->core());
+    at_ = co_await shard.committed_revision();
+    const store::command_request list_leases = store::lease_list{};
+    const auto found = co_await shard.execute(list_leases);
+    const auto now = std::chrono::duration_cast<std::chrono::seconds>(with_.environment->now().time_since_epoch());
+    file_ = std::make_unique<backup::writer>(backup::header{now.count(), {}});
+    file_->add(backup::shard{0, at_});
+    for (const auto& lease : found->leases)
+      file_->add(backup::lease{lease.first, lease.second});
+  }
+  task<> add_page() {
+    constexpr std::int64_t page_keys = 64;
+    mvcc::range_request range;
+    range.keys = with_.config.keys.inside(next_, std::string(1, '\0'));
+    range.at = at_;
+    range.limit = page_keys;
+    range.skip_count = true;
+    const auto page = co_await with_.store_client(self_->core()).range(std::move(range));
+    for (auto& kv : page->kvs) {
       auto shown = *kv;
       shown.key = with_.config.keys.outside(kv->key);
       file_->add(shown);
     }
-    done_ = !page.more;
-    if (done_) file_->end();
-    else next_ = std::string(with_.config.keys.outside(page.kvs.back()->key)) + std::string(1, '\0');
-    if (!done_ && file_->pending_bytes() < piece_bytes) return read_page();
-    pb::SnapshotResponse out;
-    out.set_blob(file_->take());
-    stream_->write(std::move(out));
+    done_ = !page->more;
+    if (done_) co_return file_->end();
+    next_ = std::string(with_.config.keys.outside(page->kvs.back()->key)) + '\0';
   }
 
   pointer self_;

@@ -35,9 +35,13 @@ void watches::received(const pb::WatchRequest& r) {
   read_next();
 }
 
-template <class Next> void watches::with_revision(Next next) {
-  self_->request(with_.store, with_.config.request_timeout, status_atom::value)
-    .then([next](const store::store_status& s) { next(s.revision); }, [this](caf::error& e) { fail(e); });
+task<> watches::push_with_revision(pb::WatchResponse message) {
+  const auto member = co_await with_.store_client(self_->core()).status().or_error();
+  if (!member) co_return fail(member.error());
+  stamp(with_.who, member->revision, *message.mutable_header());
+  const bool ends_creation = message.created();
+  push(std::move(message));
+  if (ends_creation) read_next();
 }
 
 void watches::create(const pb::WatchCreateRequest& r) {
@@ -52,20 +56,22 @@ void watches::create(const pb::WatchCreateRequest& r) {
     return refuse("mvcc: duplicate watch ID provided on the WatchStream");
   }
   if (r.start_revision() <= 0) return open(r, id, 0);
-  with_revision([this, r, id](mvcc::revision now) { open(r, id, now); });
+  start_task(open_at_revision(r, id));
+}
+
+task<> watches::open_at_revision(pb::WatchCreateRequest request, std::int64_t id) {
+  const auto member = co_await with_.store_client(self_->core()).status().or_error();
+  if (!member) co_return fail(member.error());
+  open(request, id, member->revision);
 }
 
 void watches::refuse(const char* reason) {
-  with_revision([this, reason](mvcc::revision now) {
-    pb::WatchResponse out;
-    stamp(with_.who, now, *out.mutable_header());
-    out.set_watch_id(no_watch);
-    out.set_created(true);
-    out.set_canceled(true);
-    out.set_cancel_reason(reason);
-    push(std::move(out));
-    read_next();
-  });
+  pb::WatchResponse out;
+  out.set_watch_id(no_watch);
+  out.set_created(true);
+  out.set_canceled(true);
+  out.set_cancel_reason(reason);
+  start_task(push_with_revision(std::move(out)));
 }
 
 void watches::open(const pb::WatchCreateRequest& r, std::int64_t id, mvcc::revision current) {
@@ -78,8 +84,7 @@ void watches::open(const pb::WatchCreateRequest& r, std::int64_t id, mvcc::revis
   w.prev_kv = r.prev_kv();
   for (auto filter : r.filters()) (filter == pb::WatchCreateRequest::NOPUT ? w.no_put : w.no_removal) = true;
   w.credit = batches_ahead;
-  self_->request(with_.store, with_.config.request_timeout, watch_atom::value, share(std::move(w)),
-                 store::subscriber_actor(self_))
+  with_.store_client(self_->core()).watch(std::move(w))
     .then([this, id, current](mvcc::revision from) { created(id, current > 0 ? current : from); },
           [this, s, id, current](caf::error& e) {
             if (code_of(e) != errc::compacted) return fail(e);
@@ -107,13 +112,10 @@ void watches::cancel(std::int64_t id) {
   if (it == ids_.end()) return; // As etcd: no answer.
   self_->send(with_.store, cancel_atom::value, serial_of(*it));
   forget(*it);
-  with_revision([this, id](mvcc::revision now) {
-    pb::WatchResponse out;
-    stamp(with_.who, now, *out.mutable_header());
-    out.set_watch_id(id);
-    out.set_canceled(true);
-    push(std::move(out));
-  });
+  pb::WatchResponse out;
+  out.set_watch_id(id);
+  out.set_canceled(true);
+  start_task(push_with_revision(std::move(out)));
 }
 
 void watches::forget(slot at) {
@@ -146,14 +148,11 @@ void watches::told(watch& w, mvcc::revision at) {
 
 void watches::finish_progress() {
   asking_ = false;
-  auto tell = [this](mvcc::revision at) {
-    pb::WatchResponse out;
-    stamp(with_.who, at, *out.mutable_header());
-    out.set_watch_id(no_watch);
-    push(std::move(out));
-  };
-  if (lowest_ > 0) tell(lowest_);
-  else with_revision(tell);
+  pb::WatchResponse out;
+  out.set_watch_id(no_watch);
+  if (lowest_ <= 0) return start_task(push_with_revision(std::move(out)));
+  stamp(with_.who, lowest_, *out.mutable_header());
+  push(std::move(out));
 }
 
 void watches::event(const store::event_batch& batch) {

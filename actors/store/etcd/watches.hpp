@@ -60,6 +60,7 @@ private:
 
   void create(const pb::WatchCreateRequest& r);
   void refuse(const char* reason);
+  task<> open_at_revision(pb::WatchCreateRequest request, std::int64_t id);
   void open(const pb::WatchCreateRequest& r, std::int64_t id, mvcc::revision current);
   void created(std::int64_t id, mvcc::revision current);
   void cancel(std::int64_t id);
@@ -70,8 +71,8 @@ private:
   [[nodiscard]] serial serial_of(slot at) const noexcept { return serial(watches_[at].opened) << 32 | at; }
   /// Where the watch is; none if it is gone.
   [[nodiscard]] slot find(serial s) const noexcept;
-  /// Calls `next` with the newest revision.
-  template <class Next> void with_revision(Next next);
+  /// Reads the newest revision for the header of the message, and then queues it.
+  task<> push_with_revision(pb::WatchResponse message);
   void read_next();
   void push(pb::WatchResponse message, serial paid_by = 0);
   void flush();

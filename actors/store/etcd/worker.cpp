@@ -38,7 +38,7 @@ void worker::take(const arrived& m) {
 
 /// The header tells the term, which the store's answers do not.
 void worker::tick() {
-  self_->request(store_, config_.request_timeout, status_atom::value)
+  store::client(self_->core(), store_, config_.request_timeout).status()
       .then([this](const store::store_status& s) { measured(s); }, [](caf::error&) {});
   self_->delayed_send(self_, status_interval, tick_atom::value);
 }
@@ -49,13 +49,8 @@ void worker::measured(const store::store_status& s) {
     spdlog::warn("etcd: space_alarm raised={} bytes={}", config_.quota->alarm(), s.database_bytes);
 }
 
-template <class Answer, class Call, class Tag, class Fill, class... Body>
-void worker::ask(const Call& c, Tag tag, Fill fill, Body... body) {
-  auto left = c->left();
-  if (left <= std::chrono::milliseconds(0)) return c->finish({code::deadline_exceeded, "context deadline exceeded"});
-  if (c->cancelled()) return c->finish({code::cancelled, "context canceled"});
-  self_->request(store_, std::min(left, config_.request_timeout), tag, std::move(body)...)
-      .then([c, fill](const Answer& a) { fill(a); }, [c](caf::error& e) { c->finish(to_status(e)); });
+template <class Call> store::client worker::store_for(const Call& c) const {
+  return {self_->core(), store_, std::min(c->left(), config_.request_timeout)};
 }
 
 template <class Call> void worker::finish(const Call& c, mvcc::revision at) {
@@ -76,20 +71,23 @@ template <class Call> bool wanted(const Call& c) {
   return false;
 }
 
+template <class Call> auto fail_call(const Call& c) {
+  return [c](caf::error& error) { c->finish(to_status(error)); };
+}
+
 } // namespace
 
 /// Those of one key are gathered; one of many keys would let the others wait for it.
 void worker::handle(const range_call& c) {
   if (!wanted(c)) return;
-  auto request = share(to_range(c->request, config_.keys));
+  auto request = to_range(c->request, config_.keys);
   if (c->request.range_end().empty()) {
-    reads_.requests.push_back(std::move(request));
+    reads_.requests.push_back(share(std::move(request)));
     readers_.emplace_back(c);
     return;
   }
-  ask<shared<mvcc::range_response>>(
-      c, list_atom::value, [this, c](const shared<mvcc::range_response>& a) { answered(c, caf::make_message(a)); },
-      std::move(request));
+  const auto respond = [this, c](const shared<mvcc::range_response>& found) { answered(c, caf::make_message(found)); };
+  store_for(c).range(std::move(request)).then(respond, fail_call(c));
 }
 
 template <class Call> void worker::change(const Call& c) {
@@ -114,13 +112,11 @@ void worker::handle(const txn_call& c) {
 }
 
 template <class Call, class Fill> void worker::command(const Call& c, store::command_request r, Fill fill) {
-  ask<shared<store::command_response>>(
-      c, call_atom::value,
-      [this, c, fill](const shared<store::command_response>& a) {
-        fill(*a);
-        finish(c, a->header_revision);
-      },
-      share(std::move(r)));
+  const auto respond = [this, c, fill](const shared<store::command_response>& result) {
+    fill(*result);
+    finish(c, result->header_revision);
+  };
+  if (wanted(c)) store_for(c).execute(std::move(r)).then(respond, fail_call(c));
 }
 
 void worker::handle(const compact_call& c) {
@@ -159,10 +155,7 @@ void worker::handle(const lease_time_to_live_call& c) {
     c->response.set_ttl(-1);
     finish(c, 0);
   };
-  self_
-      ->request(store_, std::min(c->left(), config_.request_timeout), call_atom::value,
-                share(store::command_request(store::lease_query{id, c->request.keys()})))
-      .then(known, unknown);
+  store_for(c).execute(store::lease_query{id, c->request.keys()}).then(known, unknown);
 }
 
 void worker::handle(const lease_leases_call& c) {
@@ -172,20 +165,22 @@ void worker::handle(const lease_leases_call& c) {
   });
 }
 
-/// Of a cluster also without a leader, unless the client wants to be sure: so it finds those who may know more.
-void worker::handle(const member_list_call& c) {
-  if (config_.clustered) {
-    ask<store::store_status>(c, status_atom::value, [this, c](const store::store_status& group) {
-      ask<shared<mvcc::range_response>>(
-          c, list_atom::value,
-          [this, c, group](const shared<mvcc::range_response>& records) {
-            fill_members(group, *records, c->response);
-            finish(c, records->header_revision);
-          },
-          share(node_records_range(c->request.linearizable())));
-    });
-    return;
+/// Unless the client requires a linearizable read, this works without a leader, so that it can find other members.
+task<> worker::list_members(member_list_call c) {
+  try {
+    if (!wanted(c)) co_return;
+    const auto group = co_await store_for(c).status();
+    if (!wanted(c)) co_return;
+    const auto records = co_await store_for(c).range(node_records_range(c->request.linearizable()));
+    fill_members(group, *records, c->response);
+    finish(c, records->header_revision);
+  } catch (const request_error& error) {
+    c->finish(to_status(error.cause()));
   }
+}
+
+void worker::handle(const member_list_call& c) {
+  if (config_.clustered) return start_task(list_members(c));
   auto& member = *c->response.add_members();
   member.set_id(config_.member_id);
   member.set_name(config_.name);
@@ -198,23 +193,24 @@ void worker::handle(const member_list_call& c) {
 /// the size of the store, so that disarming it changes nothing.
 void worker::handle(const alarm_call& c) {
   if (c->request.action() == pb::AlarmRequest::ACTIVATE) return c->finish(alarms_raise_themselves());
-  ask<store::store_status>(c, status_atom::value, [this, c](const store::store_status& s) {
+  const auto respond = [this, c](const store::store_status& s) {
     measured(s);
-    auto wanted = c->request.alarm() == pb::NONE || c->request.alarm() == pb::NOSPACE;
-    if (wanted && config_.quota->alarm() && c->request.action() == pb::AlarmRequest::GET) {
+    auto matches = c->request.alarm() == pb::NONE || c->request.alarm() == pb::NOSPACE;
+    if (matches && config_.quota->alarm() && c->request.action() == pb::AlarmRequest::GET) {
       auto& alarm = *c->response.add_alarms();
       alarm.set_memberid(config_.member_id);
       alarm.set_alarm(pb::NOSPACE);
     }
     finish(c, s.revision);
-  });
+  };
+  if (wanted(c)) store_for(c).status().then(respond, fail_call(c));
 }
 
 /// The store reclaims space as it goes.
 void worker::handle(const defragment_call& c) { finish(c, 0); }
 
 void worker::handle(const status_call& c) {
-  ask<store::store_status>(c, status_atom::value, [this, c](const store::store_status& s) {
+  const auto respond = [this, c](const store::store_status& s) {
     measured(s);
     auto& out = c->response;
     out.set_version(spoken_version);
@@ -229,25 +225,26 @@ void worker::handle(const status_call& c) {
     // As etcd says it.
     if (config_.quota->alarm()) out.add_errors(fmt::format("memberID:{} alarm:NOSPACE ", config_.member_id));
     finish(c, s.revision);
-  });
+  };
+  if (wanted(c)) store_for(c).status().then(respond, fail_call(c));
 }
 
-/// As in etcd only the leader hands over, and it answers when the other one leads.
-void worker::handle(const move_leader_call& c) {
-  ask<store::store_status>(c, status_atom::value, [this, c](const store::store_status& s) {
-    auto target = c->request.targetid();
-    if (!s.leading) return c->finish(to_status(make_error(actors::errc::not_leader)));
-    if (target == config_.member_id) return finish(c, s.revision);
-    if (!config_.clustered || !is_voter(s, target)) return c->finish(bad_transferee());
-    self_
-        ->request(store_, std::min(c->left(), config_.request_timeout), call_atom::value,
-                  share(store::command_request(store::leadership_transfer{target})))
-        .then([this, c](const shared<store::command_response>& a) { finish(c, a->header_revision); },
-              [c](caf::error& e) {
-                bool late = code_of(e) == actors::errc::unavailable || e == caf::sec::request_timeout;
-                c->finish(late ? transfer_too_slow() : to_status(e));
-              });
-  });
+void worker::handle(const move_leader_call& c) { start_task(move_leader(c)); }
+
+/// As in etcd, only the leader accepts the call, and it responds when the target has become the leader.
+task<> worker::move_leader(move_leader_call c) {
+  if (!wanted(c)) co_return;
+  const auto group = co_await store_for(c).status().or_error();
+  if (!group) co_return c->finish(to_status(group.error()));
+  const auto target = c->request.targetid();
+  if (!group->leading) co_return c->finish(to_status(make_error(actors::errc::not_leader)));
+  if (target == config_.member_id) co_return finish(c, group->revision);
+  if (!config_.clustered || !is_voter(*group, target)) co_return c->finish(bad_transferee());
+  const store::command_request transfer = store::leadership_transfer{target};
+  const auto moved = co_await store_for(c).execute(transfer).or_error();
+  if (moved) co_return finish(c, (*moved)->header_revision);
+  const bool late = code_of(moved.error()) == actors::errc::unavailable || moved.error() == caf::sec::request_timeout;
+  c->finish(late ? transfer_too_slow() : to_status(moved.error()));
 }
 
 void worker::handle(const hash_call& c) {
@@ -286,7 +283,7 @@ api::json::object worker::describe() const {
 }
 
 void worker::open(const opened& m) {
-  session_dependencies with{store_, environment_, caf::actor_cast<caf::actor>(worker_actor(self_)), who_, config_};
+  session_dependencies with{store_, environment_, worker_actor(self_), who_, config_};
   if (auto* watch = std::get_if<0>(&m.stream))
     self_->spawn(watch_session, with, *watch);
   else if (auto* keepalive = std::get_if<1>(&m.stream))

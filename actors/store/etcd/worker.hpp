@@ -4,6 +4,7 @@
 #include "actors/store/etcd/keyspace.hpp"
 #include "actors/store/etcd/messages.hpp"
 #include "actors/store/etcd/responses.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/member/groups.hpp"
 #include "net/etcd/space_quota.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -70,9 +71,11 @@ private:
   void handle(const net::etcd::hash_kv_call& c);
   void handle(const net::etcd::move_leader_call& c);
 
-  /// Asks the store within the client's deadline; `fill` completes the response.
-  template <class Answer, class Call, class Tag, class Fill, class... Body>
-  void ask(const Call& c, Tag tag, Fill fill, Body... body);
+  task<> list_members(net::etcd::member_list_call c);
+  task<> move_leader(net::etcd::move_leader_call c);
+
+  /// Requests of this client time out no later than the call does.
+  template <class Call> [[nodiscard]] store::client store_for(const Call& c) const;
   template <class Call> void change(const Call& c);
   /// Sends what was gathered to the store (gathering.cpp).
   void flush();

@@ -28,7 +28,7 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   return f(caf::meta::type_name("snapshot_piece"), x.stream, x.from, x.term, x.number, x.last, x.meta, x.chunk);
 }
 
-/// What a member is for the other members. Directory role: `member_role(id)`.
+/// What a member is for the other members. Directory role: `roles::store_member`.
 using member_actor = peer_actor::extend<
   /// From a follower: as `write_atom` and `call_atom` of the store, but never passed on again.
   caf::replies_to<forward_atom, shared<mvcc::txn_request>>::with<shared<mvcc::txn_response>>,

@@ -1,4 +1,5 @@
 #include "actors/store/interface/quorum_probe.hpp"
+#include "actors/store/interface/client.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
@@ -9,9 +10,9 @@ void quorum_probe::tick(actor_core& self, const store_actor& member) {
 }
 
 task<> quorum_probe::read(actor_core& self, store_actor member) {
-  const caf::timespan timeout = 3 * interval;
+  const client shard(self, std::move(member), 3 * interval);
   try {
-    co_await send_request(self, member, timeout, read_atom::value);
+    co_await shard.committed_revision();
     confirm();
   } catch (const request_error& error) {
     spdlog::debug("store: quorum_not_confirmed error=\"{}\"", error.what());

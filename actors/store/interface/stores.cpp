@@ -1,26 +1,8 @@
 #include "actors/store/interface/stores.hpp"
-#include <caf/actor_cast.hpp>
-#include <charconv>
-#include <optional>
 
 namespace troupe::actors::shards {
 
-namespace {
-
-constexpr std::string_view prefix = "store/";
-
-std::optional<std::uint32_t> shard_in(std::string_view role) {
-  if (!role.starts_with(prefix)) return std::nullopt;
-  role.remove_prefix(prefix.size());
-  std::uint32_t id = 0;
-  auto end = role.data() + role.size();
-  if (role.empty() || std::from_chars(role.data(), end, id) != std::from_chars_result{end, {}}) return std::nullopt;
-  return id;
-}
-
-} // namespace
-
-std::string store_role(std::uint32_t shard) { return std::string(prefix) + std::to_string(shard); }
+std::string store_role(std::uint32_t shard) { return roles::store_shard(shard).name(); }
 
 void stores::bind(const dependencies& needs, callback on_change) {
   needs_.emplace(needs);
@@ -29,25 +11,11 @@ void stores::bind(const dependencies& needs, callback on_change) {
 
 void stores::follow(const shard_map& map) {
   if (!needs_) return;
-  for (const auto& role : unknown_roles(map))
-    needs_->watch(role, [this, role](const caf::strong_actor_ptr& member) {
-      changed(role, member);
-      if (const auto shard = shard_in(role); shard && on_change_) on_change_(*shard);
-    });
-}
-
-std::vector<std::string> stores::unknown_roles(const shard_map& map) {
-  std::vector<std::string> out;
-  for (auto& s : map.shards)
-    if (known_.try_emplace(s.id).second) out.push_back(store_role(s.id));
-  return out;
-}
-
-bool stores::changed(std::string_view role, const caf::strong_actor_ptr& player) {
-  auto id = shard_in(role);
-  if (!id) return false;
-  known_[*id] = caf::actor_cast<store::store_actor>(player);
-  return true;
+  for (const auto& shard : map.shards)
+    if (const auto [entry, is_new] = known_.try_emplace(shard.id); is_new)
+      needs_->bind(roles::store_shard(shard.id), entry->second, [this, id = shard.id] {
+        if (on_change_) on_change_(id);
+      });
 }
 
 store::store_actor stores::find(std::uint32_t shard) const {

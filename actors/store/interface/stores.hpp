@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/shards.hpp"
 #include <functional>
 #include <map>
@@ -19,10 +19,6 @@ public:
   /// Starts to track the shards of `map` that are not tracked yet.
   void follow(const shard_map& map);
 
-  /// The roles of shards of the map that were not asked for before.
-  [[nodiscard]] std::vector<std::string> unknown_roles(const shard_map& map);
-  /// True if the role is that of a member.
-  bool changed(std::string_view role, const caf::strong_actor_ptr& player);
   /// Null while there is none.
   [[nodiscard]] store::store_actor find(std::uint32_t shard) const;
 

@@ -1,8 +1,8 @@
 #include "actors/store/interface/transport.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/store/interface/client.hpp"
 #include "storage/raft/messages.hpp"
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::store {
@@ -16,14 +16,14 @@ void transport_state::carry(const shared<storage::raft::envelope>& message) {
 }
 
 void transport_state::member(const peer_listener_actor& who) {
-  own = caf::actor_cast<caf::actor_addr>(who);
+  own = who;
   for (auto& [id, where] : others)
     if (where) self->send(who, peer_atom::value, id, where);
 }
 
 void transport_state::watch_member(std::uint64_t id) {
-  dependencies(self, directory).bind(member_role(shard, id), others[id], [this, id] {
-    if (auto member = caf::actor_cast<peer_listener_actor>(own)) self->send(member, peer_atom::value, id, others[id]);
+  dependencies(self, directory).bind(roles::store_member(shard, id), others[id], [this, id] {
+    self->send(own.lock(), peer_atom::value, id, others[id]);
   });
 }
 
@@ -32,8 +32,9 @@ std::string member_role(std::uint32_t shard, std::uint64_t id) { return fmt::for
 namespace {
 
 api::json::object describe(const transport_state& s) {
+  const auto own = s.own.lock();
   return {{"shard", s.shard},
-          {"store", s.own ? s.own.id() : 0},
+          {"store", own ? own.id() : 0},
           {"others", listed(s.others, [](auto& each) {
              return api::json::object{{"member", each.first}, {"there", bool(each.second)}};
            })}};

@@ -7,7 +7,7 @@
 
 namespace troupe::actors::store {
 
-/// Carries a member's messages to the others, which it finds by their directory roles (`member_role`), and tells the
+/// Carries a member's messages to the others, which it finds by their directory roles (`store_member`), and tells the
 /// member who can be reached.
 using transport_actor = peer_actor::extend<
   /// From the member: whom to tell.
@@ -25,7 +25,7 @@ struct transport_state {
   self_pointer self;
   directory::directory_actor directory;
   std::uint32_t shard = 0;
-  caf::actor_addr own;                          ///< weak: the member holds this actor
+  weak_handle<peer_listener_actor> own;         ///< weak: the member holds this actor
   std::map<std::uint64_t, member_actor> others; ///< null: watched, but not there now
 };
 

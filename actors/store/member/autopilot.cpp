@@ -3,9 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/store/interface/transport.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -58,8 +56,7 @@ task<bool> has_unread_record(autopilot_state& s, const store_status& status) {
     if (!s.shard_0) co_return true;
     mvcc::range_request range;
     range.keys.key = policies::cluster::node_record_key(id);
-    const auto query = share(std::move(range));
-    const auto found = co_await s.self->request(s.shard_0, s.config.timeout, list_atom::value, query);
+    const auto found = co_await s.client_of(s.shard_0).range(std::move(range));
     if (!found->kvs.empty()) co_return true;
   }
   co_return false;
@@ -72,7 +69,7 @@ void autopilot_state::again() { self->delayed_send(self, config.interval, tick_a
 task<> autopilot_state::look() {
   if (!store || !shard_0 || !nodes || (config.shard != 0 && !map)) co_return again();
   try {
-    const auto status = co_await self->request(store, config.timeout, status_atom::value);
+    const auto status = co_await client_of(store).status();
     meter->show(status);
     if (!status.leading) heard.clear();
     if (!status.leading) health::reporter(*self).clear_all("MembershipChangeFailing");
@@ -81,8 +78,7 @@ task<> autopilot_state::look() {
     mvcc::range_request range;
     range.keys.key = policies::cluster::wanted_voters_key;
     range.linearizable = false; // A stale value is acceptable, because the next round reads it again.
-    const auto query = share(std::move(range));
-    const auto found = co_await self->request(shard_0, config.timeout, list_atom::value, query);
+    const auto found = co_await client_of(shard_0).range(std::move(range));
     config.rules.voters = wanted_voters_in(*found);
 
     std::vector<std::uint64_t> allowed;
@@ -94,7 +90,7 @@ task<> autopilot_state::look() {
     }
     std::uint64_t preferred_voter = 0;
     if (follows_shard_0(status)) {
-      const auto first = co_await self->request(shard_0, config.timeout, status_atom::value);
+      const auto first = co_await client_of(shard_0).status();
       preferred_voter = only_voter(first);
     }
     auto wanted = decide(status, std::move(allowed), preferred_voter);
@@ -111,7 +107,7 @@ task<> autopilot_state::look() {
     }
     if (wanted.empty()) health::reporter(*self).clear_all("MembershipChangeFailing");
     if (wanted.empty()) co_return again();
-    carry_out(status.term, wanted);
+    co_await carry_out(status.term, wanted);
   } catch (const request_error& error) {
     report_rejected_change(*this, error.cause());
     again();
@@ -147,9 +143,10 @@ void autopilot_state::nodes_changed(const shared<node_list>& now) {
   for (const auto& n : *nodes) {
     const bool has_changed = !n.removed && n.placed && n.placed->generation > 1;
     if (has_changed && !n.has(policies::cluster::component::store)) {
-      if (const auto [at, is_new] = released.try_emplace(n.id); is_new) needs.bind(member_role(0, n.id), at->second);
+      if (const auto [at, is_new] = released.try_emplace(n.id); is_new)
+        needs.bind(roles::store_member(0, n.id), at->second);
     } else if (released.contains(n.id)) {
-      needs.forget(member_role(0, n.id));
+      needs.forget(roles::store_member(0, n.id));
       released.erase(n.id);
     }
   }
@@ -197,7 +194,7 @@ autopilot_state::steps autopilot_state::decide(const store_status& s, std::vecto
   return policies::cluster::next_change(on_hosts(std::move(view)), config.rules);
 }
 
-void autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
+task<> autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
   member_change change;
   for (auto& step : wanted) {
     spdlog::info("store: membership shard={} step={} member={}", config.shard, verb_of(step.what), step.id);
@@ -206,14 +203,11 @@ void autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
   bool leave = wanted.front().what == policies::cluster::member_step_kind::hand_over;
   auto command = leave ? command_request(leadership_transfer{wanted.front().id}) : command_request(std::move(change));
   // What was decided for one term may be wrong in the next.
-  auto member = caf::actor_cast<upkeep_actor>(caf::actor_cast<caf::strong_actor_ptr>(store));
-  self->request(member, config.timeout, call_atom::value, term, share(std::move(command)))
-    .then([this](const shared<command_response>&) { self->send(self, tick_atom::value); },
-          [this](caf::error& e) {
-            spdlog::info("store: membership_refused why=\"{}\"", text_of(e));
-            report_rejected_change(*this, e);
-            again();
-          });
+  const auto request = share(std::move(command));
+  const auto changed = co_await self->request(store, config.timeout, call_atom::value, term, request).or_error();
+  if (changed) co_return self->send(self, tick_atom::value);
+  spdlog::info("store: membership_refused why=\"{}\"", text_of(changed.error()));
+  throw request_error(changed.error());
 }
 
 namespace {
@@ -238,10 +232,10 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
   auto& s = self->state;
   s.directory = directory;
   const dependencies needs(self, directory);
-  needs.subscribe("membership");
-  needs.bind("store/0", s.shard_0);
-  needs.bind(member_role(config.shard, config.member), s.store);
-  if (config.shard != 0) needs.subscribe(shards::shards_role);
+  needs.subscribe(roles::membership);
+  needs.bind(roles::store_shard(0), s.shard_0);
+  needs.bind(roles::own_store_member(config.shard, config.member), s.store);
+  if (config.shard != 0) needs.subscribe(roles::shard_manager);
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -37,8 +37,9 @@ struct autopilot_state {
   /// `allowed` has the IDs that may be members.
   [[nodiscard]] steps decide(const store_status& s, std::vector<std::uint64_t> allowed, std::uint64_t preferred_voter);
   [[nodiscard]] bool follows_shard_0(const store_status& s) const;
-  void carry_out(std::uint64_t term, const steps& wanted);
+  task<> carry_out(std::uint64_t term, const steps& wanted);
   void again();
+  [[nodiscard]] client client_of(const store_actor& member) const { return {self->core(), member, config.timeout}; }
   [[nodiscard]] std::set<std::uint64_t> leaving();
   void nodes_changed(const shared<node_list>& now);
   [[nodiscard]] policies::cluster::group_view on_hosts(policies::cluster::group_view view);
@@ -46,7 +47,7 @@ struct autopilot_state {
   self_pointer self;
   autopilot_settings config;
   directory::directory_actor directory;
-  store_actor store;   ///< the member of this process; null while there is none
+  own_member_actor store; ///< the member of this process; null while there is none
   store_actor shard_0; ///< any member of shard 0
   std::optional<store_meter> meter;
   shared<node_list> nodes;

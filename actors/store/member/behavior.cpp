@@ -1,5 +1,6 @@
 #include "actors/store/interface/error.hpp"
 #include "actors/store/member/backup_reader.hpp"
+#include "actors/store/member/queries.hpp"
 #include "actors/store/member/shard.hpp"
 #include "policies/framework/tunable.hpp"
 
@@ -99,8 +100,14 @@ shard_actor::behavior_type shard::make_behavior() {
         return call(request, origin::peer);
       },
       [this](bound_atom, mvcc::revision highest) { proposals_.set_revision_bound(highest); },
-      [this](status_atom) { return status(); },
-      [this](state_atom) { return view(); },
+      [this](status_atom) {
+auto result = status_of(member_);
+  result.watches = watches_.size();
+  result.waiting = proposals_.size();
+  result.changing = membership_.changing();
+return result;
+},
+      [this](state_atom) { return view_of(member_, snapshots_.installing()); },
       [this](load_atom) {
         return caf::actor(spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender()));
       },

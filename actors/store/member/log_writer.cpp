@@ -12,8 +12,8 @@ log_writer_actor::behavior_type log_writer(stateful<log_writer_state, log_writer
                                            log_listener_actor shard) {
   // A weak address: the shard holds the writer, and a strong handle here would keep both alive for ever.
   const bool own_thread = files->directory != nullptr;
-  auto answer = [self, own_thread, address = caf::actor_cast<caf::actor_addr>(shard)](auto done) {
-    auto to = caf::actor_cast<log_listener_actor>(address);
+  auto answer = [self, own_thread, listener = weak_handle(shard)](auto done) {
+    auto to = listener.lock();
     if (!to) return;
     if (!own_thread) return self->send(to, written_atom::value, std::move(done));
     // This thread is awake: a shard that waits for nothing else goes on in it.

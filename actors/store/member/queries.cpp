@@ -1,5 +1,5 @@
+#include "actors/store/member/queries.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/shard.hpp"
 #include "storage/mvcc/state.hpp"
 
 namespace troupe::actors::store {
@@ -42,44 +42,41 @@ hasher_actor::behavior_type hasher(stateful<hasher_state, hasher_actor::base>* s
 
 } // namespace
 
-caf::result<shard_view> shard::view() const {
-  if (member_.stopped()) return store_stopped();
-  if (snapshots_.installing()) return make_error(errc::unavailable, "the member is installing a snapshot");
-  auto& kv = member_.kv();
+caf::result<shard_view> view_of(const replica& member, bool installing_snapshot) {
+  if (member.stopped()) return store_stopped();
+  if (installing_snapshot) return make_error(errc::unavailable, "the member is installing a snapshot");
+  auto& kv = member.kv();
   auto seen = kv.snapshot();
   if (!seen) return make_error(errc::storage_failed, seen.error().text());
   auto all = std::move(*seen);
   auto* contents = all.get();
-  auto group = member_.files()->looking;
+  auto group = member.files()->looking;
   ++group->open;
   // The view keeps the files open, even if the member stops.
-  auto release = [all = std::move(all), files = member_.files(), group](const storage::engine::view*) mutable {
+  auto release = [all = std::move(all), files = member.files(), group](const storage::engine::view*) mutable {
     all.reset();
     --group->open;
   };
   return shard_view{kv.current(), {contents, std::move(release)}, group};
 }
 
-store_status shard::status() const {
-  auto& kv = member_.kv();
-  const auto& fsm = member_.fsm();
+store_status status_of(const replica& member) {
+  auto& kv = member.kv();
+  const auto& fsm = member.fsm();
   store_status s;
   s.revision = kv.current();
   s.compact_revision = kv.compacted();
   s.term = fsm.term().value;
   s.leader = fsm.leader().value_or(raft::server_id{}).value;
-  s.self = config_.self;
+  s.self = fsm.id().value;
   s.applied_index = kv.applied_index();
   s.commit_index = fsm.commit_index().value;
   s.last_index = fsm.entries_log().last_index().value;
-  s.snapshot_index = member_.files()->log->snapshot().index.value;
+  s.snapshot_index = member.files()->log->snapshot().index.value;
   s.database_bytes = kv.size_bytes();
-  s.watches = watches_.size();
   s.leases = kv.leases().size();
-  s.waiting = proposals_.size();
-  s.leading = member_.is_leader();
-  s.failed = member_.stopped();
-  s.changing = membership_.changing();
+  s.leading = member.is_leader();
+  s.failed = member.stopped();
   std::map<std::uint64_t, raft::progress_view> progress;
   for (auto& p : fsm.progress_of_members())
     progress.emplace(p.id.value, p);
@@ -95,24 +92,24 @@ store_status shard::status() const {
   return s;
 }
 
-command_result shard::checksum(const hash_query& query) const {
+command_result checksum_of(const replica& member, const environment& env, const hash_query& query) {
   constexpr long concurrent_max = 2;
-  if (member_.stopped()) return store_stopped();
-  auto& kv = member_.kv();
+  if (member.stopped()) return store_stopped();
+  auto& kv = member.kv();
   if (query.at > kv.current()) return to_error(mvcc::error{mvcc::errc::future_revision, {}});
   if (query.at > 0 && query.at < kv.compacted())
     return to_error(mvcc::error{mvcc::errc::compacted, {}, kv.compacted()});
-  if (member_.files()->hashing.use_count() > concurrent_max)
+  if (member.files()->hashing.use_count() > concurrent_max)
     return make_error(errc::overloaded, "too many checksums are being computed");
   auto view = kv.snapshot();
   if (!view) return make_error(errc::storage_failed, view.error().text());
   hash_job job{query.at > 0 ? query.at : kv.current(),
                kv.current(),
                kv.compacted(),
-               member_.files(),
-               member_.files()->hashing,
+               member.files(),
+               member.files()->hashing,
                std::move(*view)};
-  return self_->delegate(spawn_blocking(*self_, *env_, hasher), state_atom::value, std::move(job));
+  return member.self()->delegate(spawn_blocking(*member.self(), env, hasher), state_atom::value, std::move(job));
 }
 
 } // namespace troupe::actors::store

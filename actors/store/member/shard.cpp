@@ -4,7 +4,6 @@
 #include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/interface/quorum_problem.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {

@@ -40,11 +40,6 @@ private:
   /// Fails all pending requests and stops the actor.
   void stop(caf::error reason);
 
-  // Queries that change nothing (queries.cpp).
-  [[nodiscard]] store_status status() const;
-  [[nodiscard]] caf::result<shard_view> view() const;
-  [[nodiscard]] command_result checksum(const hash_query& query) const;
-
   // Messages (behavior.cpp).
   shard_actor::behavior_type make_behavior();
   template <class Handler> auto with_turn(Handler handle);

@@ -3,8 +3,6 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/snapshot_stream.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
@@ -54,13 +52,12 @@ caf::result<std::uint32_t> snapshot_transfer::receive(const shared<snapshot_piec
     return make_error(errc::unavailable, "the member cannot accept a snapshot now");
   auto* self = member_.self();
   if (!receiver_) {
-    receiver_ = caf::actor_cast<caf::actor>(
-        spawn_blocking(*self, env_, snapshot_receiver, member_.files(), config_, snapshot_listener_actor(self)));
+    receiver_ = spawn_blocking(*self, env_, snapshot_receiver, member_.files(), config_, snapshot_listener_actor(self));
     report_exception(receiver_, self->address(), [](const caf::error& reason) {
       return caf::make_message(written_atom::value, snapshot_received{{}, {}, {}, 0, text_of(reason)});
     });
   }
-  return self->delegate(caf::actor_cast<snapshot_receiver_actor>(receiver_), data_atom::value, piece);
+  return self->delegate(receiver_, data_atom::value, piece);
 }
 
 void snapshot_transfer::received(const snapshot_received& done) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/store/member/replica.hpp"
+#include "actors/store/member/snapshot_stream.hpp"
 #include <optional>
 
 namespace troupe::actors::store {
@@ -38,7 +39,7 @@ private:
   const environment& env_;
   const peer_table& peers_;
   std::map<std::uint64_t, caf::actor> senders_; ///< By the ID of the receiving member.
-  caf::actor receiver_;                         ///< Null between two snapshots.
+  snapshot_receiver_actor receiver_;            ///< Null between two snapshots.
   std::uint64_t last_stream_ = 0;
   std::optional<raft::batch_number> install_after_, postponed_;
 };

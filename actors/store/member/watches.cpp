@@ -3,7 +3,6 @@
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::store {
 
@@ -55,7 +54,7 @@ mvcc::revision watch_table::next_of(const watch& w) const noexcept {
 }
 
 watch_table::slot watch_table::subscribe(const subscriber_actor& who) {
-  auto address = caf::actor_cast<caf::actor_addr>(who);
+  auto address = who.address();
   if (auto known = addresses_.find(address); known != addresses_.end()) return known->second;
   auto at = subscribers_.add({who, none});
   addresses_.emplace(address, at);
@@ -70,7 +69,7 @@ caf::error watch_table::open(const watch_request& r, const subscriber_actor& sub
   if (watches_.size() >= limits_.watches_max) return make_error(errc::overloaded, "too many watches");
   if (auto first = kv.readable_from(r.keys); r.from > 0 && r.from < first)
     return to_error(mvcc::error{mvcc::errc::compacted, {}, first});
-  if (find(caf::actor_cast<caf::actor_addr>(subscriber), r.id) != none)
+  if (find(subscriber.address(), r.id) != none)
     return make_error(errc::invalid_argument, "the watch id is in use");
   watch w;
   w.id = r.id;
@@ -91,7 +90,6 @@ caf::error watch_table::open(const watch_request& r, const subscriber_actor& sub
 }
 
 watch_table::slot watch_table::find(const caf::actor_addr& subscriber, std::uint64_t id) const {
-  if (!subscriber) return none; // A message without a sender.
   auto who = addresses_.find(subscriber);
   if (who == addresses_.end()) return none;
   auto it = names_.find(name{who->second, id});
@@ -110,7 +108,7 @@ void watch_table::erase(slot at) {
   auto& who = subscribers_[w.subscriber];
   delist<&watch::same_subscriber>(who.first, at);
   if (who.first == none) {
-    auto address = caf::actor_cast<caf::actor_addr>(who.handle);
+    auto address = who.handle.address();
     addresses_.erase(address);
     subscribers_.remove(w.subscriber);
     out_.demonitor(address);
@@ -130,7 +128,7 @@ void watch_table::end_watch(slot at, event_batch::end why, mvcc::revision compac
 }
 
 void watch_table::cancel(const caf::strong_actor_ptr& subscriber, std::uint64_t id) {
-  if (auto at = find(caf::actor_cast<caf::actor_addr>(subscriber), id); at != none) erase(at);
+  if (auto at = subscriber ? find(subscriber->address(), id) : none; at != none) erase(at);
 }
 
 void watch_table::drop(const caf::actor_addr& subscriber) {
@@ -145,7 +143,7 @@ void watch_table::drop(const caf::actor_addr& subscriber) {
 
 void watch_table::credit(const caf::strong_actor_ptr& subscriber, std::uint64_t id, std::uint32_t batches,
                          mvcc::revision current) {
-  auto at = find(caf::actor_cast<caf::actor_addr>(subscriber), id);
+  auto at = subscriber ? find(subscriber->address(), id) : none;
   if (at == none) return;
   auto& w = watches_[at];
   if (w.behind && w.credit == 0 && batches > 0) {

@@ -1,5 +1,6 @@
 #include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/member/queries.hpp"
 #include "actors/store/member/shard.hpp"
 #include "policies/framework/invariant.hpp"
 #include "storage/engine/disk_reserve.hpp"
@@ -171,7 +172,7 @@ command_result shard::call(const shared<command_request>& request, origin from) 
   // Every member handles these itself.
   if (std::holds_alternative<lease_list>(*body)) return leases_.list();
   if (std::holds_alternative<snapshot_request>(*body)) return trimmer_.trim_now();
-  if (const auto* query = std::get_if<hash_query>(body)) return checksum(*query);
+  if (const auto* query = std::get_if<hash_query>(body)) return checksum_of(member_, *env_, *query);
 
   if (from == origin::client && forwarder_.needed()) {
     auto promise = self_->make_promise<shared<command_response>>();

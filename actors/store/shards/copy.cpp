@@ -23,7 +23,7 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
 
   // The target's revisions must continue above the source's.
   const auto source = member(step.shard, "read_source");
-  const auto newest = co_await self->request(source, config.timeout, read_atom::value);
+  const auto newest = co_await source.committed_revision();
   const auto first_revision = std::max(newest, fenced_at) + config.margin;
   const auto reserved = share(cluster::with_reserved(*map, step.to, first_revision));
   if (*reserved != *map) {
@@ -44,7 +44,7 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
   mvcc::range_request count;
   count.keys = mvcc::key_range::prefix(prefix);
   count.count_only = true;
-  const auto found = co_await list(step.to, count, "count");
+  const auto found = co_await member(step.to, "count").range(count);
   if (found->count != copied) {
     spdlog::error("mover: copy_differs type={} read={} there={}", step.type, copied, found->count);
     health::reporter(*self).record({"ShardMoveFailing", step.type,
@@ -61,8 +61,8 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
 /// Returns the number of keys.
 task<std::int64_t> mover_state::copy_keys(const cluster::shard_step& step, const std::string& prefix) {
   const auto source = member(step.shard, "read_leases");
-  const auto list_leases = share(store::command_request(store::lease_list{}));
-  const auto listed_leases = co_await self->request(source, config.timeout, call_atom::value, list_leases);
+  const store::command_request list_leases = store::lease_list{};
+  const auto listed_leases = co_await source.execute(list_leases);
   const std::map<mvcc::lease_id, std::int64_t> ttls(listed_leases->leases.begin(), listed_leases->leases.end());
 
   mvcc::range_request range;
@@ -71,7 +71,7 @@ task<std::int64_t> mover_state::copy_keys(const cluster::shard_step& step, const
   range.skip_count = true;
   range.bytes_max = config.import_bytes;
   for (std::int64_t copied = 0;;) {
-    const auto page = co_await list(step.shard, range, "read_page");
+    const auto page = co_await member(step.shard, "read_page").range(range);
     for (std::size_t next = 0; next < page->kvs.size();) {
       mvcc::import_request batch{prefix, {}};
       for (std::size_t bytes = 0; next < page->kvs.size() && bytes < config.import_bytes; ++next) {

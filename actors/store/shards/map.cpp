@@ -2,172 +2,164 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/store/shards/shards.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
-// The map as shard 0 has it, and who wants to know.
 namespace troupe::actors::shards {
 
 constexpr health::problem_kind map_not_loaded{
     "ShardMapNotLoaded", "Run 'troupe store members', and start the members that are away.", std::chrono::minutes(1)};
 
-void shards_state::member_changed(std::uint32_t shard) {
-  route();
-  if (shard != 0) return;
-  if (watched) self->send(std::exchange(watched, {}), cancel_atom::value, watch);
-  ++watch;
-  if (!members.find(0)) return;
-  load();
-  if (asking.empty()) return;
+api::json::object map_tracker::describe() const {
+  boost::system::error_code error;
+  return {{"map", map_ ? api::json::parse(encode(*map_), error) : api::json::value()},
+          {"mapRevision", revision_},
+          {"subscribers", subscribers_.size()}};
+}
+
+void map_tracker::shard_0_changed() {
+  host_.client_of(std::exchange(watched_, {})).cancel(watch_++);
+  if (!host_.members.find(0)) return;
+  start_task(load());
+  if (confirming_.empty()) return;
   // The previous member may never respond.
-  waiting.insert(waiting.begin(), asking.begin(), asking.end());
-  ask_confirmation();
+  waiting_.insert(waiting_.begin(), confirming_.begin(), confirming_.end());
+  start_task(confirm_waiting());
 }
 
-void shards_state::load() {
-  auto asked = ++watch;
-  auto again = [=, this] { self->delayed_send(self, config.retry_delay, retry_atom::value, asked); };
-  self->request(members.find(0), config.timeout, list_atom::value, share(map_range()))
-    .then(
-      [=, this](const shared<store::mvcc::range_response>& found) {
-        if (asked != watch) return;
-        map_not_loaded.set(*self, "read", "");
-        take(*found);
-        follow(found->header_revision);
-      },
-      [=, this](caf::error& e) {
-        spdlog::debug("shards: load_failed error=\"{}\"", text_of(e));
-        if (asked != watch) return;
-        map_not_loaded.set(*self, "read", "cannot read the shard map: " + text_of(e));
-        again();
-      });
-}
+task<> map_tracker::load() {
+  const auto id = ++watch_;
+  const auto found = co_await shard_0().range(map_range()).or_error();
+  if (!found) spdlog::debug("shards: load_failed error=\"{}\"", text_of(found.error()));
+  if (id != watch_) co_return;
+  if (!found) co_return load_failed("read", found.error());
+  map_not_loaded.set(*host_.self, "read", "");
+  take(**found);
 
-void shards_state::follow(store::mvcc::revision after) {
   store::watch_request request;
-  request.id = watch;
+  request.id = id;
   request.keys = map_range().keys;
-  request.from = after + 1;
-  auto asked = watch;
-  watched = members.find(0);
-  self->request(watched, config.timeout, watch_atom::value, share(std::move(request)),
-                caf::actor_cast<store::subscriber_actor>(self))
-    .then([this](store::mvcc::revision) { map_not_loaded.set(*self, "watch", ""); },
-          [=, this](caf::error& e) {
-            if (asked != watch) return;
-            map_not_loaded.set(*self, "watch", "cannot watch the shard map: " + text_of(e));
-            self->delayed_send(self, config.retry_delay, retry_atom::value, asked);
-          });
+  request.from = (*found)->header_revision + 1;
+  watched_ = host_.members.find(0);
+  const auto opened = co_await shard_0().watch(std::move(request)).or_error();
+  if (opened) co_return map_not_loaded.set(*host_.self, "watch", "");
+  if (id == watch_) load_failed("watch", opened.error());
+}
+
+void map_tracker::load_failed(const char* step, const caf::error& error) {
+  map_not_loaded.set(*host_.self, step, fmt::format("cannot {} the shard map: {}", step, text_of(error)));
+  host_.self->delayed_send(host_.self, host_.config.retry_delay, retry_atom::value, watch_);
+}
+
+void map_tracker::retry(std::uint64_t watch) {
+  if (watch == watch_ && host_.members.find(0)) start_task(load());
 }
 
 /// Every change is rare and small: what follows it is a new load.
-void shards_state::events(const store::event_batch& batch) {
-  auto shard_0 = members.find(0);
-  if (batch.watch != watch || !shard_0) return;
-  if (batch.events.empty() && batch.ended == store::event_batch::end::open) {
-    self->send(shard_0, credit_atom::value, batch.watch, std::uint32_t{1});
-    return;
-  }
-  self->send(shard_0, cancel_atom::value, batch.watch);
-  load();
+void map_tracker::events(const store::event_batch& batch) {
+  if (batch.watch != watch_ || !host_.members.find(0)) return;
+  if (batch.events.empty() && batch.ended == store::event_batch::end::open) return shard_0().grant(watch_, 1);
+  shard_0().cancel(watch_);
+  start_task(load());
 }
 
-bool shards_state::take(const store::mvcc::range_response& found) {
+bool map_tracker::take(const store::mvcc::range_response& found) {
   auto revision = found.kvs.empty() ? 0 : found.kvs.front()->mod_revision;
-  if (map && revision <= map_revision) return true;
+  if (map_ && revision <= revision_) return true;
   auto stored = stored_map_in(found);
   // Keep the previous map: a default one would direct writes to the wrong shard.
   if (!stored) {
-    health::reporter(*self).raise(
-        {"ShardMapUnreadable",
-         {},
-         stored.error(),
-         "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
+    health::reporter(*host_.self)
+        .raise({"ShardMapUnreadable",
+                {},
+                stored.error(),
+                "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
     return false;
   }
   accept(std::move(stored->map), revision);
   return true;
 }
 
-void shards_state::accept(shard_map fresh, store::mvcc::revision revision) {
-  health::reporter(*self).clear("ShardMapUnreadable");
-  map_revision = revision;
-  map = share(std::move(fresh));
-  for (auto& s : subscribers) actors::notify(s, changed_atom::value, map);
-  map_changed();
+void map_tracker::accept(shard_map fresh, store::mvcc::revision revision) {
+  health::reporter(*host_.self).clear("ShardMapUnreadable");
+  revision_ = revision;
+  map_ = share(std::move(fresh));
+  for (auto& s : subscribers_)
+    actors::notify(s, changed_atom::value, map_);
+  changed_();
 }
 
-void shards_state::change_map(map_change change, std::function<void(bool)> then, int tries) {
-  if (auto next = map ? change(*map) : std::nullopt; next && *next == *map) return then(true);
-  confirm_map(std::move(change), std::move(then), tries);
+void map_tracker::subscribe(const caf::actor& subscriber) {
+  host_.self->monitor(subscriber);
+  subscribers_.push_back(subscriber);
+  if (map_) actors::notify(subscriber, changed_atom::value, map_);
 }
 
-void shards_state::confirm_map(map_change change, std::function<void(bool)> then, int tries) {
-  auto shard_0 = members.find(0);
-  auto next = map ? change(*map) : std::nullopt;
-  if (!shard_0 || !next || tries == 0) return then(false);
-  auto failed = [=](caf::error& e) {
-    spdlog::info("shards: map_not_changed error=\"{}\"", text_of(e));
-    then(false);
-  };
-  self->request(shard_0, config.timeout, write_atom::value, share(map_update(*next, map_revision)))
-    .then(
-      [=, this, next = share(std::move(*next))](const shared<store::mvcc::txn_response>& done) {
-        if (done->succeeded) {
-          if (done->header_revision > map_revision) accept(*next, done->header_revision);
-          return then(true);
-        }
-        self->request(shard_0, config.timeout, list_atom::value, share(map_range()))
-          .then(
-            [=, this](const shared<store::mvcc::range_response>& found) {
-              if (take(*found)) confirm_map(change, then, tries - 1);
-              else then(false);
-            },
-            failed);
-      },
-      failed);
+void map_tracker::unsubscribe(const caf::actor_addr& subscriber) {
+  std::erase_if(subscribers_, [&](const auto& each) { return each.address() == subscriber; });
 }
 
-void shards_state::subscribe(const caf::actor& subscriber) {
-  self->monitor(subscriber);
-  subscribers.push_back(subscriber);
-  if (map) actors::notify(subscriber, changed_atom::value, map);
-}
-
-caf::result<shared<shard_map>, store::mvcc::revision> shards_state::confirm() {
-  auto promise = self->make_promise<shared<shard_map>, store::mvcc::revision>();
-  waiting.push_back(promise);
-  if (asking.empty()) ask_confirmation();
+caf::result<shared<shard_map>, store::mvcc::revision> map_tracker::confirm() {
+  auto promise = host_.self->make_promise<shared<shard_map>, store::mvcc::revision>();
+  waiting_.push_back(promise);
+  if (confirming_.empty()) start_task(confirm_waiting());
   return promise;
 }
 
-/// One question to shard 0 for all that came meanwhile. The key itself is read, and not only the revision: so nothing
-/// hangs on how far the watch is.
-void shards_state::ask_confirmation() {
-  asking = std::exchange(waiting, {});
-  const auto round = ++confirmation_round;
-  auto fail_all = [this](const std::string& why) {
-    for (auto& p : std::exchange(asking, {})) p.deliver(make_error(errc::unavailable, why));
-    if (!waiting.empty()) ask_confirmation();
-  };
-  auto shard_0 = members.find(0);
-  if (!shard_0) {
-    auto now = std::exchange(asking, {});
-    for (auto& p : now) p.deliver(make_error(errc::unavailable, "the store is not available"));
-    return;
+/// One read serves all callers that were waiting. It reads the key and not only the revision, so that the response does
+/// not depend on the progress of the watch.
+task<> map_tracker::confirm_waiting() {
+  const auto round = ++confirmation_round_;
+  while (!waiting_.empty()) {
+    confirming_ = std::exchange(waiting_, {});
+    if (!host_.members.find(0)) co_return fail_confirmations("the store is not available");
+    const auto found = co_await shard_0().range(map_range()).or_error();
+    if (round != confirmation_round_) co_return;
+    if (!found || !take(**found)) {
+      fail_confirmations(found ? "the shard map cannot be read" : text_of(found.error()));
+      continue;
+    }
+    for (const auto& caller : confirming_)
+      caller.deliver(map_, (*found)->header_revision);
+    confirming_.clear();
   }
-  self->request(shard_0, config.timeout, list_atom::value, share(map_range()))
-      .then(
-          [=, this](const shared<store::mvcc::range_response>& found) {
-            if (round != confirmation_round) return;
-            if (!take(*found)) return fail_all("the shard map cannot be read");
-            for (auto& p : std::exchange(asking, {}))
-              p.deliver(map, found->header_revision);
-            if (!waiting.empty()) ask_confirmation();
-          },
-          [=, this](caf::error& e) {
-            if (round == confirmation_round) fail_all(text_of(e));
-          });
+}
+
+void map_tracker::fail_confirmations(const std::string& reason) {
+  for (const auto& caller : std::exchange(confirming_, {}))
+    caller.deliver(make_error(errc::unavailable, reason));
+}
+
+std::optional<shard_map> map_tracker::with_change(std::uint32_t shard, const group_change& change) const {
+  const auto* known = find(shard);
+  auto next = known && known->in_memory ? change(*known->in_memory) : std::nullopt;
+  if (!next) return std::nullopt;
+  return policies::cluster::with_group(*map_, shard, std::move(*next));
+}
+
+task<bool> map_tracker::change_group(std::uint32_t shard, group_change change) {
+  if (map_ && with_change(shard, change) == *map_) co_return true;
+  co_return co_await write_group(shard, std::move(change));
+}
+
+task<bool> map_tracker::write_group(std::uint32_t shard, group_change change) {
+  constexpr int attempts_max = 10;
+  try {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+      auto next = with_change(shard, change);
+      if (!host_.members.find(0) || !next) break;
+      const auto member = shard_0();
+      const auto done = co_await member.txn(map_update(next.value(), revision_));
+      if (done->succeeded) {
+        if (done->header_revision > revision_) accept(std::move(next.value()), done->header_revision);
+        co_return true;
+      }
+      const auto found = co_await member.range(map_range());
+      if (!take(*found)) break;
+    }
+  } catch (const request_error& error) {
+    spdlog::info("shards: map_not_changed error=\"{}\"", error.what());
+  }
+  co_return false;
 }
 
 } // namespace troupe::actors::shards

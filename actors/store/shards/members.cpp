@@ -1,4 +1,5 @@
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
@@ -9,7 +10,6 @@
 #include "actors/store/shards/shards.hpp"
 #include "policies/store/interface/saved_state.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <filesystem>
 #include <fmt/format.h>
@@ -44,7 +44,7 @@ opened_files open_replica(const store::store_config& config, const std::string& 
 
 /// Opening a store reads and syncs.
 opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* self, const store::store_config& config,
-                                   const std::string& first, bool create, const caf::actor& answer_to) {
+                                   const std::string& first, bool create, const shards_shell& answer_to) {
   self->send(self, open_atom::value);
   return {[=](open_atom) {
     opened_files out;
@@ -79,26 +79,26 @@ store::store_config config_of(const shards_config& all, const shard_map& map, co
   return out;
 }
 
-child_spec pilot(directory::directory_actor directory, std::uint32_t shard, std::uint64_t id, caf::actor_addr ballots) {
+child_spec pilot(directory::directory_actor directory, std::uint32_t shard, std::uint64_t id,
+                 const weak_handle<store::ballots_actor>& ballots) {
   return {.name = fmt::format("autopilot/{}", shard), .make = [=](caf::event_based_actor* parent) {
             store::autopilot_settings settings;
             settings.shard = shard;
             settings.member = id;
-            settings.ballots = caf::actor_cast<store::ballots_actor>(ballots);
+            settings.ballots = ballots.lock();
             return caf::actor(parent->spawn(store::autopilot, directory, settings));
           }};
 }
 
 child_spec member(environment_ptr env, directory::directory_actor directory, std::shared_ptr<store::shard_files> files,
                   store::store_config config, std::uint32_t shard) {
-  return {.name = store_role(shard), .make = [=](caf::event_based_actor* parent) {
+  return {.name = roles::store_shard(shard).name(), .make = [=](caf::event_based_actor* parent) {
             auto carrier = parent->spawn(store::transport, directory, shard);
-            store::store_dependencies with{env, files, caf::actor_cast<store::peer_actor>(carrier)};
+            store::store_dependencies with{env, files, carrier};
             auto made = parent->spawn(store::store, std::move(with), config);
             made->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
-            parent->send(directory, offer_atom::value, store::member_role(shard, config.self),
-                         caf::actor_cast<caf::strong_actor_ptr>(made));
-            return caf::actor_cast<caf::actor>(made);
+            directory::offer(directory, roles::own_store_member(shard, config.self), made);
+            return made;
           },
           // A disk that failed is not better at the next try: the files are opened anew.
           .restart = {.rule = policies::supervision::restart_rule::on_failure, .failures_max = 1}};
@@ -106,138 +106,131 @@ child_spec member(environment_ptr env, directory::directory_actor directory, std
 
 } // namespace
 
-void shards_state::map_changed() {
-  members.follow(*map);
-  route();
-  if (!config.has_store) return;
-  for (const auto& s : map->shards) {
-    if (s.in_memory) mind_life(s.id);
-    if (s.in_memory || s.id == 0) continue;
-    if (is_host(s, config.store.self) && closed.erase(s.id) > 0) running.erase(s.id);
-    if (running.try_emplace(s.id).second) open(s.id);
-  }
-  if (!ticking && map->shards.size() > 1) {
-    ticking = true;
-    self->delayed_send(self, config.spread_interval, tick_atom::value);
-  }
-}
-
-bool shards_state::is_host(const policies::cluster::shard& s, std::uint64_t node) const {
-  if (s.hosts.empty() || s.hosts.contains(node)) return true;
-  return nodes && policies::cluster::hosts_of(s, *nodes).contains(node);
-}
-
-store::store_actor shards_state::own_member(std::uint32_t shard) const {
-  if (shard == 0) return config.has_store ? members.find(0) : store::store_actor{};
-  const auto found = own.find(shard);
-  return found == own.end() ? store::store_actor{} : found->second.handle;
-}
-
-void shards_state::track_own_member(std::uint32_t shard, std::uint64_t id) {
-  const dependencies needs(self, directory);
-  auto& local = own[shard];
-  if (!local.role.empty()) needs.forget(local.role);
-  local = {.role = store::member_role(shard, id), .handle = {}};
-  needs.bind(local.role, local.handle, [this, shard, &local] {
-    local.settled = false;
-    // A restarted member of a volatile shard does not know which revisions were reserved since its life began.
-    if (local.handle) mind_life(shard);
-    route();
+api::json::object local_members::describe() const {
+  return listed(running_, [](auto& each) {
+    return api::json::object{{"shard", each.first}, {"supervisor", each.second ? each.second.id() : 0}};
   });
 }
 
-void shards_state::open(std::uint32_t shard) {
-  auto* known = map ? map->find(shard) : nullptr;
-  if (!known || running[shard]) return;
+void local_members::reconcile() {
+  for (const auto& s : map_.current()->shards) {
+    if (s.in_memory) mind_life(s.id);
+    if (s.in_memory || s.id == 0) continue;
+    if (host_.is_local(s) && closed_.erase(s.id) > 0) running_.erase(s.id);
+    if (running_.try_emplace(s.id).second) open(s.id);
+  }
+}
+
+void local_members::mark_closed(std::uint32_t shard) {
+  closed_.insert(shard);
+  changed_();
+  reconcile(); // The shard may have returned to this host.
+}
+
+store::store_actor local_members::find(std::uint32_t shard) const {
+  if (shard == 0) return host_.config.has_store ? host_.members.find(0) : store::store_actor{};
+  const auto found = own_.find(shard);
+  return found == own_.end() ? store::store_actor{} : store::store_actor(found->second.handle);
+}
+
+void local_members::track(std::uint32_t shard, std::uint64_t id) {
+  const dependencies needs(host_.self, host_.directory);
+  auto& local = own_[shard];
+  if (local.id != 0) needs.forget(roles::own_store_member(shard, local.id));
+  local = {.id = id, .handle = {}};
+  needs.bind(roles::own_store_member(shard, id), local.handle, [this, shard, &local] {
+    // A restarted member of a volatile shard does not know which revisions were reserved since its life began.
+    if (local.handle) mind_life(shard);
+    changed_();
+  });
+}
+
+void local_members::open(std::uint32_t shard) {
+  auto* known = map_.find(shard);
+  if (!known || running_[shard]) return;
   if (!known->in_memory) return open_files(*known, 0);
-  lives.erase(shard); // Its pause is over.
+  lives_.erase(shard); // Its pause is over.
   mind_life(shard);
 }
 
-void shards_state::open_files(const policies::cluster::shard& s, std::uint64_t member) {
+void local_members::open_files(const policies::cluster::shard& s, std::uint64_t member) {
   // A former host may still have a vote, so it runs its member until the group has removed it.
-  const bool create = s.in_memory || is_host(s, config.store.self);
-  spawn_blocking(*self, *env, opener, config_of(config, *map, s, member), config.store.path, create,
-                 caf::actor_cast<caf::actor>(self));
+  const bool create = s.in_memory || host_.is_local(s);
+  spawn_blocking(*host_.self, *host_.env, opener, config_of(host_.config, *map_.current(), s, member),
+                 host_.config.store.path, create, shards_shell(host_.self));
 }
 
-void shards_state::opened(std::uint32_t shard, const opened_files& found) {
-  auto* known = map ? map->find(shard) : nullptr;
+void local_members::opened(std::uint32_t shard, const opened_files& found) {
+  auto* known = map_.find(shard);
   if (!known) return;
-  if (found.error.empty()) health::reporter(*self).clear("ReplicaUnavailable", store_role(shard));
-  if (!found.files && found.error.empty()) {
-    closed.insert(shard);
-    return map_changed();
-  }
+  const auto name = roles::store_shard(shard).name();
+  if (found.error.empty()) health::reporter(*host_.self).clear("ReplicaUnavailable", name);
+  if (!found.files && found.error.empty()) return mark_closed(shard);
   if (!found.files) {
     spdlog::error("shards: open_failed shard={} error=\"{}\"", shard, found.error);
-    health::reporter(*self).raise(
-        {"ReplicaUnavailable", store_role(shard), "cannot open the replica: " + found.error,
+    health::reporter(*host_.self).raise(
+        {"ReplicaUnavailable", name, "cannot open the replica: " + found.error,
          "Put the shard's directory back or repair its disk. If the data is lost, remove this "
          "node and join it again, or restore a backup."},
         std::chrono::seconds(3));
-    if (known->in_memory) pause_life(shard, config.reopen_delay);
-    else self->delayed_send(self, config.reopen_delay, open_atom::value, shard);
+    if (known->in_memory) pause_life(shard, host_.config.reopen_delay);
+    else host_.self->delayed_send(host_.self, host_.config.reopen_delay, open_atom::value, shard);
     return;
   }
   spdlog::info("shards: member_started shard={}", shard);
-  supervisor::supervisor_config c{store_role(shard), {}};
-  auto settings = config_of(config, *map, *known, known->in_memory ? lives[shard].member : 0);
+  supervisor::supervisor_config c{name, {}};
+  auto settings = config_of(host_.config, *map_.current(), *known, known->in_memory ? lives_[shard].member : 0);
   const auto id = settings.self;
-  track_own_member(shard, id);
-  c.children.push_back(member(env, directory, found.files, std::move(settings), shard));
-  c.children.push_back(pilot(directory, shard, id, known->in_memory ? self->address() : caf::actor_addr{}));
-  auto& slot = running[shard];
-  slot = self->spawn(supervisor::supervisor, std::move(c));
-  self->monitor(slot);
+  track(shard, id);
+  c.children.push_back(member(host_.env, host_.directory, found.files, std::move(settings), shard));
+  c.children.push_back(
+      pilot(host_.directory, shard, id, known->in_memory ? store::ballots_actor(host_.self) : store::ballots_actor()));
+  auto& slot = running_[shard];
+  slot = host_.self->spawn(supervisor::supervisor, std::move(c));
+  host_.self->monitor(slot);
   if (!known->in_memory) return;
-  lives[shard].changing = false;
+  lives_[shard].changing = false;
   mind_life(shard); // Its group may have ended meanwhile.
 }
 
 /// Stops the member on a former host once the group has removed it. Its files stay: if the shard returns, a member
 /// that had forgotten its log and its votes could help an outdated one to win an election.
-task<> shards_state::retire(std::uint32_t shard, std::uint64_t id) {
-  const auto other = members.find(shard);
-  if (!other || other == own_member(shard)) co_return;
+task<> local_members::retire(std::uint32_t shard, std::uint64_t id) {
+  const auto other = host_.members.find(shard);
+  if (!other || other == find(shard)) co_return;
   try {
-    co_await self->request(other, config.timeout, read_atom::value); // Now its status is current.
-    const auto status = co_await self->request(other, config.timeout, status_atom::value);
+    co_await host_.client_of(other).committed_revision(); // Now its status is current.
+    const auto status = co_await host_.client_of(other).status();
     if (status.changing || std::ranges::find(status.members, id, &store::store_member::id) != status.members.end())
       co_return;
   } catch (const request_error&) {
     co_return; // The next tick tries again.
   }
-  const auto* known = map->find(shard);
-  if (!known || is_host(*known, config.store.self) || !running[shard] || !retiring.insert(shard).second) co_return;
+  const auto* known = map_.find(shard);
+  if (!known || host_.is_local(*known) || !running_[shard] || !retiring_.insert(shard).second) co_return;
   spdlog::info("shards: member_retired shard={}", shard);
   if (known->in_memory) end_life(shard, "the shard has moved to other hosts");
-  else self->send_exit(running[shard], caf::exit_reason::user_shutdown);
+  else host_.self->send_exit(running_[shard], caf::exit_reason::user_shutdown);
 }
 
-void shards_state::down(const caf::down_msg& message) {
-  std::erase_if(subscribers, [&](auto& s) { return s.address() == message.source; });
-  for (auto& [shard, who] : running) {
+void local_members::down(const caf::down_msg& message) {
+  for (auto& [shard, who] : running_) {
     if (!who || who.address() != message.source) continue;
     who = nullptr;
-    const auto current = lives.find(shard);
-    const bool is_volatile = current != lives.end();
-    if (retiring.erase(shard) > 0 && !is_volatile) {
-      closed.insert(shard);
-      return map_changed();
-    }
+    const auto current = lives_.find(shard);
+    const bool is_volatile = current != lives_.end();
+    if (retiring_.erase(shard) > 0 && !is_volatile) return mark_closed(shard);
     const bool had_to_go = is_volatile && current->second.changing;
     if (!had_to_go) spdlog::error("shards: member_ended shard={} error=\"{}\"", shard, text_of(message.reason));
-    if (is_volatile) pause_life(shard, had_to_go ? caf::timespan{0} : config.reopen_delay);
-    else self->delayed_send(self, config.reopen_delay, open_atom::value, shard);
+    if (is_volatile) pause_life(shard, had_to_go ? caf::timespan{0} : host_.config.reopen_delay);
+    else host_.self->delayed_send(host_.self, host_.config.reopen_delay, open_atom::value, shard);
   }
 }
 
-void shards_state::stop(caf::error why) {
-  for (auto& [shard, who] : running)
+void local_members::stop() {
+  for (auto& [shard, who] : running_)
     if (who) caf::anon_send_exit(who, caf::exit_reason::user_shutdown);
-  running.clear();
-  self->quit(std::move(why));
+  running_.clear();
 }
 
 } // namespace troupe::actors::shards

@@ -3,7 +3,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
@@ -43,11 +42,18 @@ void mover_state::again() {
   self->delayed_send(self, config.interval, tick_atom::value);
 }
 
-void mover_state::look() { start_task(handle_failures(load_map())); }
+void mover_state::look() { start_task(advance()); }
 
-task<> mover_state::handle_failures(task<> work) {
+task<> mover_state::advance() {
   try {
-    co_await work;
+    co_await load_map();
+    members.follow(*map);
+    std::set<std::uint32_t> available;
+    std::vector<task<>> probes;
+    for (const auto& shard : map->shards)
+      if (members.find(shard.id)) probes.push_back(probe_shard(shard.id, available));
+    co_await when_all(std::move(probes));
+    co_await run_step(std::move(available));
   } catch (const map_conflict&) {
     look();
   } catch (const postponed&) {
@@ -59,44 +65,19 @@ task<> mover_state::handle_failures(task<> work) {
 }
 
 task<> mover_state::load_map() {
-  const auto shard_0 = member(0, "");
-  const auto status = co_await self->request(shard_0, config.timeout, status_atom::value);
+  const auto status = co_await member(0, "").status();
   if (!status.leading) throw postponed();
-  const auto range = map_range();
-  const auto found = co_await list(0, range, "read_map");
+  const auto found = co_await member(0, "read_map").range(map_range());
   if (found->kvs.empty()) throw postponed();
   auto fresh = cluster::decode_shard_map(*found->kvs.front()->value);
   if (!fresh) throw postponed();
   map_revision = found->kvs.front()->mod_revision;
   map = share(std::move(*fresh));
-  probe_shards();
 }
 
-/// Finds the shards that can serve a linearizable read, and then runs the next step.
-void mover_state::probe_shards() {
-  struct round {
-    std::set<std::uint32_t> answering;
-    std::size_t open = 0;
-  };
-  auto r = std::make_shared<round>();
-  auto next = [=, this] {
-    if (--r->open == 0) start_task(handle_failures(run_step(r->answering)));
-  };
-  ++r->open;
-  members.follow(*map);
-  for (auto& s : map->shards) {
-    auto local = members.find(s.id);
-    if (!local) continue;
-    ++r->open;
-    self->request(local, config.timeout, read_atom::value)
-      .then(
-        [=, id = s.id](mvcc::revision) {
-          r->answering.insert(id);
-          next();
-        },
-        [=](caf::error&) { next(); });
-  }
-  next();
+task<> mover_state::probe_shard(std::uint32_t shard, std::set<std::uint32_t>& available) {
+  const auto revision = co_await member(shard, "probe").committed_revision().or_error();
+  if (revision) available.insert(shard);
 }
 
 bool mover_state::settled() {
@@ -134,8 +115,7 @@ task<> mover_state::run_step(std::set<std::uint32_t> available) {
 }
 
 task<> mover_state::check_map() {
-  const auto range = map_range();
-  const auto found = co_await list(0, range, "read_map");
+  const auto found = co_await member(0, "read_map").range(map_range());
   if (!found->kvs.empty() && found->kvs.front()->mod_revision == map_revision) co_return;
   spdlog::info("mover: step_given_up why=\"the shard map has changed\"");
   throw postponed();
@@ -143,29 +123,22 @@ task<> mover_state::check_map() {
 
 task<> mover_state::write_map(const shared<shard_map>& next) {
   const auto shard_0 = member(0, "write_map");
-  const auto txn = share(map_update(*next, map_revision));
-  const auto done = co_await self->request(shard_0, config.timeout, write_atom::value, txn);
+  const auto done = co_await shard_0.txn(map_update(*next, map_revision));
   if (!done->succeeded) throw map_conflict();
   if (next->moves != map->moves) health::reporter(*self).clear_all("ShardMoveStalled");
   map = next;
   map_revision = done->header_revision;
 }
 
-store::store_actor mover_state::member(std::uint32_t shard, std::string_view operation) {
+store::client mover_state::member(std::uint32_t shard, std::string_view operation) {
   last_operation = operation;
-  if (auto found = members.find(shard)) return found;
+  if (auto found = members.find(shard)) return {self->core(), std::move(found), config.timeout};
   throw postponed();
-}
-
-response_of<shared<mvcc::range_response>> mover_state::list(std::uint32_t shard, const mvcc::range_request& range,
-                                                            std::string_view operation) {
-  return self->request(member(shard, operation), config.timeout, list_atom::value, share(mvcc::range_request(range)));
 }
 
 response_of<shared<store::command_response>> mover_state::place(std::uint32_t shard,
                                                                 const mvcc::placement_request& request) {
-  auto command = share(store::command_request(request));
-  return self->request(member(shard, "place"), config.timeout, call_atom::value, std::move(command));
+  return member(shard, "place").execute(request);
 }
 
 response_of<shared<store::command_response>> mover_state::fence(std::uint32_t shard, const std::string& prefix,
@@ -188,7 +161,7 @@ api::json::object describe(const mover_state& s) {
 caf::behavior mover(mover_state::self_pointer self, directory::directory_actor directory, mover_config config) {
   self->state.config = config;
   self->state.members.bind(dependencies(self, directory));
-  dependencies(self, directory).subscribe(shards_role);
+  dependencies(self, directory).subscribe(roles::shard_manager);
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](changed_atom, const shared<shard_map>& m) { self->state.map_told(m); },

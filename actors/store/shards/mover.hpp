@@ -38,9 +38,10 @@ struct mover_state {
   void map_told(const shared<shard_map>& m);
   void look();
   void again();
-  task<> handle_failures(task<> work);
+  task<> advance();
   task<> load_map();
-  void probe_shards();
+  /// Adds the shard to `available` if it can serve a linearizable read.
+  task<> probe_shard(std::uint32_t shard, std::set<std::uint32_t>& available);
   task<> run_step(std::set<std::uint32_t> available);
   [[nodiscard]] bool settled();
   /// Postpones the step if the stored map is no longer the one that the step is based on.
@@ -53,9 +54,7 @@ struct mover_state {
   task<> forget(std::uint32_t shard, const std::string& prefix);
 
   // Requests to a member of a shard. `operation` names the request in the log if it fails.
-  [[nodiscard]] store::store_actor member(std::uint32_t shard, std::string_view operation);
-  response_of<shared<store::mvcc::range_response>> list(std::uint32_t shard, const store::mvcc::range_request& range,
-                                                        std::string_view operation);
+  [[nodiscard]] store::client member(std::uint32_t shard, std::string_view operation);
   response_of<shared<store::command_response>> place(std::uint32_t shard,
                                                      const store::mvcc::placement_request& request);
   response_of<shared<store::command_response>> fence(std::uint32_t shard, const std::string& prefix, bool closed);

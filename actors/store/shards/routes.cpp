@@ -1,6 +1,5 @@
 #include "actors/store/shards/shards.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 
 // Chooses the members that serve this host. All of the fittest members are offered to the directory as "store/<shard>".
 // It prefers the local one, and otherwise keeps its choice until that is withdrawn or lost.
@@ -9,79 +8,75 @@ namespace troupe::actors::shards {
 using policies::cluster::member_fitness;
 
 /// Returns the shards that have no settled member on this host. Only these need checks and a timer.
-std::vector<std::uint32_t> shards_state::unsettled_shards() const {
+std::vector<std::uint32_t> member_router::unsettled_shards() const {
   std::vector<std::uint32_t> out;
-  if (!config.has_store) out.push_back(0);
-  if (!map) return out;
-  for (const auto& s : map->shards) {
-    const auto local = own.find(s.id);
-    const bool is_settled = local != own.end() && local->second.settled && is_host(s, config.store.self);
+  if (!host_.config.has_store) out.push_back(0);
+  if (!map_.current()) return out;
+  for (const auto& s : map_.current()->shards) {
+    const auto local = local_.find(s.id);
+    const bool is_settled = local && settled_.contains(s.id) && settled_.at(s.id) == local.id() && host_.is_local(s);
     if (s.id != 0 && !is_settled) out.push_back(s.id);
   }
   return out;
 }
 
-member_fitness shards_state::fitness_of(std::uint32_t shard, const store::store_status& s) const {
-  if (s.failed) return member_fitness::unreachable;
+task<> member_router::check_fitness(std::uint32_t shard, candidate& checked) const {
+  const store::client member(host_.self->core(), checked.handle, host_.config.probe_timeout);
+  const auto status = co_await member.status().or_error();
+  if (!status || status->failed) co_return;
+  const auto& s = *status;
   const auto node = policies::cluster::node_of(s.self);
-  const auto* known = map ? map->find(shard) : nullptr;
-  const bool is_leaving = nodes && std::ranges::any_of(*nodes, [node](const auto& n) {
+  const auto* known = map_.find(shard);
+  const bool is_leaving = host_.nodes && std::ranges::any_of(*host_.nodes, [node](const auto& n) {
                             return n.id == node && (n.leaving != 0 || !n.has(policies::cluster::component::store));
                           });
-  return policies::cluster::fitness_of(
+  checked.fitness = policies::cluster::fitness_of(
       {.has_data = s.applied_index > 0,
        .has_leader = s.leader != 0,
        .in_group = std::ranges::find(s.members, s.self, &store::store_member::id) != s.members.end(),
-       .stays = !is_leaving && (!known || is_host(*known, node))});
+       .stays = !is_leaving && (!known || host_.is_host(*known, node))});
 }
 
-void shards_state::route() {
-  route_again = routing;
-  if (routing || unsettled_shards().empty()) return;
-  routing = true;
-  self->request(caf::actor_cast<directory::listing_actor>(directory), config.timeout, list_atom::value,
-                std::string("store/"))
-      .then([this](const directory::provider_list& providers) { probe(providers); },
-            [this](caf::error&) { finish_routing(); });
+void member_router::route() {
+  route_again_ = routing_;
+  if (routing_ || unsettled_shards().empty()) return;
+  routing_ = true;
+  start_task(choose_members());
 }
 
-void shards_state::probe(const directory::provider_list& providers) {
-  struct round {
-    directory::provider_list providers;
-    candidates found{};
-    std::size_t pending = 1;
-  };
-  const auto r = std::make_shared<round>(round{providers});
-  const auto finish_one = [this, r] {
-    if (--r->pending > 0) return;
-    for (const auto& [shard, found] : r->found)
-      offer_best(shard, found, r->providers);
-    finish_routing();
-  };
-  for (const auto shard : unsettled_shards()) {
-    const auto prefix = store_role(shard) + "/member/";
-    for (const auto& member : providers.items) {
-      if (!member.role.starts_with(prefix)) continue;
-      const auto index = r->found[shard].size();
-      r->found[shard].push_back({member});
-      ++r->pending;
-      self->request(caf::actor_cast<store::store_actor>(member.handle), config.probe_timeout, status_atom::value)
-          .then(
-              [this, r, shard, index, finish_one](const store::store_status& status) {
-                r->found[shard][index].fitness = fitness_of(shard, status);
-                finish_one();
-              },
-              [finish_one](caf::error&) { finish_one(); });
-    }
+void member_router::timer_fired(std::uint64_t timer) {
+  if (timer == timer_) route();
+}
+
+task<> member_router::choose_members() {
+  const auto listing = caf::actor_cast<directory::listing_actor>(host_.directory);
+  const std::string all_stores = "store/";
+  const auto providers =
+      co_await host_.self->request(listing, host_.config.timeout, list_atom::value, all_stores).or_error();
+  if (!providers) co_return finish_routing();
+  std::map<std::uint32_t, std::vector<candidate>> candidates;
+  std::vector<task<>> checks;
+  const auto unsettled = unsettled_shards();
+  for (const auto shard : unsettled) {
+    const auto prefix = roles::store_shard(shard).name() + "/member/";
+    auto& found = candidates[shard];
+    for (const auto& member : providers->items)
+      if (member.role.starts_with(prefix))
+        found.push_back({member, caf::actor_cast<store::store_actor>(member.handle)});
+    for (auto& each : found)
+      checks.push_back(check_fitness(shard, each));
   }
-  finish_one();
+  co_await when_all(std::move(checks));
+  for (const auto& [shard, found] : candidates)
+    if (!found.empty()) offer_best(shard, found, *providers);
+  finish_routing();
 }
 
-void shards_state::offer_best(std::uint32_t shard, const std::vector<candidate>& found,
-                              const directory::provider_list& providers) {
+void member_router::offer_best(std::uint32_t shard, const std::vector<candidate>& found,
+                               const directory::provider_list& providers) {
   const auto best = std::ranges::max_element(found, {}, &candidate::fitness)->fitness;
   if (best == member_fitness::unreachable) return;
-  const auto role = store_role(shard);
+  const auto role = roles::store_shard(shard).name();
   // Offers go first, so that the role is never without a provider.
   for (const bool offering : {true, false})
     for (const auto& each : found) {
@@ -91,26 +86,25 @@ void shards_state::offer_best(std::uint32_t shard, const std::vector<candidate>&
       if ((each.fitness == best) != offering || is_offered == offering) continue;
       const auto handle = offering ? member.handle : caf::strong_actor_ptr();
       if (member.node == 0)
-        self->send(directory, offer_atom::value, role, handle);
+        host_.self->send(host_.directory, offer_atom::value, role, handle);
       else
-        self->send(directory, offer_atom::value, role, handle, member.node);
+        host_.self->send(host_.directory, offer_atom::value, role, handle, member.node);
     }
-  const auto local = own.find(shard);
-  if (local == own.end()) return;
-  const auto handle = caf::actor_cast<caf::strong_actor_ptr>(local->second.handle);
-  local->second.settled = std::ranges::any_of(found, [&](const candidate& each) {
-    return each.member.handle == handle && each.fitness == member_fitness::healthy;
-  });
+  settled_.erase(shard);
+  for (const auto& each : found)
+    if (each.fitness == member_fitness::healthy && each.handle == local_.find(shard))
+      settled_[shard] = each.handle.id();
 }
 
-void shards_state::finish_routing() {
+void member_router::finish_routing() {
   constexpr caf::timespan search_interval = std::chrono::milliseconds(50);
-  routing = false;
-  if (route_again) return route();
+  routing_ = false;
+  if (route_again_) return route();
   const auto pending = unsettled_shards();
   if (pending.empty()) return;
-  const bool is_served = std::ranges::all_of(pending, [this](auto shard) { return bool(members.find(shard)); });
-  self->delayed_send(self, is_served ? config.route_interval : search_interval, run_atom::value, ++route_timer);
+  const bool is_served = std::ranges::all_of(pending, [this](auto shard) { return bool(host_.members.find(shard)); });
+  host_.self->delayed_send(host_.self, is_served ? host_.config.route_interval : search_interval, run_atom::value,
+                           ++timer_);
 }
 
 } // namespace troupe::actors::shards

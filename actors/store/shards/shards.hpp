@@ -46,105 +46,168 @@ using shards_shell = shards_actor::extend_with<store::ballots_actor>::extend<
     /// Its own timer for the next check of the members.
     caf::reacts_to<run_atom, std::uint64_t>>;
 
-struct shards_state {
-  static inline const char* name = "shards";
-  using self_pointer = stateful<shards_state, shards_shell::base>*;
-  using confirmation = response_promise<shared<shard_map>, store::mvcc::revision>;
-  explicit shards_state(self_pointer s) : self(s) {}
+/// The inputs that all parts of the actor read.
+struct host_context {
+  /// Whether the shard is placed on the node.
+  [[nodiscard]] bool is_host(const policies::cluster::shard& shard, std::uint64_t node) const;
+  [[nodiscard]] bool is_local(const policies::cluster::shard& shard) const { return is_host(shard, config.store.self); }
+  [[nodiscard]] store::client client_of(store::store_actor member) const;
 
-  // The map (map.cpp).
-  void member_changed(std::uint32_t shard);
-  void load();
-  void follow(store::mvcc::revision after);
-  void events(const store::event_batch& batch);
-  /// Takes over what shard 0 has under the map's key. False if this program can't read it.
-  bool take(const store::mvcc::range_response& found);
-  void accept(shard_map fresh, store::mvcc::revision revision);
-  /// Writes what `change` makes of the map, again and again if others write, too. `then` hears whether it is so now;
-  /// without a value nothing is changed. If nobody knows, false.
-  using map_change = std::function<std::optional<shard_map>(const shard_map&)>;
-  void change_map(map_change change, std::function<void(bool)> then, int tries = 10);
-  /// Writes also what seems to be there: the map of this process may be old.
-  void confirm_map(map_change change, std::function<void(bool)> then, int tries = 10);
-  void subscribe(const caf::actor& subscriber);
-  caf::result<shared<shard_map>, store::mvcc::revision> confirm();
-  void ask_confirmation();
-
-  // The members of this process (members.cpp).
-  void map_changed();
-  [[nodiscard]] bool is_host(const policies::cluster::shard& s, std::uint64_t node) const;
-  [[nodiscard]] store::store_actor own_member(std::uint32_t shard) const;
-  void track_own_member(std::uint32_t shard, std::uint64_t member);
-  void open(std::uint32_t shard);
-  void open_files(const policies::cluster::shard& s, std::uint64_t member);
-  void opened(std::uint32_t shard, const opened_files& found);
-  task<> retire(std::uint32_t shard, std::uint64_t member);
-  void down(const caf::down_msg& message);
-  void stop(caf::error why);
-
-  // Those of volatile shards (lives.cpp).
-  using group = policies::cluster::volatile_group;
-  using group_change = std::function<std::optional<group>(const group&)>;
-  void change_group(std::uint32_t shard, group_change change, std::function<void(bool)> then);
-  void mind_life(std::uint32_t shard);
-  void begin_life(std::uint32_t shard);
-  void pause_life(std::uint32_t shard, caf::timespan time);
-  void end_life(std::uint32_t shard, std::string_view why);
-  void watch_over(const shards_status& all);
-  [[nodiscard]] std::set<std::uint64_t> removed() const;
-  [[nodiscard]] std::vector<std::uint64_t> allowed_members(std::uint32_t shard) const;
-  caf::result<bool> note_ballot(std::uint32_t shard, const policies::cluster::ballot& b);
-
-  // Which members provide the roles "store/<shard>" (routes.cpp).
-  struct candidate {
-    directory::provider member;
-    policies::cluster::member_fitness fitness = policies::cluster::member_fitness::unreachable;
-  };
-  using candidates = std::map<std::uint32_t, std::vector<candidate>>; ///< By shard
-  [[nodiscard]] std::vector<std::uint32_t> unsettled_shards() const;
-  [[nodiscard]] policies::cluster::member_fitness fitness_of(std::uint32_t shard, const store::store_status& s) const;
-  void route();
-  void probe(const directory::provider_list& providers);
-  void offer_best(std::uint32_t shard, const std::vector<candidate>& found, const directory::provider_list& providers);
-  void finish_routing();
-
-  // The leaders (leaders.cpp).
-  void look_after_leaders();
-  void spread(const shards_status& all);
-  /// Reads the status of this process's members, or of the members that serve its requests.
-  void gather(bool only_own, std::function<void(shards_status)> then);
-  caf::result<shared<shards_status>> status();
-
-  self_pointer self;
+  inspectable<shards_shell::base>* self = nullptr;
   shards_config config;
   environment_ptr env;
   directory::directory_actor directory;
   stores members;
-  shared<shard_map> map;                ///< null before the first load
-  store::mvcc::revision map_revision = 0; ///< of the map's key; 0: there is none
-  std::vector<caf::actor> subscribers;
-  std::vector<confirmation> asking, waiting; ///< under way; for the next question
-  std::uint64_t confirmation_round = 0; ///< Responses of earlier rounds are dropped.
-  store::store_actor watched;           ///< The member that has the current watch
-  std::uint64_t watch = 0;              ///< number of the current watch; batches of older ones are dropped
-  std::map<std::uint32_t, caf::actor> running; ///< supervisors of own members; null while one is being opened
-  struct local_member {
-    std::string role;
-    store::store_actor handle;
-    bool settled = false; ///< It has been healthy, so it serves this host until it stops or the shard moves away.
+  shared<node_list> nodes; ///< Null until the nodes are known.
+};
+
+/// Follows the map in shard 0, publishes it to subscribers, and writes changes to it.
+class map_tracker {
+public:
+  using group = policies::cluster::volatile_group;
+  /// Returns nothing to reject the change.
+  using group_change = std::function<std::optional<group>(const group&)>;
+
+  map_tracker(const host_context& host, std::function<void()> changed) : host_(host), changed_(std::move(changed)) {}
+
+  /// Null before the first load.
+  [[nodiscard]] const shared<shard_map>& current() const { return map_; }
+  [[nodiscard]] const policies::cluster::shard* find(std::uint32_t id) const { return map_ ? map_->find(id) : nullptr; }
+  [[nodiscard]] api::json::object describe() const;
+
+  void shard_0_changed();
+  void events(const store::event_batch& batch);
+  void retry(std::uint64_t watch);
+  void subscribe(const caf::actor& subscriber);
+  void unsubscribe(const caf::actor_addr& subscriber);
+  caf::result<shared<shard_map>, store::mvcc::revision> confirm();
+
+  /// Writes a change to a volatile shard's group, and retries after conflicts. It writes even if the local map has the
+  /// change, because that map may be stale. Returns false if the change was rejected or its outcome is unknown.
+  task<bool> write_group(std::uint32_t shard, group_change change);
+  /// As `write_group`, but succeeds without a write if the local map has the change.
+  task<bool> change_group(std::uint32_t shard, group_change change);
+
+private:
+  [[nodiscard]] store::client shard_0() const { return host_.client_of(host_.members.find(0)); }
+  [[nodiscard]] std::optional<shard_map> with_change(std::uint32_t shard, const group_change& change) const;
+  task<> load();
+  void load_failed(const char* step, const caf::error& error);
+  /// Returns false if this version cannot decode the stored map.
+  bool take(const store::mvcc::range_response& found);
+  void accept(shard_map fresh, store::mvcc::revision revision);
+  task<> confirm_waiting();
+  void fail_confirmations(const std::string& reason);
+
+  const host_context& host_;
+  std::function<void()> changed_;
+  shared<shard_map> map_;
+  store::mvcc::revision revision_ = 0; ///< The revision of the map's key, or 0 if it does not exist.
+  std::vector<caf::actor> subscribers_;
+  std::vector<response_promise<shared<shard_map>, store::mvcc::revision>> confirming_, waiting_;
+  std::uint64_t confirmation_round_ = 0; ///< Responses of earlier rounds are dropped.
+  store::store_actor watched_;           ///< The member that has the current watch.
+  std::uint64_t watch_ = 0;              ///< Batches of earlier watches are dropped.
+};
+
+/// Starts and stops this process's members of all shards but shard 0.
+class local_members {
+public:
+  /// `changed` runs when a member has appeared or is gone.
+  local_members(const host_context& host, map_tracker& map, std::function<void()> changed)
+      : host_(host), map_(map), changed_(std::move(changed)) {}
+
+  /// Also finds the member of shard 0. Returns null if this process has none.
+  [[nodiscard]] store::store_actor find(std::uint32_t shard) const;
+  [[nodiscard]] api::json::object describe() const;
+
+  void reconcile();
+  void open(std::uint32_t shard);
+  void opened(std::uint32_t shard, const opened_files& found);
+  void watch_over(const shards_status& all);
+  task<> retire(std::uint32_t shard, std::uint64_t id);
+  void down(const caf::down_msg& message);
+  void stop();
+
+private:
+  struct tracked_member {
+    std::uint64_t id = 0;
+    store::own_member_actor handle;
   };
-  std::map<std::uint32_t, local_member> own;  ///< Without shard 0
-  std::set<std::uint32_t> retiring, closed;   ///< Shards on other hosts, whose member here is stopping or absent
-  std::uint64_t route_timer = 0;
-  bool routing = false, route_again = false;
   struct life {
-    std::uint64_t member = 0; ///< id in the group; 0: there is none
-    bool changing = false;    ///< it begins or ends
-    int silent = 0;           ///< so many looks in a row it had no leader
-    bool leading = false;     ///< at the last look
+    std::uint64_t member = 0; ///< The ID in the group, or 0 for none.
+    bool changing = false;    ///< The life is beginning or ending.
+    int silent = 0;           ///< The number of consecutive checks that found no leader.
+    bool leading = false;     ///< The result of the last check.
   };
-  std::map<std::uint32_t, life> lives;  ///< of this process in volatile shards
-  shared<node_list> nodes;              ///< null before they are known
+
+  void track(std::uint32_t shard, std::uint64_t id);
+  void open_files(const policies::cluster::shard& s, std::uint64_t member);
+  void mark_closed(std::uint32_t shard);
+
+  // Members of volatile shards (lives.cpp).
+  void mind_life(std::uint32_t shard);
+  task<> begin_life(std::uint32_t shard);
+  void pause_life(std::uint32_t shard, caf::timespan time);
+  void end_life(std::uint32_t shard, std::string_view why);
+  [[nodiscard]] std::set<std::uint64_t> removed() const;
+
+  const host_context& host_;
+  map_tracker& map_;
+  std::function<void()> changed_;
+  std::map<std::uint32_t, caf::actor> running_; ///< The supervisors. One is null while its member is being opened.
+  std::map<std::uint32_t, tracked_member> own_;
+  std::set<std::uint32_t> retiring_, closed_; ///< Shards on other hosts, whose member here is stopping or absent.
+  std::map<std::uint32_t, life> lives_;
+};
+
+/// Chooses the members that provide the roles "store/<shard>" on this host.
+class member_router {
+public:
+  member_router(const host_context& host, const map_tracker& map, const local_members& local)
+      : host_(host), map_(map), local_(local) {}
+
+  void route();
+  void timer_fired(std::uint64_t timer);
+
+private:
+  struct candidate {
+    directory::provider member;
+    store::store_actor handle;
+    policies::cluster::member_fitness fitness = policies::cluster::member_fitness::unreachable;
+  };
+
+  [[nodiscard]] std::vector<std::uint32_t> unsettled_shards() const;
+  task<> choose_members();
+  task<> check_fitness(std::uint32_t shard, candidate& checked) const;
+  void offer_best(std::uint32_t shard, const std::vector<candidate>& found, const directory::provider_list& providers);
+  void finish_routing();
+
+  const host_context& host_;
+  const map_tracker& map_;
+  const local_members& local_;
+  /// Local members that have been healthy. Each serves this host until it stops or its shard moves away.
+  std::map<std::uint32_t, caf::actor_id> settled_;
+  std::uint64_t timer_ = 0;
+  bool routing_ = false, route_again_ = false;
+};
+
+struct shards_state {
+  static inline const char* name = "shards";
+  using self_pointer = stateful<shards_state, shards_shell::base>*;
+  explicit shards_state(inspectable<shards_shell::base>* self) { host.self = self; }
+
+  void map_changed();
+  /// Reads the status of this process's members, or of the members that serve its requests.
+  task<shared<shards_status>> gather(bool only_own);
+  task<> check_leaders();
+  void spread(const shards_status& all);
+  [[nodiscard]] std::vector<std::uint64_t> allowed_members(std::uint32_t shard) const;
+
+  host_context host;
+  map_tracker map{host, [this] { map_changed(); }};
+  local_members local{host, map, [this] { router.route(); }};
+  member_router router{host, map, local};
   bool ticking = false;
 };
 

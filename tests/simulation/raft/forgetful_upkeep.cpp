@@ -119,7 +119,7 @@ void world::open(process& p) {
   pump(p);
 }
 
-/// `shards_state::watch_over`.
+/// `local_members::watch_over`.
 void world::look_after(process& p) {
   schedule(8 * tick_length, p, [this, &p] { look_after(p); });
   learn(p, record_, version_); // Whoever has not reached shard 0 asks again.

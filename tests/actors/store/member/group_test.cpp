@@ -88,7 +88,8 @@ protected:
     if (!m.files) m.files = *open_shard(c);
     m.transport = sys.spawn(transport, dir, 0U);
     m.shard = sys.spawn(store, store_dependencies{env, m.files, caf::actor_cast<peer_actor>(m.transport)}, c);
-    actors::notify(dir, offer_atom::value, member_role(id), caf::actor_cast<caf::strong_actor_ptr>(m.shard));
+    actors::notify(dir, offer_atom::value, roles::store_member(0, id).name(),
+                   caf::actor_cast<caf::strong_actor_ptr>(m.shard));
     settle();
   }
   void end(member& m) {

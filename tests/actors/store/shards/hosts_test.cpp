@@ -79,13 +79,14 @@ struct hosts_test : actor_fixture {
     const store::store_dependencies with{env, store::open_shard(config.store).value(), carrier};
     firsts[id] = own(sys.spawn(store::store, with, config.store));
     offer("store/0", firsts[id]);
-    offer(store::member_role(0, id), firsts[id]);
+    offer(roles::store_member(0, id).name(), firsts[id]);
     own(sys.spawn(store::autopilot, local, store::autopilot_settings{.member = id}));
     own(sys.spawn(mover, local, mover_config{}));
   }
 
   caf::actor member(std::uint32_t id) {
-    return caf::actor_cast<caf::actor>(received(ask<caf::strong_actor_ptr>(dir, lookup_atom::value, store_role(id))));
+    return caf::actor_cast<caf::actor>(
+        received(ask<caf::strong_actor_ptr>(dir, lookup_atom::value, roles::store_shard(id).name())));
   }
   store::store_status status(std::uint32_t id) {
     return received(ask<store::store_status>(member(id), status_atom::value));

@@ -50,7 +50,8 @@ template <class Fixture> struct sharded : Fixture {
     return out;
   }
   caf::actor member(std::uint32_t id) {
-    auto found = this->template ask<caf::strong_actor_ptr>(this->dir, lookup_atom::value, store_role(id));
+    auto found =
+        this->template ask<caf::strong_actor_ptr>(this->dir, lookup_atom::value, roles::store_shard(id).name());
     return found ? caf::actor_cast<caf::actor>(*found) : caf::actor{};
   }
   std::int64_t keys(std::uint32_t id, const api::group_resource& type) {
