@@ -30,6 +30,10 @@ void scheduler_state::run() {
     if (early) queue.failed(pod->key, now);
     else place(pod);
   }
+  resume();
+}
+
+void scheduler_state::resume() {
   if (queue.active() != 0) wake();
   arm();
 }
@@ -65,7 +69,7 @@ api::json::object describe(const scheduler_state& s) {
           {"nodes", s.all.size()},
           {"pods", s.all.pods().size()},
           {"assumed", s.assumed.size()},
-          {"waitingForClaims", s.reserved.size() + s.claiming.size()},
+          {"waitingForClaims", s.volume_claims.size() + s.device_claims.size()},
           {"writesUnderWay", s.writes},
           {"active", s.queue.active()},
           {"backingOff", s.queue.backing_off()},
@@ -87,11 +91,11 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
   s.queue = policies::scheduling::scheduling_queue(s.config.queue);
   s.how = policies::scheduling::algorithm(policies::scheduling::default_plugins(), s.config.search);
   const dependencies needs(self, dir);
-  needs.bind("apiserver", s.api, [&s] {
-    s.look_at_devices();
+  needs.bind(roles::api_server, s.api, [&s] {
+    s.device_claims.check();
     s.wake();
   });
-  needs.bind("events", s.recorder);
+  needs.bind(roles::event_recorder, s.recorder);
   for (auto* type : {"namespaces", "nodes", "pods", "services", "poddisruptionbudgets.policy", "persistentvolumeclaims",
                      "persistentvolumes", "storageclasses.storage.k8s.io", "csinodes.storage.k8s.io",
                      "csidrivers.storage.k8s.io", "csistoragecapacities.storage.k8s.io"})
@@ -111,10 +115,7 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
         self->state.run();
       },
       [self](cancel_atom, const std::string& ns, const std::string& pod, const std::string& uid) {
-        auto& state = self->state;
-        auto found = state.reserved.find({ns, pod});
-        if (found != state.reserved.end() && found->second.pod->uid == uid)
-          state.release(found->second.pod, found->second.node, "timed out waiting for the condition");
+        self->state.volume_claims.expire({ns, pod}, uid);
       },
   };
 }

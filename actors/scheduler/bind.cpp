@@ -2,39 +2,46 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/scheduler/scheduler.hpp"
+#include "policies/api/editors/resource_v1.hpp"
+#include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::scheduler {
 
-namespace scheduling = policies::scheduling;
+std::string failure_of(const write_reply& reply) {
+  return std::string(reply ? reply->message() : "timed out waiting for the API server");
+}
 
-void scheduler_state::write(shared<apiserver::call> call, done_function done) {
+task<write_reply> scheduler_state::write(apiserver::call_ptr call) {
   ++writes;
-  const auto finish = [this, timer = apiserver::call_timer(call->what),
-                       then = std::make_shared<done_function>(std::move(done))](const apiserver::reply* reply) {
-    timer.finish(reply ? reply->code : 0);
-    --writes;
-    (*then)(reply);
-    if (queue.active() != 0) wake();
-    arm();
-  };
-  self->request(api, config.call_timeout, call_atom::value, std::move(call))
-      .then([finish](const shared<apiserver::reply>& reply) { finish(&*reply); },
-            [finish](caf::error&) { finish(nullptr); });
+  const apiserver::call_timer latency(call->what);
+  const apiserver::client server(self->core(), api, config.call_timeout);
+  auto reply = co_await server.execute(std::move(call)).or_error();
+  latency.finish(reply ? (*reply)->code : 0);
+  --writes;
+  co_return std::move(reply).value_or(write_reply());
+}
+
+task<> scheduler_state::run_writes(task<> work) {
+  co_await work;
+  resume();
 }
 
 void scheduler_state::write_for(const scheduling::pod_ptr& pod, const shared<apiserver::call>& call) {
-  write(call, [this, pod, call](const apiserver::reply* reply) {
-    // After 404 or 409 the object has changed, which the informer is about to show.
-    if (reply && (reply->ok() || reply->code == 404 || reply->code == 409)) return;
-    const auto waiting = queue.find(pod->key);
-    if (!waiting || waiting->uid != pod->uid || assumed.contains(pod->key)) return;
-    events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling",
-                   fmt::format("cannot {} {} {}/{}: {}", call->what == apiserver::verb::remove ? "delete" : "update",
-                               call->resource, call->ns, call->name,
-                               reply ? reply->message() : "timed out waiting for the API server"));
-    queue.failed(pod->key, self->clock().now());
-  });
+  start_task(run_writes(write_or_retry(pod, call)));
+}
+
+task<> scheduler_state::write_or_retry(scheduling::pod_ptr pod, apiserver::call_ptr call) {
+  const auto reply = co_await write(call);
+  // After 404 or 409 the object has changed, which the informer is about to show.
+  if (reply && (reply->ok() || reply->code == 404 || reply->code == 409)) co_return;
+  const auto waiting = queue.find(pod->key);
+  if (!waiting || waiting->uid != pod->uid || assumed.contains(pod->key)) co_return;
+  events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling",
+                 fmt::format("cannot {} {} {}/{}: {}", call->what == apiserver::verb::remove ? "delete" : "update",
+                             call->resource, call->ns, call->name,
+                             failure_of(reply)));
+  queue.failed(pod->key, self->clock().now());
 }
 
 void scheduler_state::place(const scheduling::pod_ptr& pod) {
@@ -44,43 +51,50 @@ void scheduler_state::place(const scheduling::pod_ptr& pod) {
   meter.duration->observe(took.count());
   if (!chosen) meter.refused->observe(took.count());
   (chosen ? meter.scheduled : meter.unschedulable)->fetch_add(1, std::memory_order_relaxed);
-  if (chosen && policies::dra::has_claims(*pod->object))
-    reserve_devices(pod, chosen->node);
-  else if (chosen && scheduling::claims_bound(*pod, all.storage))
-    bind(pod, chosen->node);
-  else if (chosen)
-    reserve(pod, chosen->node);
-  else
-    refuse(pod, std::move(chosen.error()));
+  if (!chosen) return refuse(pod, std::move(chosen.error()));
+  if (policies::dra::has_claims(*pod->object)) return device_claims.reserve(pod, chosen->node);
+  bind_or_reserve(pod, chosen->node);
 }
 
-void scheduler_state::bind(const scheduling::pod_ptr& pod, const std::string& node) {
-  env->note({"", "pods"}, pod->key, policies::inspection::stage::scheduled, "scheduler", node);
+void scheduler_state::assume(const scheduling::pod_ptr& pod, const std::string& node) {
   all.put_pod(pod->bound_to(node));
   assumed[pod->key] = pod->uid;
   all.withdraw(pod->key);
-  write(apiserver::create_subresource(identity(), pods_path, pod->key, "binding", scheduling::binding(*pod, node)),
-        [this, pod, node, times = queue.times_of(pod->key)](const apiserver::reply* reply) {
-          if (times && reply && reply->ok()) meter.bound(*times, self->clock().now());
-          bound(pod, node, reply);
-        });
 }
 
-void scheduler_state::bound(const scheduling::pod_ptr& pod, const std::string& node, const apiserver::reply* reply) {
-  auto waiting = queue.find(pod->key);
+bool scheduler_state::bind_or_reserve(const scheduling::pod_ptr& pod, const std::string& node) {
+  if (scheduling::claims_bound(*pod, all.storage)) {
+    start_task(bind(pod, node));
+    return true;
+  }
+  env->note({"", "pods"}, pod->key, policies::inspection::stage::scheduled, "scheduler", node + ", with its volumes");
+  volume_claims.reserve(pod, node);
+  self->delayed_send(self, config.claims_timeout, cancel_atom::value, pod->key.ns, pod->key.name, pod->uid);
+  return false;
+}
+
+task<> scheduler_state::bind(scheduling::pod_ptr pod, std::string node) {
+  env->note({"", "pods"}, pod->key, policies::inspection::stage::scheduled, "scheduler", node);
+  assume(pod, node);
+  const auto times = queue.times_of(pod->key);
+  auto call =
+      apiserver::create_subresource(identity(), pods_path, pod->key, "binding", scheduling::binding(*pod, node));
+  const auto reply = co_await write(std::move(call));
   if (reply && reply->ok()) {
+    if (times) meter.bound(*times, self->clock().now());
+    const auto waiting = queue.find(pod->key);
     if (waiting && waiting->uid == pod->uid) queue.erase(pod->key);
     events::record(recorder, identity(), config.scheduler_name, "", *pod->object, false, "Scheduled",
                    fmt::format("Successfully assigned {} to {}", pod->key.text(), node));
-    return;
+  } else {
+    release(pod, node, "running Bind plugin \"DefaultBinder\": " + failure_of(reply));
   }
-  auto why = reply ? std::string(reply->message()) : std::string("timed out waiting for the API server");
-  release(pod, node, "running Bind plugin \"DefaultBinder\": " + why);
+  resume(); // `run_writes` would cost another allocation for each pod.
 }
 
 void scheduler_state::release(const scheduling::pod_ptr& pod, const std::string& node, std::string why) {
-  reserved.erase(pod->key);
-  forget_devices(pod->key, true);
+  volume_claims.forget(pod->key);
+  device_claims.forget(pod->key, true);
   auto found = assumed.find(pod->key);
   if (found == assumed.end() || found->second != pod->uid) return; // Seen bound, or gone.
   assumed.erase(found);
@@ -102,7 +116,11 @@ void scheduler_state::refuse(const scheduling::pod_ptr& pod, scheduling::diagnos
     else if (!result.waiting)
       all.withdraw(pod->key);
   }
-  deallocate_claims(pod, why);
+  for (auto& claim : scheduling::claims_to_deallocate(*pod, all, why)) {
+    api::json::object body(claim->body(), api::json::storage_ptr());
+    resourcev1::resource_claim_editor(body).set_status({});
+    write_for(pod, apiserver::update(identity(), resource_claims_path, std::move(body), "status"));
+  }
   queue.rejected(pod->key, why.rejectors, self->clock().now());
   report(pod, {"Unschedulable", why.text(), nominated});
 }

@@ -1,6 +1,4 @@
-#include "actors/framework/api_client/client.hpp"
-#include "actors/framework/directory/dependencies.hpp"
-#include "actors/scheduler/scheduler.hpp"
+#include "actors/scheduler/reservations.hpp"
 #include "policies/api/editors/resource_v1.hpp"
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <algorithm>
@@ -10,149 +8,111 @@
 /// another scheduler gave away meanwhile is seen before any pod has it twice.
 namespace troupe::actors::scheduler {
 
-namespace scheduling = policies::scheduling;
 namespace dra = policies::dra;
 
 namespace {
-
-const apiserver::resource_path resource_claims_path{"resource.k8s.io", "v1", "resourceclaims"};
 
 bool has_claim_finalizer(resourcev1::resource_claim claim) {
   return claim.metadata().finalizers().contains(dra::finalizer);
 }
 
-std::string refused_by_devices(std::string_view why) {
-  return std::string("running PreBind plugin \"DynamicResources\": ").append(why);
+/// A write with an allocation succeeds only for this version of the claim.
+apiserver::call_ptr claim_status_write(const api::object& claim, const api::object& pod,
+                                       std::optional<api::json::object> allocation, api::time_point now) {
+  auto body = allocation ? api::json::object(claim.body(), api::json::storage_ptr()) : api::json::object();
+  const resourcev1::resource_claim_editor edit(body);
+  if (!allocation) {
+    // Many pods may join at once, so the list is merged.
+    edit.metadata().set_uid(claim.uid());
+    edit.status().add_to_reserved_for(dra::user_reference(pod));
+    return apiserver::strategic_patch(identity(), resource_claims_path, claim.key(), body, "status");
+  }
+  resourcev1::allocation_result_editor(*allocation).set_allocation_timestamp(now);
+  edit.status().set_allocation(*allocation).set_reserved_for({});
+  edit.status().add_to_reserved_for(dra::user_reference(pod));
+  return apiserver::update(identity(), resource_claims_path, std::move(body), "status");
 }
 
 } // namespace
 
-void scheduler_state::follow_devices() {
-  if (std::exchange(follows_devices, true)) return;
-  for (auto* type : {&dra::claims_type, &dra::slices_type, &dra::classes_type})
-    dependencies(self, directory).follow(type->text());
+void device_reservations::fail(const reservation& failed, std::string_view reason) {
+  binder_.release(failed.pod, failed.node, std::string("running PreBind plugin \"DynamicResources\": ").append(reason));
 }
 
-void scheduler_state::devices_changed(const informer::update& u) {
-  devices_known.insert(u.type.resource);
-  if (u.replace) all.devices.clear(u.type);
-  bool helps_all = u.replace || u.type != dra::claims_type;
-  for (auto& c : u.changes) {
-    all.devices.change(u.type, c.before.pointer(), c.after.pointer());
-    helps_all |= c.before && dra::allocation_of(*c.before) && !(c.after && dra::allocation_of(*c.after));
-    if (!helps_all && c.after) wake_for_devices(&*c.after);
-  }
-  if (helps_all) wake_for_devices(nullptr);
-  look_at_devices();
-}
-
-void scheduler_state::wake_for_devices(const api::object* claim) {
-  queue.moved(how.plugins(), {scheduling::cluster_event::kind::devices_changed, nullptr, nullptr, claim},
-              self->clock().now());
-}
-
-void scheduler_state::reserve_devices(const scheduling::pod_ptr& pod, const std::string& node) {
-  auto choices = scheduling::choose_devices(*pod, all, *all.find(node));
-  all.put_pod(pod->bound_to(node));
-  assumed[pod->key] = pod->uid;
-  all.withdraw(pod->key);
-  if (!choices) return release(pod, node, refused_by_devices("cannot allocate all claims"));
-  auto mine = claiming[pod->key] = std::make_shared<device_reservation>(device_reservation{{pod, node}});
+void device_reservations::reserve(const scheduling::pod_ptr& pod, const std::string& node) {
+  auto choices = scheduling::choose_devices(*pod, all_, *all_.find(node));
+  binder_.assume(pod, node);
+  if (!choices) return fail({pod, node}, "cannot allocate all claims");
+  auto mine = waiting_[pod->key] = std::make_shared<entry>(entry{{pod, node}});
   for (auto& [claim, allocation] : *choices) {
     if (dra::is_reserved_for(*claim, pod->uid)) continue;
     ++mine->open;
     if (allocation) {
-      all.devices.assume(claim->key(), *allocation);
+      all_.devices.assume(claim->key(), *allocation);
       mine->allocating.push_back(claim->key());
-      allocate_claim(mine, claim, std::move(*allocation));
-      continue;
     }
-    // Many pods may join at once: the list is merged.
-    api::json::object patch;
-    const resourcev1::resource_claim_editor edit(patch);
-    edit.metadata().set_uid(claim->uid());
-    edit.status().add_to_reserved_for(dra::user_reference(*pod->object));
-    write_claim(mine, apiserver::strategic_patch(identity(), resource_claims_path, claim->key(), patch, "status"), {});
+    start_task(binder_.run_writes(reserve_claim(mine, claim, std::move(allocation))));
   }
-  look_at_devices();
+  check();
 }
 
-/// The finalizer first, so that the claim cannot go with its devices in use. Both writes hold only for this version.
-void scheduler_state::allocate_claim(const device_reservation_ptr& mine, const api::object_ptr& claim,
-                                     api::json::object allocation) {
-  api::json::object body(claim->body(), api::json::storage_ptr());
-  const resourcev1::resource_claim_editor edit(body);
-  if (!has_claim_finalizer(*claim)) {
-    edit.metadata().add_to_finalizers(dra::finalizer);
-    return write_claim(mine, apiserver::update(identity(), resource_claims_path, std::move(body)),
-                       std::move(allocation));
+task<> device_reservations::reserve_claim(entry_ptr mine, api::object_ptr claim,
+                                          std::optional<api::json::object> allocation) {
+  // The finalizer is written first, so that the claim cannot be deleted while its devices are in use.
+  if (allocation && !has_claim_finalizer(*claim)) {
+    api::json::object body(claim->body(), api::json::storage_ptr());
+    resourcev1::resource_claim_editor(body).metadata().add_to_finalizers(dra::finalizer);
+    const auto add_finalizer = apiserver::update(identity(), resource_claims_path, std::move(body));
+    claim = co_await write_claim(mine, add_finalizer);
+    if (!claim) co_return;
+    if (!has_claim_finalizer(*claim)) co_return fail(*mine, "the finalizer could not be added to the ResourceClaim");
+    if (!binder_.can_write()) co_return fail(*mine, "the API server is not available");
   }
-  resourcev1::allocation_result_editor(allocation).set_allocation_timestamp(env->now());
-  edit.status().set_allocation(allocation).set_reserved_for({});
-  edit.status().add_to_reserved_for(dra::user_reference(*mine->pod->object));
-  write_claim(mine, apiserver::update(identity(), resource_claims_path, std::move(body), "status"), {});
+  const auto set_status = claim_status_write(*claim, *mine->pod->object, std::move(allocation), env_->now());
+  claim = co_await write_claim(mine, set_status);
+  if (!claim) co_return;
+  --mine->open;
+  mine->written[claim->key()] = claim->revision();
+  check();
 }
 
-void scheduler_state::write_claim(const device_reservation_ptr& mine, shared<apiserver::call> call,
-                                  std::optional<api::json::object> to_allocate) {
-  write(std::move(call), [this, mine, to_allocate = std::move(to_allocate)](const apiserver::reply* reply) {
-    auto found = claiming.find(mine->pod->key);
-    if (found == claiming.end() || found->second != mine) return;
-    if (!reply || !reply->ok() || !reply->object)
-      return release(mine->pod, mine->node,
-                     refused_by_devices(reply ? reply->message() : "timed out waiting for the API server"));
-    if (to_allocate && !has_claim_finalizer(*reply->object))
-      return release(mine->pod, mine->node,
-                     refused_by_devices("the finalizer could not be added to the ResourceClaim"));
-    if (to_allocate && !api)
-      return release(mine->pod, mine->node, refused_by_devices("the API server is not available"));
-    if (to_allocate) return allocate_claim(mine, reply->object.pointer(), *to_allocate);
-    --mine->open;
-    mine->written[reply->object->key()] = reply->object->revision();
-    look_at_devices();
-  });
+task<api::object_ptr> device_reservations::write_claim(const entry_ptr& mine, apiserver::call_ptr call) {
+  const auto reply = co_await binder_.write(std::move(call));
+  const auto found = waiting_.find(mine->pod->key);
+  if (found == waiting_.end() || found->second != mine) co_return nullptr;
+  if (reply && reply->ok() && reply->object) co_return reply->object.pointer();
+  fail(*mine, failure_of(reply));
+  co_return nullptr;
 }
 
-void scheduler_state::look_at_devices() {
-  if (!api) return; // Looked at again when it is back.
-  std::vector<device_reservation_ptr> shown;
-  for (auto& [key, each] : claiming)
+void device_reservations::check() {
+  if (!binder_.can_write()) return; // Looked at again when it is back.
+  std::vector<entry_ptr> shown;
+  for (auto& [key, each] : waiting_)
     if (each->open == 0 && std::ranges::all_of(each->written, [&](auto& written) {
-          auto claim = all.devices.claims().find(written.first);
+          auto claim = all_.devices.claims().find(written.first);
           return !claim || claim->revision() >= written.second;
         }))
       shown.push_back(each);
   for (auto& each : shown) {
-    auto* node = all.find(each->node);
-    auto why = node ? scheduling::devices_missing(*each->pod, all, *node) : "the node no longer exists";
+    auto* node = all_.find(each->node);
+    auto why = node ? scheduling::devices_missing(*each->pod, all_, *node) : "the node no longer exists";
     if (!why.empty()) {
-      release(each->pod, each->node, refused_by_devices(why));
+      fail(*each, why);
       continue;
     }
-    forget_devices(each->pod->key, false);
-    if (scheduling::claims_bound(*each->pod, all.storage)) {
-      bind(each->pod, each->node);
-    } else {
-      reserve(each->pod, each->node);
-      look_at_claims(); // Volumes may have gone since the node was chosen.
-    }
+    forget(each->pod->key, false);
+    // Volumes may have gone since the node was chosen.
+    if (!binder_.bind_or_reserve(each->pod, each->node)) volumes_.check();
   }
 }
 
-void scheduler_state::forget_devices(const api::object_key& pod, bool freed) {
-  auto mine = claiming.extract(pod);
+void device_reservations::forget(const api::object_key& pod, bool freed) {
+  auto mine = waiting_.extract(pod);
   if (mine.empty()) return;
   for (auto& claim : mine.mapped()->allocating)
-    all.devices.withdraw(claim);
-  if (freed && !mine.mapped()->allocating.empty()) wake_for_devices(nullptr);
-}
-
-void scheduler_state::deallocate_claims(const scheduling::pod_ptr& pod, const scheduling::diagnosis& why) {
-  for (auto& claim : scheduling::claims_to_deallocate(*pod, all, why)) {
-    api::json::object body(claim->body(), api::json::storage_ptr());
-    resourcev1::resource_claim_editor(body).set_status({});
-    write_for(pod, apiserver::update(identity(), resource_claims_path, std::move(body), "status"));
-  }
+    all_.devices.withdraw(claim);
+  if (freed && !mine.mapped()->allocating.empty()) binder_.wake_for_devices(nullptr);
 }
 
 } // namespace troupe::actors::scheduler

@@ -1,11 +1,10 @@
+#include "actors/framework/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 
 namespace troupe::actors::scheduler {
-
-namespace scheduling = policies::scheduling;
 
 void scheduler_state::process_backlog() {
   backlog.process([this](const informer::update& u) { pods_changed(u); });
@@ -73,8 +72,8 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
   if (!spec.node_name().empty()) {
     bool news = assumed.erase(key) != 0 || !on_node || on_node->object->labels() != object->labels();
     queue.erase(key);
-    reserved.erase(key);
-    forget_devices(key, true);
+    volume_claims.forget(key);
+    device_claims.forget(key, true);
     all.withdraw(key);
     all.put_pod(scheduling::make_bound_pod_info(object));
     if (news) pod_came(std::string(spec.node_name()));
@@ -127,12 +126,37 @@ void scheduler_state::storage_changed(const informer::update& u) {
     queue.moved(how.plugins(), {scheduling::cluster_event::kind::storage_changed, nullptr, nullptr, about},
                 self->clock().now());
   }
-  look_at_claims();
+  volume_claims.check();
+}
+
+void scheduler_state::follow_devices() {
+  if (std::exchange(follows_devices, true)) return;
+  for (auto* type : {&policies::dra::claims_type, &policies::dra::slices_type, &policies::dra::classes_type})
+    dependencies(self, directory).follow(type->text());
+}
+
+void scheduler_state::devices_changed(const informer::update& u) {
+  devices_known.insert(u.type.resource);
+  if (u.replace) all.devices.clear(u.type);
+  bool helps_all = u.replace || u.type != policies::dra::claims_type;
+  for (auto& c : u.changes) {
+    all.devices.change(u.type, c.before.pointer(), c.after.pointer());
+    helps_all |=
+        c.before && policies::dra::allocation_of(*c.before) && !(c.after && policies::dra::allocation_of(*c.after));
+    if (!helps_all && c.after) wake_for_devices(&*c.after);
+  }
+  if (helps_all) wake_for_devices(nullptr);
+  device_claims.check();
+}
+
+void scheduler_state::wake_for_devices(const api::object* claim) {
+  queue.moved(how.plugins(), {scheduling::cluster_event::kind::devices_changed, nullptr, nullptr, claim},
+              self->clock().now());
 }
 
 void scheduler_state::pod_gone(const api::object_key& key) {
-  reserved.erase(key);
-  forget_devices(key, true);
+  volume_claims.forget(key);
+  device_claims.forget(key, true);
   assumed.erase(key);
   queue.erase(key);
   all.withdraw(key);
@@ -151,13 +175,13 @@ void scheduler_state::nodes_changed(const informer::update& u) {
     for (auto* node : all.order())
       if (!there.find({"", node->name()})) gone.push_back(node->name());
     for (auto& node : gone)
-      node_gone(node);
+      all.erase_node(node);
   }
   for (auto& c : u.changes) {
     if (c.after)
       node_seen(c.after);
     else if (c.before)
-      node_gone(std::string(c.before->name()));
+      all.erase_node(std::string(c.before->name()));
   }
 }
 
@@ -182,7 +206,5 @@ void scheduler_state::namespaces_changed(const informer::update& u) {
       all.erase_namespace(std::string(c.before->name()));
   }
 }
-
-void scheduler_state::node_gone(const std::string& node) { all.erase_node(node); }
 
 } // namespace troupe::actors::scheduler

@@ -1,19 +1,15 @@
 #pragma once
-#include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/informer/backlog.hpp"
 #include "actors/scheduler/interface.hpp"
 #include "actors/scheduler/meter.hpp"
-#include "policies/scheduler/algorithm.hpp"
-#include "policies/scheduler/plugins/volume_binding.hpp"
+#include "actors/scheduler/reservations.hpp"
 #include "policies/scheduler/pod_condition.hpp"
 #include "policies/scheduler/preemption.hpp"
 #include "policies/scheduler/scheduling_queue.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <map>
 #include <set>
 
 namespace troupe::actors::scheduler {
@@ -30,10 +26,9 @@ struct scheduler_config {
   policies::scheduling::algorithm_config search;
 };
 
-struct scheduler_state {
+struct scheduler_state : pod_binder {
   static inline const char* name = "scheduler";
   using self_pointer = stateful<scheduler_state, scheduler_actor::base>*;
-  using done_function = std::function<void(const apiserver::reply*)>;
   explicit scheduler_state(self_pointer s) : self(s) {}
 
   // What happens around it (observe.cpp).
@@ -44,62 +39,32 @@ struct scheduler_state {
   void nodes_changed(const informer::update& u);
   void namespaces_changed(const informer::update& u);
   void storage_changed(const informer::update& u);
+  void follow_devices();
+  void devices_changed(const informer::update& u);
+  void wake_for_devices(const api::object* claim) override;
   void pod_came(const std::string& node);
   void pod_seen(const api::object_ptr& pod);
   void pod_gone(const api::object_key& key);
   void node_seen(const api::object_ptr& node);
-  void node_gone(const std::string& node);
 
   // Turns and timers (behavior.cpp).
   void wake();
   void run();
+  void resume();
   void arm();
 
   // Placing (bind.cpp).
   void place(const policies::scheduling::pod_ptr& pod);
-  void bind(const policies::scheduling::pod_ptr& pod, const std::string& node);
-  void bound(const policies::scheduling::pod_ptr& pod, const std::string& node, const apiserver::reply* reply);
-  /// Sends a call; `done` gets the answer, or null if there was none in time.
-  void write(shared<apiserver::call> call, done_function done);
+  void assume(const scheduling::pod_ptr& pod, const std::string& node) override;
+  bool bind_or_reserve(const scheduling::pod_ptr& pod, const std::string& node) override;
+  task<> bind(scheduling::pod_ptr pod, std::string node);
+  void release(const scheduling::pod_ptr& pod, const std::string& node, std::string why) override;
+  [[nodiscard]] bool can_write() const override { return bool(api); }
+  task<write_reply> write(apiserver::call_ptr call) override;
+  task<> run_writes(task<> work) override;
   /// Sends a write on behalf of an unschedulable pod. If it fails, records an Event and retries the pod.
-  void write_for(const policies::scheduling::pod_ptr& pod, const shared<apiserver::call>& call);
-
-  // Pods that get their volumes with their node (claims.cpp).
-  void reserve(const policies::scheduling::pod_ptr& pod, const std::string& node);
-  void choose(const policies::scheduling::pod_ptr& pod, const std::string& node,
-              const policies::scheduling::volume_choice& choice);
-  void look_at_claims();
-  /// The pod is not going to the node after all; it is tried again.
-  void release(const policies::scheduling::pod_ptr& pod, const std::string& node, std::string why);
-
-  /// A pod that is assumed on its node and waits for its claims.
-  struct reservation {
-    policies::scheduling::pod_ptr pod;
-    std::string node;
-    std::size_t open = 0; ///< writes under way
-    std::map<api::object_key, std::int64_t> written = {}; ///< claims and volumes chosen, with their revisions
-  };
-
-  // Pods with claims for devices (devices.cpp).
-  struct device_reservation : reservation {
-    std::vector<api::object_key> allocating = {}; ///< claims whose allocations are assumed
-  };
-  using device_reservation_ptr = std::shared_ptr<device_reservation>;
-  void follow_devices();
-  void devices_changed(const informer::update& u);
-  /// Pods that use the claim are tried again; null: all that wait for devices.
-  void wake_for_devices(const api::object* claim);
-  void reserve_devices(const policies::scheduling::pod_ptr& pod, const std::string& node);
-  void allocate_claim(const device_reservation_ptr& mine, const api::object_ptr& claim, api::json::object allocation);
-  /// `to_allocate`: what the claim gets after this write.
-  void write_claim(const device_reservation_ptr& mine, shared<apiserver::call> call,
-                   std::optional<api::json::object> to_allocate);
-  void look_at_devices();
-  /// `freed`: what was assumed for the pod may not have been written.
-  void forget_devices(const api::object_key& pod, bool freed);
-  void deallocate_claims(const policies::scheduling::pod_ptr& pod, const policies::scheduling::diagnosis& why);
-
-  // Where no node does (refuse.cpp).
+  void write_for(const scheduling::pod_ptr& pod, const apiserver::call_ptr& call);
+  task<> write_or_retry(scheduling::pod_ptr pod, apiserver::call_ptr call);
   void refuse(const policies::scheduling::pod_ptr& pod, policies::scheduling::diagnosis why);
   void evict(const policies::scheduling::pod_ptr& pod, const policies::scheduling::preemption_result& how);
   void report(const policies::scheduling::pod_ptr& pod, const policies::scheduling::refusal& why);
@@ -117,8 +82,8 @@ struct scheduler_state {
   policies::scheduling::scheduling_queue queue;
   /// Pods that are on their node in `all` although the informer has not shown it yet, with their uids.
   std::unordered_map<api::object_key, std::string> assumed;
-  std::map<api::object_key, reservation> reserved;            ///< wait for volumes
-  std::map<api::object_key, device_reservation_ptr> claiming; ///< wait for devices
+  volume_reservations volume_claims{*this, all};
+  device_reservations device_claims{*this, all, volume_claims, env};
   std::set<std::string> storage_known, devices_known;         ///< types whose first lists are in
   bool follows_devices = false;                               ///< from the first pod with resource claims on
   std::size_t writes = 0;
@@ -136,8 +101,5 @@ struct scheduler_state {
 /// `system.spawn(scheduler, env, directory, scheduler_config{})`.
 scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, environment_ptr env,
                                          directory::directory_actor dir, scheduler_config config);
-
-/// The identity of its writes: "system:kube-scheduler".
-[[nodiscard]] const apiserver::user& identity();
 
 } // namespace troupe::actors::scheduler

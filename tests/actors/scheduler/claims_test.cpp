@@ -74,5 +74,13 @@ TEST_F(scheduler_claims_test, a_node_that_is_given_up_gives_the_room_back) {
   EXPECT_EQ(bindings(), (strings{"other->n1"}));
 }
 
+TEST_F(scheduler_claims_test, a_reservation_that_times_out_is_reported) {
+  begin();
+  sched.advance_time(scheduler_config().claims_timeout);
+  run();
+  EXPECT_EQ(messages("FailedScheduling"), strings{"binding rejected: timed out waiting for the condition"});
+  EXPECT_EQ(bindings(), strings{});
+}
+
 } // namespace
 } // namespace troupe::actors::scheduler
