@@ -8,7 +8,6 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/cloud_controller/instance.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 /// The loop: informers fill the queue, tasks ask the provider and write what it says.
@@ -16,9 +15,15 @@ namespace troupe::actors::cloud {
 
 namespace {
 constexpr const char* sync_reason = "CloudSyncFailing";
+
+rules::answer provider_failure(std::string reason) { return {.error = std::move(reason)}; }
+
+apiserver::reply api_failure(const std::string& reason) {
+  return {.code = 503, .object = api::object::make(api::service_unavailable(reason).document())};
+}
 } // namespace
 
-std::string task::subject() const {
+std::string work_item::subject() const {
   constexpr std::array<const char*, 5> names{"provider", "services/", "load balancers", "nodes/", "routes"};
   return names.at(static_cast<std::size_t>(what)) + key.text();
 }
@@ -32,14 +37,14 @@ void controller_state::node_changed(const informer::change& c) {
   if (told_nodes && (!both || rules::balancer_node(*c.before) != rules::balancer_node(*c.after))) {
     told_nodes.reset();
     for (auto& [key, unused] : balancers)
-      queue.add({task::kind::balancer, key});
+      queue.add({work_item::kind::balancer, key});
   }
   if (!facts) return;
   if (facts->instances && c.after &&
       (both ? rules::instance_concerned(*c.before, *c.after) : rules::has_instance(*c.after)))
-    queue.add({task::kind::instance, c.after->key()});
+    queue.add({work_item::kind::instance, c.after->key()});
   if (facts->routes && (!both || rules::route_of(*c.before) != rules::route_of(*c.after)))
-    queue.add({task::kind::routes});
+    queue.add({work_item::kind::routes});
 }
 
 void controller_state::changed(const informer::update& u) {
@@ -49,8 +54,8 @@ void controller_state::changed(const informer::update& u) {
   if (u.replace) { // What went meanwhile is not among the changes.
     told_nodes.reset();
     for (auto& [key, unused] : balancers)
-      queue.add({task::kind::balancer, key});
-    if (facts && facts->routes) queue.add({task::kind::routes});
+      queue.add({work_item::kind::balancer, key});
+    if (facts && facts->routes) queue.add({work_item::kind::routes});
   }
   for (auto& c : u.changes) {
     auto& object = c.after ? *c.after : *c.before;
@@ -59,11 +64,11 @@ void controller_state::changed(const informer::update& u) {
     } else if (kind == "services") {
       if (policies::services::is_balanced(object) || rules::has_cleanup_finalizer(object) ||
           balancers.contains(object.key()))
-        queue.add({task::kind::balancer, object.key()});
+        queue.add({work_item::kind::balancer, object.key()});
     } else {
       const auto key = policies::services::service_of_slice(object);
       auto service = balancers.contains(key) ? services.find(key) : nullptr;
-      if (service && policies::services::keeps_client_addresses(*service)) queue.add({task::kind::balancer, key});
+      if (service && policies::services::keeps_client_addresses(*service)) queue.add({work_item::kind::balancer, key});
     }
   }
   pump();
@@ -77,18 +82,18 @@ void controller_state::pump() {
   while (now >= paused_until && queue.in_work() < config.in_work_max && synced.size() == followed.size()) {
     auto t = queue.take(now);
     if (!t) break;
-    if (t->what == task::kind::describe)
-      describe_provider(*t);
+    if (t->what == work_item::kind::describe)
+      start_task(describe_provider(*t));
     else if (!facts)
       done(*t); // All is looked at when it has described itself.
-    else if (t->what == task::kind::balancer)
-      sync_balancer(*t);
-    else if (t->what == task::kind::all_balancers)
-      compare_balancers(*t);
-    else if (t->what == task::kind::instance)
-      sync_instance(*t);
+    else if (t->what == work_item::kind::balancer)
+      start_task(sync_balancer(*t));
+    else if (t->what == work_item::kind::all_balancers)
+      start_task(compare_balancers(*t));
+    else if (t->what == work_item::kind::instance)
+      start_task(sync_instance(*t));
     else
-      sync_routes(*t);
+      start_task(sync_routes(*t));
   }
   pumping = false;
   if (queue.in_work() >= config.in_work_max) return; // The end of a task comes back here.
@@ -98,75 +103,68 @@ void controller_state::pump() {
   self->delayed_send(self, std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), tick_atom::value);
 }
 
-void controller_state::describe_provider(const task& t) {
-  ask(rules::operation::describe, {}, [this, t](const rules::answer& a) {
-    if (!a.ok()) return retry(t, a.error);
-    facts = rules::facts_of(a.body);
-    spdlog::debug("cloud: provider name=\"{}\"", facts->name);
-    // It may be another one, or have forgotten everything.
-    for (auto& [key, unused] : balancers)
-      ask_again(key);
-    for (auto& service : services)
-      if (policies::services::is_balanced(*service) || rules::has_cleanup_finalizer(*service))
-        queue.add({task::kind::balancer, service->key()});
-    if (facts->instances)
-      for (auto& node : nodes)
-        queue.add({task::kind::instance, node->key()});
-    if (facts->balancers && facts->resync.count() > 0) queue.add({task::kind::all_balancers});
-    if (facts->routes) queue.add({task::kind::routes});
-    done(t);
-  });
+task<> controller_state::describe_provider(work_item t) {
+  const auto response = co_await call_provider(rules::operation::describe);
+  if (!response.ok()) co_return retry(t, response.error);
+  facts = rules::facts_of(response.body);
+  spdlog::debug("cloud: provider name=\"{}\"", facts->name);
+  // It may be another one, or have forgotten everything.
+  for (auto& [key, unused] : balancers)
+    ask_again(key);
+  for (auto& service : services)
+    if (policies::services::is_balanced(*service) || rules::has_cleanup_finalizer(*service))
+      queue.add({work_item::kind::balancer, service->key()});
+  if (facts->instances)
+    for (auto& node : nodes)
+      queue.add({work_item::kind::instance, node->key()});
+  if (facts->balancers && facts->resync.count() > 0) queue.add({work_item::kind::all_balancers});
+  if (facts->routes) queue.add({work_item::kind::routes});
+  done(t);
 }
 
-void controller_state::done(const task& t, std::optional<api::duration> again) {
+void controller_state::done(const work_item& t, std::optional<api::duration> again) {
   problems.clear(sync_reason, t.subject());
-  if (t.what == task::kind::balancer) report_overwrites(t);
+  if (t.what == work_item::kind::balancer) report_overwrites(t);
   queue.forget(t);
   if (again && again->count() > 0) queue.add_after(t, self->clock().now(), *again);
   queue.done(t);
   pump();
 }
 
-void controller_state::retry(const task& t, std::string_view why) {
+void controller_state::retry(const work_item& t, std::string_view why) {
   if (why != last_failure && !why.empty()) {
     last_failure = why;
     spdlog::warn("cloud: retrying key=\"{}\" error={}", t.key.text(), api::json::serialize(api::json::string(why)));
   }
   problems.raise({sync_reason, t.subject(), std::string(why.empty() ? "another client keeps changing the object" : why),
                   "Check the cloud provider and the object's Events. The cloud controller keeps retrying.",
-                  t.what == task::kind::balancer},
+                  t.what == work_item::kind::balancer},
                  std::chrono::minutes(2));
   queue.retry(t, self->clock().now());
   queue.done(t);
   pump();
 }
 
-void controller_state::ask(std::string_view operation, api::json::object request, const on_answer& then) {
-  if (!provider) return then({.error = "the provider is unavailable"});
+task<rules::answer> controller_state::call_provider(std::string_view operation, api::json::object request) {
+  if (!provider) co_return provider_failure("the provider is unavailable");
   request["cluster"] = config.cluster_id;
-  const caf::timespan limit = facts ? facts->timeout : rules::provider_facts{}.timeout;
-  self->request(provider, limit, call_atom::value, std::string(operation), api::json::serialize(request))
-      .then(
-          [this, operation, then](const std::string& text) {
-            auto answer = rules::read_answer(operation, text);
-            if (answer.retry_after)
-              paused_until =
-                  std::max<policies::queueing::instant>(paused_until, self->clock().now() + *answer.retry_after);
-            then(answer);
-          },
-          [then](caf::error& e) {
-            then({.error = e == caf::sec::request_timeout ? "the provider did not respond in time" : text_of(e)});
-          });
+  const caf::timespan limit = facts.value_or(rules::provider_facts()).timeout;
+  const std::string method(operation), body = api::json::serialize(request);
+  const auto text = co_await self->request(provider, limit, call_atom::value, method, body).or_error();
+  if (!text && text.error() != caf::sec::request_timeout) co_return provider_failure(text_of(text.error()));
+  if (!text) co_return provider_failure("the provider did not respond in time");
+  auto response = rules::read_answer(operation, *text);
+  if (response.retry_after)
+    paused_until = std::max<policies::queueing::instant>(paused_until, self->clock().now() + *response.retry_after);
+  co_return response;
 }
 
-void controller_state::call(const apiserver::call_ptr& what, const on_reply& then) {
-  auto unavailable = [then](const std::string& why) {
-    then({.code = 503, .object = api::object::make(api::service_unavailable(why).document())});
-  };
-  if (!api) return unavailable("the API server is not available");
-  self->request(api, config.call_timeout, call_atom::value, what)
-      .then([then](const shared<apiserver::reply>& r) { then(*r); },
-            [unavailable](caf::error& e) { unavailable(text_of(e)); });
+task<apiserver::reply> controller_state::call_api(apiserver::call_ptr request) {
+  if (!api) co_return api_failure("the API server is not available");
+  const apiserver::client server(self->core(), api, config.call_timeout);
+  const auto reply = co_await server.execute(std::move(request)).or_error();
+  if (!reply) co_return api_failure(text_of(reply.error()));
+  co_return **reply;
 }
 
 void controller_state::record(const api::object& about, bool warning, std::string_view reason,
@@ -197,14 +195,14 @@ caf::behavior controller(controller_state::self_pointer self, environment_ptr en
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = directory;
-  s.queue = policies::queueing::retry_queue<task>(config.retry);
+  s.queue = policies::queueing::retry_queue<work_item>(config.retry);
   s.config = std::move(config);
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.api, [&s] { s.pump(); });
-  needs.bind("events", s.recorder);
-  needs.subscribe(provider_role, [&s](const caf::strong_actor_ptr& provider) {
-    s.provider = caf::actor_cast<provider_actor>(provider);
-    s.queue.add({task::kind::describe});
+  needs.bind(roles::api_server, s.api, [&s] { s.pump(); });
+  needs.bind(roles::event_recorder, s.recorder);
+  needs.subscribe(roles::cloud_provider, [&s](const provider_actor& provider) {
+    s.provider = provider;
+    s.queue.add({work_item::kind::describe});
     s.pump();
   });
   s.follow("services");

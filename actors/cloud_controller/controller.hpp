@@ -27,11 +27,11 @@ struct controller_config {
 };
 
 /// One thing to bring into order. No task runs twice at a time.
-struct task {
+struct work_item {
   enum class kind : std::uint8_t { describe, balancer, all_balancers, instance, routes };
   kind what = kind::describe;
   api::object_key key{}; ///< of a Service or a node
-  auto operator<=>(const task&) const = default;
+  auto operator<=>(const work_item&) const = default;
   /// The subject of its health problems.
   [[nodiscard]] std::string subject() const;
 };
@@ -40,9 +40,6 @@ struct controller_state {
   static inline const char* name = "cloud_controller";
   using self_pointer = stateful<controller_state>*;
   explicit controller_state(self_pointer s) : self(s) {}
-  using on_answer = std::function<void(const rules::answer&)>;
-  using on_reply = std::function<void(const apiserver::reply&)>;
-  using on_object = std::function<void(const api::object_ptr&)>;
 
   /// A load balancer that the provider has been asked for.
   struct balancer {
@@ -60,34 +57,33 @@ struct controller_state {
   void changed(const informer::update& u);
   void node_changed(const informer::change& c);
   void pump();
-  void describe_provider(const task& t);
-  void done(const task& t, std::optional<api::duration> again = {});
-  void retry(const task& t, std::string_view why);
-  void ask(std::string_view operation, api::json::object request, const on_answer& then);
-  void call(const apiserver::call_ptr& what, const on_reply& then);
+  task<> describe_provider(work_item t);
+  void done(const work_item& t, std::optional<api::duration> again = {});
+  void retry(const work_item& t, std::string_view why);
+  task<rules::answer> call_provider(std::string_view operation, api::json::object request);
+  task<rules::answer> call_provider(std::string_view operation) { return call_provider(operation, {}); }
+  /// A request without a response yields status 503.
+  task<apiserver::reply> call_api(apiserver::call_ptr request);
   void record(const api::object& about, bool warning, std::string_view reason, std::string message) const;
 
   // balancers.cpp
   void ask_again(const api::object_key& service);
-  void sync_balancer(const task& t);
-  void ensure(const task& t, const api::object_ptr& service);
-  void ensured(const task& t, const api::object_ptr& service, const std::string& version, const rules::answer& a);
+  task<> sync_balancer(work_item t);
+  task<> ensure(const work_item& t, const api::object_ptr& service);
+  void record_ensured(const work_item& t, const api::object_ptr& service, const api::object_ptr& written,
+                      const std::string& version, const std::string& refusal);
   /// Reports whether another client keeps overwriting the status, and schedules the next check.
-  void report_overwrites(const task& t);
-  void clean_up(const task& t, const api::object_ptr& service);
-  void remove_stray(const task& t, const std::string& uid);
-  /// A merge patch; nothing to write is a success. After a failure the task is retried.
-  void patch_service(const task& t, const api::object_ptr& service, const std::optional<api::json::object>& patch,
-                     std::string_view subresource, const on_object& then);
-  void compare_balancers(const task& t);
+  void report_overwrites(const work_item& t);
+  task<> clean_up(const work_item& t, const api::object_ptr& service);
+  task<> remove_stray(const work_item& t, std::string uid);
+  /// Applies a merge patch, if any, and returns the Service. After a failure, schedules a retry and returns null.
+  task<api::object_ptr> patch_service(const work_item& t, const api::object_ptr& service,
+                                      std::optional<api::json::object> patch, std::string_view subresource);
+  task<> compare_balancers(work_item t);
 
   // instances.cpp
-  void sync_instance(const task& t);
-  void apply_instance(const task& t, const api::object_ptr& node, const api::json::object& instance);
-  void sync_routes(const task& t);
-  /// Works off `steps` from the back.
-  void next_route(const task& t, const std::shared_ptr<std::vector<rules::route_step>>& steps,
-                  const std::string& failure);
+  task<> sync_instance(work_item t);
+  task<> sync_routes(work_item t);
 
   self_pointer self;
   health::reporter problems{*self};
@@ -105,14 +101,14 @@ struct controller_state {
   std::map<api::object_key, balancer> balancers;
   std::set<api::object_key> doubted;                       ///< to be asked for although nothing has changed here
   std::map<api::object_key, std::set<std::string>> strays; ///< ids of load balancers that may have no Service
-  policies::queueing::retry_queue<task> queue;
+  policies::queueing::retry_queue<work_item> queue;
   policies::queueing::instant paused_until{};       ///< as the provider has asked
   std::optional<policies::queueing::instant> armed; ///< when the timer fires
   bool pumping = false;
   std::string last_failure;
 };
 
-/// Does for Services, nodes and routes what the player of `provider_role` can do. Every request may be repeated, so
+/// Does for Services, nodes and routes what the player of `cloud_provider` can do. Every request may be repeated, so
 /// that it needs no memory of what was under way. With a provider that wants no comparisons it has no timer while all
 /// is in order.
 caf::behavior controller(controller_state::self_pointer self, environment_ptr env,

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/directory/role.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
 #include <string>
@@ -17,3 +17,7 @@ using provider_actor = caf::typed_actor<
     caf::reacts_to<watch_atom, caf::actor>>;
 
 } // namespace troupe::actors::cloud
+
+namespace troupe::actors::roles {
+inline const typed_role<cloud::provider_actor> cloud_provider{"cloud_provider"};
+} // namespace troupe::actors::roles

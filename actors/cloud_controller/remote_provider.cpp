@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "net/http/client.hpp"
 #include "net/http/loop.hpp"
 #include "policies/cloud_controller/protocol.hpp"
@@ -64,10 +65,10 @@ struct remote_state {
       request.fields.add("Authorization", "Bearer " + token);
     }
     open.emplace(++last, std::pair(operation, std::move(promise)));
-    client->send(std::move(request), [weak = self->address(), number = last](auto got) {
+    client->send(std::move(request), [weak = weak_handle<>(self), number = last](auto got) {
       auto text = got ? answer_of_http(got->status, got->fields.find("Retry-After"), std::move(got->body))
                       : failed_answer("no response from the provider: " + got.error().message);
-      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, data_atom::value, number, text);
+      weak.notify(data_atom::value, number, text);
     });
   }
 
@@ -93,7 +94,7 @@ struct remote_state {
 caf::behavior remote_provider(remote_state::self_pointer self, const directory::directory_actor& directory,
                               remote_config config) {
   self->state.config = std::move(config);
-  self->send(directory, offer_atom::value, std::string(provider_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::cloud_provider, self);
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"host", s.config.url.host}, {"port", s.config.url.port}, {"requests", s.open.size()}};

@@ -11,7 +11,7 @@ struct remote_config {
   std::string token_file; ///< read for each request, so that it can be replaced; empty: no token
 };
 
-/// Plays `provider_role` for a provider in another process: each operation is a POST of its request to
+/// Plays `cloud_provider` for a provider in another process: each operation is a POST of its request to
 /// `<url>/v1/<operation>`.
 [[nodiscard]] caf::actor spawn_remote_provider(caf::local_actor& parent, const directory::directory_actor& directory,
                                                const remote_config& config);

@@ -10,7 +10,6 @@
 #include "policies/api/selector.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_sources.hpp"
 #include "policies/framework/controller/condition.hpp"
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -53,6 +52,18 @@ void log_autoscaler_failure(std::string_view event, const api::object_key& key, 
 
 std::string selector_of(autoscalingv1::scale scale) { return std::string(scale.status().selector()); }
 
+apiserver::call_ptr scale_patch(const apiserver::resource_path& target, const api::object& scale,
+                                std::int64_t replicas) {
+  // The write must not undo another client's scaling. The resource version would also guard the target's status, which
+  // changes often under load, so the precondition is the old number of replicas.
+  const api::json::array patch{{{"op", "test"}, {"path", "/spec"}, {"value", scale.spec()}},
+                               {{"op", "add"}, {"path", "/spec/replicas"}, {"value", replicas}}};
+  auto call = *apiserver::merge_patch(who(), target, scale.key(), {}, "scale");
+  call.content_type = "application/json-patch+json";
+  call.body = api::json::serialize(patch);
+  return share(std::move(call));
+}
+
 } // namespace
 
 void autoscaler_state::changed(const informer::update& u) {
@@ -76,15 +87,13 @@ void autoscaler_state::changed(const informer::update& u) {
   if (u.replace) std::erase_if(all, [&](auto& each) { return !present.contains(each.first); });
 }
 
-void autoscaler_state::ask(apiserver::call_ptr what, const on_reply& then) {
-  if (!api) return then(tl::unexpected<std::string>("the API server is not available"));
-  self->request(api, config.call_timeout, call_atom::value, std::move(what))
-      .then(
-          [then](const shared<apiserver::reply>& r) {
-            if (r->ok()) return then(r);
-            then(tl::unexpected(std::string(r->message())));
-          },
-          [then](caf::error& e) { then(tl::unexpected(text_of(e))); });
+task<tl::expected<shared<apiserver::reply>, std::string>> autoscaler_state::call_api(apiserver::call_ptr request) {
+  if (!api) co_return tl::unexpected<std::string>("the API server is not available");
+  const apiserver::client server(self->core(), api, config.call_timeout);
+  const auto reply = co_await server.execute(std::move(request)).or_error();
+  if (!reply) co_return tl::unexpected(text_of(reply.error()));
+  if (!(*reply)->ok()) co_return tl::unexpected(std::string((*reply)->message()));
+  co_return *reply;
 }
 
 void autoscaler_state::begin(const api::object_key& key) {
@@ -94,7 +103,7 @@ void autoscaler_state::begin(const api::object_key& key) {
   self->delayed_send(self, config.sync_period, tick_atom::value, key.ns, key.name, ++e.round);
   if (e.busy || !api) return;
   e.busy = true;
-  read_scale(std::make_shared<look>(look{key, e.object, {}, {}, {}}));
+  start_task(sync(e.object));
 }
 
 controllers::look_time autoscaler_state::look_time() const {
@@ -102,154 +111,121 @@ controllers::look_time autoscaler_state::look_time() const {
   return {env->now(), api::time_point(steady)};
 }
 
-void autoscaler_state::end(const api::object_key& key) {
-  if (auto found = all.find(key); found != all.end()) found->second.busy = false;
-}
-
-/// Null if the autoscaler has gone or was made anew since the look began.
-autoscaler_state::entry* autoscaler_state::find(const look_ptr& l) {
-  auto found = all.find(l->key);
+/// Returns null if the autoscaler was deleted or recreated since the sync began.
+autoscaler_state::entry* autoscaler_state::find(const object_handle& autoscaler) {
+  auto found = all.find(autoscaler->key());
   if (found == all.end()) return nullptr;
-  if (found->second.object->uid() == l->autoscaler->uid()) return &found->second;
+  if (found->second.object->uid() == autoscaler->uid()) return &found->second;
   found->second.busy = false;
   return nullptr;
 }
 
-void autoscaler_state::read_scale(const look_ptr& l) {
-  const controllers::autoscaler_spec spec = l->autoscaler->spec();
-  auto fail = [=, this](const std::string& why) {
-    write_status(l, controllers::without_scale(l->autoscaler, why, env->now()));
-  };
-  auto place = place_of_target(*env->types(), spec);
-  if (!place)
-    return fail(fmt::format("no matches for kind \"{}\" in group \"{}\"", spec.scale_target_ref().kind(),
-                            group_of_target(spec)));
-  l->target = std::move(*place);
-  auto question = *apiserver::get(who(), l->target, {l->key.ns, std::string(spec.scale_target_ref().name())});
-  question.subresource = "scale";
-  ask(share(std::move(question)), [=, this](auto& r) {
-    if (!r) return fail(r.error());
-    l->scale = (*r)->object;
-    if (auto* e = find(l)) e->selector = selector_of(*l->scale);
-    read_pods(l);
-  });
+task<> autoscaler_state::sync(object_handle autoscaler) {
+  const auto plan = co_await scale_target(autoscaler);
+  if (plan) co_await write_status(autoscaler, plan.value());
+  if (auto* current = find(autoscaler)) current->busy = false;
 }
 
-void autoscaler_state::read_pods(const look_ptr& l) {
-  auto selector = selector_of(*l->scale);
-  if (selector.empty()) return decide(l, tl::unexpected<std::string>("no selector"));
-  ask(selected({"", "v1", "pods"}, l->key.ns, selector), [=, this](auto& r) {
-    if (!r) {
-      log_autoscaler_failure("pods_not_listed", l->key, r.error());
-      return end(l->key);
-    }
-    l->pods = (*r)->items;
-    ask_adapters(l);
-  });
-}
-
-/// Metrics that need no request are handled in the loop. A call for each of them would overflow the stack.
-void autoscaler_state::ask_adapters(const look_ptr& l) {
-  if (!api) return end(l->key);
-  const auto metrics = controllers::autoscaler_spec(l->autoscaler->spec()).metrics();
-  while (l->answers.size() < metrics.size()) {
-    const auto metric = metrics[l->answers.size()];
-    if (!controllers::needs_adapter(metric)) {
-      l->answers.emplace_back(nullptr);
-      continue;
-    }
-    auto question = controllers::question_for(metric, l->key.ns, selector_of(*l->scale), *env->types());
-    if (!question) {
-      l->answers.emplace_back(tl::unexpected(question.error()));
-      continue;
-    }
-    auto wanted = *apiserver::list(who(), {question->group, question->version, question->resource}, question->ns);
-    if (!question->name.empty()) wanted.what = apiserver::verb::get;
-    wanted.name = question->name;
-    wanted.subresource = question->metric;
-    wanted.query = question->query;
-    return ask(share(std::move(wanted)), [=, this](auto& r) {
-      l->answers.push_back(r.map([](auto& reply) { return reply->object.pointer(); }));
-      ask_adapters(l);
-    });
+task<std::optional<controllers::autoscaler_plan>> autoscaler_state::scale_target(const object_handle& autoscaler) {
+  const controllers::autoscaler_spec spec = autoscaler->spec();
+  const auto place = place_of_target(*env->types(), spec);
+  if (!place) {
+    const auto reason = fmt::format("no matches for kind \"{}\" in group \"{}\"", spec.scale_target_ref().kind(),
+                                    group_of_target(spec));
+    co_return controllers::without_scale(autoscaler, reason, env->now());
   }
-  read_metrics(l);
+  auto get_scale = *apiserver::get(who(), *place, {autoscaler->key().ns, std::string(spec.scale_target_ref().name())});
+  get_scale.subresource = "scale";
+  const auto scale = co_await call_api(share(std::move(get_scale)));
+  if (!scale) co_return controllers::without_scale(autoscaler, scale.error(), env->now());
+  observation seen;
+  seen.scale = (*scale)->object;
+  auto* current = find(autoscaler);
+  if (current) current->selector = selector_of(*seen.scale);
+
+  const bool complete = co_await read_metrics(autoscaler, seen);
+  current = find(autoscaler);
+  if (!complete || !current) co_return std::nullopt;
+  controllers::scaled_pods target{
+      .replicas = autoscalingv1::scale(*seen.scale).spec().replicas(), .pods = seen.pods, .metrics = {}};
+  target.answers = seen.answers;
+  target.metrics = seen.usage.map([](const auto& items) { return std::span<const api::object_ptr>(items); });
+  auto plan = controllers::plan_autoscaler(autoscaler, seen.scale->body(), target, rivals_of(autoscaler->ns(), seen),
+                                           current->memory, config.rules, look_time());
+  if (!plan.replicas) co_return plan;
+
+  const auto scaled = co_await call_api(scale_patch(place.value(), *seen.scale, plan.replicas.value()));
+  current = find(autoscaler);
+  if (!current) co_return std::nullopt;
+  if (scaled)
+    controllers::scale_changed(plan, autoscaler, current->memory, look_time());
+  else
+    controllers::scale_not_changed(plan, autoscaler, scaled.error(), env->now());
+  co_return plan;
 }
 
-void autoscaler_state::read_metrics(const look_ptr& l) {
-  ask(selected({"metrics.k8s.io", "v1beta1", "pods"}, l->key.ns, selector_of(*l->scale)), [=, this](auto& r) {
-    if (!r) return decide(l, tl::unexpected("unable to fetch metrics from resource metrics API: " + r.error()));
-    decide(l, (*r)->items);
-  });
+task<bool> autoscaler_state::read_metrics(const object_handle& autoscaler, observation& seen) {
+  const std::string ns(autoscaler->ns()), selector = selector_of(*seen.scale);
+  if (selector.empty()) co_return true;
+  const auto list_pods = selected({"", "v1", "pods"}, ns, selector);
+  const auto pods = co_await call_api(list_pods);
+  if (!pods) log_autoscaler_failure("pods_not_listed", autoscaler->key(), pods.error());
+  if (!pods || !api) co_return false;
+  seen.pods.assign((*pods)->items.begin(), (*pods)->items.end());
+
+  const auto specs = controllers::autoscaler_spec(autoscaler->spec()).metrics();
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    auto& answer = seen.answers.emplace_back(nullptr);
+    if (!controllers::needs_adapter(specs[i])) continue;
+    const auto question = controllers::question_for(specs[i], ns, selector, *env->types());
+    if (!question) {
+      answer = tl::unexpected(question.error());
+      continue;
+    }
+    auto request = *apiserver::list(who(), {question->group, question->version, question->resource}, question->ns);
+    if (!question->name.empty()) request.what = apiserver::verb::get;
+    request.name = question->name;
+    request.subresource = question->metric;
+    request.query = question->query;
+    const auto response = co_await call_api(share(std::move(request)));
+    if (!api) co_return false;
+    answer = response.map([](auto& reply) { return reply->object.pointer(); });
+  }
+
+  const auto list_usage = selected({"metrics.k8s.io", "v1beta1", "pods"}, ns, selector);
+  const auto usage = co_await call_api(list_usage);
+  if (usage)
+    seen.usage = std::vector<api::object_ptr>((*usage)->items.begin(), (*usage)->items.end());
+  else
+    seen.usage = tl::unexpected("unable to fetch metrics from resource metrics API: " + usage.error());
+  co_return true;
 }
 
 /// Other autoscalers whose selectors choose pods of this one.
-std::vector<std::string> autoscaler_state::rivals_of(const look& l) const {
+std::vector<std::string> autoscaler_state::rivals_of(std::string_view ns, const observation& seen) const {
   std::vector<std::string> out;
   for (auto& [key, other] : all) {
-    if (key.ns != l.key.ns || other.selector.empty()) continue;
+    if (key.ns != ns || other.selector.empty()) continue;
     auto selector = api::label_selector::parse(other.selector);
-    if (selector && std::ranges::any_of(l.pods, [&](auto& pod) { return selector->matches(pod->labels()); }))
+    if (selector && std::ranges::any_of(seen.pods, [&](auto& pod) { return selector->matches(pod->labels()); }))
       out.push_back(fmt::format("{{{} {}}}", key.name, key.ns));
   }
   if (out.size() < 2) out.clear(); // Itself.
   return out;
 }
 
-void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<object_handle>, std::string>& metrics) {
-  auto* e = find(l);
-  if (!e) return;
-  std::vector<api::object_ptr> selected(l->pods.begin(), l->pods.end()), figures;
-  controllers::scaled_pods target{
-      .replicas = autoscalingv1::scale(*l->scale).spec().replicas(), .pods = selected, .metrics = {}};
-  target.answers = l->answers;
-  if (metrics) {
-    figures.assign(metrics->begin(), metrics->end());
-    target.metrics = std::span<const api::object_ptr>(figures);
-  } else {
-    target.metrics = tl::unexpected(metrics.error());
-  }
-  auto plan = std::make_shared<controllers::autoscaler_plan>(controllers::plan_autoscaler(
-      l->autoscaler, l->scale->body(), target, rivals_of(*l), e->memory, config.rules, look_time()));
-  write_scale(l, plan);
-}
-
-void autoscaler_state::write_scale(const look_ptr& l, const std::shared_ptr<controllers::autoscaler_plan>& plan) {
-  const auto replicas = plan->replicas;
-  if (!replicas) return write_status(l, *plan);
-  // The write must not undo another client's scaling. The resource version would also guard the target's status, which
-  // changes often under load, so the precondition is the old number of replicas.
-  const api::json::array patch{{{"op", "test"}, {"path", "/spec"}, {"value", l->scale->spec()}},
-                               {{"op", "add"}, {"path", "/spec/replicas"}, {"value", *replicas}}};
-  auto call = *apiserver::merge_patch(who(), l->target, l->scale->key(), {}, "scale");
-  call.content_type = "application/json-patch+json";
-  call.body = api::json::serialize(patch);
-  ask(share(std::move(call)), [=, this](auto& r) {
-    auto* e = find(l);
-    if (!e) return;
-    if (r)
-      controllers::scale_changed(*plan, l->autoscaler, e->memory, look_time());
-    else
-      controllers::scale_not_changed(*plan, l->autoscaler, r.error(), env->now());
-    write_status(l, *plan);
-  });
-}
-
-void autoscaler_state::write_status(const look_ptr& l, const controllers::autoscaler_plan& plan) {
+task<> autoscaler_state::write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan) {
   for (auto& event : plan.events)
     events::record(recorder, who(), std::string(autoscaler_component), {}, *event.about, event.warning, event.reason,
                    event.message);
-  auto* e = find(l);
-  if (!e) return;
-  if (controllers::same_status(e->object->status(), plan.status)) return end(l->key);
-  auto body = controllers::editable(*e->object);
+  const auto* current = find(autoscaler);
+  if (!current || controllers::same_status(current->object->status(), plan.status)) co_return;
+  auto body = controllers::editable(*current->object);
   autoscalingv2::horizontal_pod_autoscaler_editor(body).set_status(plan.status);
-  // Somebody who was faster has changed the wish: the next look begins with it.
-  ask(apiserver::update(who(), {"autoscaling", "v2", "horizontalpodautoscalers"}, std::move(body), "status"),
-      [=, this](auto& r) {
-        if (!r) log_autoscaler_failure("status_not_written", l->key, r.error());
-        end(l->key);
-      });
+  // A conflict means that another client has changed the spec, which the next sync reads.
+  const auto update = apiserver::update(who(), {"autoscaling", "v2", autoscalers.resource}, std::move(body), "status");
+  const auto written = co_await call_api(update);
+  if (!written) log_autoscaler_failure("status_not_written", autoscaler->key(), written.error());
 }
 
 namespace {
@@ -270,12 +246,12 @@ caf::behavior horizontal_autoscaler(autoscaler_state::self_pointer self, environ
   self->state.env = std::move(env);
   self->state.config = config;
   const dependencies needs(self, std::move(directory));
-  needs.bind("apiserver", self->state.api, [&s = self->state] {
+  needs.bind(roles::api_server, self->state.api, [&s = self->state] {
     if (s.api)
       for (auto& [key, e] : s.all)
         s.begin(key);
   });
-  needs.bind("events", self->state.recorder);
+  needs.bind(roles::event_recorder, self->state.recorder);
   needs.follow(autoscalers.text());
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -27,34 +27,27 @@ struct autoscaler_state {
     std::uint64_t round = 0; ///< dates the timer of the next look
     bool busy = false;
   };
-  /// One look: what was found on the way.
-  struct look {
-    api::object_key key;
-    object_handle autoscaler;
-    apiserver::resource_path target;
+  /// The state of a target, as one sync has read it.
+  struct observation {
     object_handle scale;
-    std::vector<object_handle> pods;
-    std::vector<controllers::adapter_answer> answers{}; ///< one for each metric that was asked for so far
+    std::vector<api::object_ptr> pods;
+    std::vector<controllers::adapter_answer> answers; ///< One for each metric.
+    tl::expected<std::vector<api::object_ptr>, std::string> usage = tl::unexpected<std::string>("no selector");
   };
-  using look_ptr = std::shared_ptr<look>;
 
   void changed(const informer::update& u);
   void begin(const api::object_key& key);
-  void read_scale(const look_ptr& l);
-  void read_pods(const look_ptr& l);
-  void ask_adapters(const look_ptr& l);
-  void read_metrics(const look_ptr& l);
-  void decide(const look_ptr& l, const tl::expected<std::vector<object_handle>, std::string>& metrics);
-  void write_scale(const look_ptr& l, const std::shared_ptr<controllers::autoscaler_plan>& plan);
-  void write_status(const look_ptr& l, const controllers::autoscaler_plan& plan);
-  void end(const api::object_key& key);
-  [[nodiscard]] std::vector<std::string> rivals_of(const look& l) const;
-  [[nodiscard]] entry* find(const look_ptr& l);
+  task<> sync(object_handle autoscaler);
+  /// Returns nothing if the sync must end without a new status.
+  task<std::optional<controllers::autoscaler_plan>> scale_target(const object_handle& autoscaler);
+  /// Reads the target's pods and metrics. Returns false if the sync must end.
+  task<bool> read_metrics(const object_handle& autoscaler, observation& seen);
+  task<> write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan);
+  [[nodiscard]] std::vector<std::string> rivals_of(std::string_view ns, const observation& seen) const;
+  [[nodiscard]] entry* find(const object_handle& autoscaler);
   [[nodiscard]] controllers::look_time look_time() const;
-
-  /// Sends a call; `then` gets the reply, or the reason why there is none that is good.
-  using on_reply = std::function<void(const tl::expected<shared<apiserver::reply>, std::string>&)>;
-  void ask(apiserver::call_ptr what, const on_reply& then);
+  /// Returns a successful reply, or the reason why there is none.
+  task<tl::expected<shared<apiserver::reply>, std::string>> call_api(apiserver::call_ptr request);
 
   self_pointer self;
   environment_ptr env;

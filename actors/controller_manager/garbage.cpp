@@ -1,5 +1,4 @@
 #include "actors/controller_manager/garbage.hpp"
-#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/controller/steps.hpp"
@@ -8,7 +7,6 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 #include <utility>
@@ -51,12 +49,12 @@ void garbage_state::types_changed(const policies::schema::registry& types) {
   types_known = types.complete();
   for (auto& type : now)
     if (!expected.contains(type))
-      dependencies(self, directory).follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
-        readable.set_informer(type, provider);
+      dependencies(self, directory).follow(type.text(), {}, [this, type](const informer::dated_informer_actor& source) {
+        readable.set_informer(type, source);
       });
   for (auto& type : expected)
     if (!now.contains(type)) {
-      dependencies(self, directory).forget("informer/" + type.text());
+      dependencies(self, directory).forget(roles::informer_of(type.text()));
       readable.forget(type);
     }
   expected = std::move(now);
@@ -103,7 +101,7 @@ void garbage_state::pump() {
     if (!uid) break;
     ++in_work;
     ++begun;
-    work(*uid);
+    start_task(work(std::move(*uid)));
   }
   pumping = false;
   // Others have their turn before the rest.
@@ -116,84 +114,78 @@ void garbage_state::pump() {
   }
 }
 
-void garbage_state::work(const std::string& uid) {
+task<> garbage_state::work(std::string uid) {
+  std::string error;
   auto decided = controllers::plan_garbage({graph, absent}, uid);
-  if (!decided.verify.empty()) {
-    auto* node = graph.find(uid);
-    return verify(uid, std::move(decided.verify), node ? std::string(node->object->ns()) : std::string{});
+  while (!decided.verify.empty()) {
+    co_await verify(uid, decided.verify, error);
+    if (!error.empty()) co_return done(uid, error);
+    decided = controllers::plan_garbage({graph, absent}, uid);
   }
-  auto steps = std::make_shared<const controllers::plan>(std::move(decided.steps));
-  if (const auto* owner = graph.find(uid); owner && owner->object->deleting() && !steps->batches.empty())
-    return start_task(finalize(owner->object, std::move(steps)));
-  run(uid, std::move(steps), 0);
+  const auto* owner = graph.find(uid);
+  if (owner && owner->object->deleting() && !decided.steps.batches.empty()) {
+    const bool confirmed = co_await confirm_dependents(owner->object, error);
+    if (!confirmed && error.empty()) queue.add(uid);
+    if (!confirmed) co_return done(uid, error);
+  }
+  for (const auto& batch : decided.steps.batches) {
+    std::vector<task<>> requests;
+    for (const auto& step : batch) requests.push_back(run_step(step, error));
+    co_await when_all(std::move(requests));
+    if (!error.empty()) break;
+  }
+  done(uid, error);
 }
 
-task<> garbage_state::finalize(api::object_ptr owner, std::shared_ptr<const controllers::plan> steps) {
-  const std::string uid(owner->uid()), ns(owner->ns());
-  const auto planned = dependent_uids(graph, uid);
+task<bool> garbage_state::confirm_dependents(api::object_ptr owner, std::string& error) {
+  const std::string ns(owner->ns());
+  const auto planned = dependent_uids(graph, owner->uid());
   const auto types = env->types();
   try {
     co_await readable.confirm(*types, ns, config.call_timeout);
-  } catch (const request_error& error) {
-    co_return done(uid, "cannot read all objects that may be its dependents: " + text_of(error.cause()));
+  } catch (const request_error& failure) {
+    error = "cannot read all objects that may be its dependents: " + text_of(failure.cause());
+    co_return false;
   }
-  if (api && backlog.empty() && std::ranges::includes(planned, dependent_uids(graph, uid)))
-    co_return run(uid, std::move(steps), 0);
-  queue.add(uid);
-  done(uid, {});
+  const auto current = dependent_uids(graph, owner->uid());
+  co_return bool(api) && backlog.empty() && std::ranges::includes(planned, current);
 }
 
-void garbage_state::verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns) {
+task<> garbage_state::verify(const std::string& uid, std::vector<controllers::owner_reference>& owners,
+                             std::string& error) {
+  const auto* node = graph.find(uid);
+  const std::string ns(node ? node->object->ns() : "");
   // One object can name thousands of owners, whose lookups must not crowd out the requests of other clients.
-  const auto rest = std::make_shared<std::vector<controllers::owner_reference>>(std::exchange(owners, {}));
-  for (; !rest->empty() && owners.size() < tunable("garbage.lookups", lookups_max); rest->pop_back())
-    owners.push_back(std::move(rest->back()));
-  auto open = std::make_shared<std::size_t>(owners.size());
-  auto error = std::make_shared<std::string>();
-  auto one_done = [=, this] {
-    if (--*open > 0) return;
-    if (!error->empty()) return done(uid, *error);
-    rest->empty() ? work(uid) : verify(uid, std::move(*rest), ns);
-  };
-  for (auto& owner : owners) {
-    auto place = place_of(*env->types(), owner, ns);
-    if (!place) {
-      // Nobody knows whether such an owner exists: its dependents are left alone.
-      *error = fmt::format("its owner {} has the type {} {}, which is unknown or cannot own it", owner.name,
-                           owner.api_version, owner.kind);
-      one_done();
-      continue;
-    }
-    self->request(api, config.call_timeout, call_atom::value,
-                  apiserver::get(apiserver::component("system:kube-controller-manager"), place->first, place->second))
-      .then(
-        [=, this](const shared<apiserver::reply>& r) {
-          if (r->code == 404 || (r->ok() && r->object->uid() != owner.uid)) absent.add(owner, ns);
-          else *error = r->ok() ? "the informer does not show its owner " + owner.name : failure_text(*r);
-          one_done();
-        },
-        [=](caf::error& e) {
-          *error = text_of(e);
-          one_done();
-        });
+  while (!owners.empty() && error.empty()) {
+    std::vector<task<>> lookups;
+    for (; !owners.empty() && lookups.size() < tunable("garbage.lookups", lookups_max); owners.pop_back())
+      lookups.push_back(look_up(std::move(owners.back()), ns, error));
+    co_await when_all(std::move(lookups));
   }
 }
 
-void garbage_state::run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch) {
-  if (batch >= p->batches.size()) return done(uid, {});
-  auto open = std::make_shared<std::size_t>(p->batches[batch].size());
-  auto error = std::make_shared<std::string>();
-  for (auto& s : p->batches[batch])
-    self->request(api, config.call_timeout, call_atom::value, call_of(*env->types(), s))
-      .then(
-        [=, this](const shared<apiserver::reply>& r) {
-          if (!is_success(s, *r)) *error = failure_text(*r);
-          if (--*open == 0) error->empty() ? run(uid, p, batch + 1) : done(uid, *error);
-        },
-        [=, this](caf::error& e) {
-          *error = text_of(e);
-          if (--*open == 0) done(uid, *error);
-        });
+task<> garbage_state::look_up(controllers::owner_reference owner, const std::string& ns, std::string& error) {
+  const auto place = place_of(*env->types(), owner, ns);
+  if (!place) {
+    // Such an owner may exist, so its dependents must stay.
+    error = fmt::format("its owner {} has the type {} {}, which is unknown or cannot own it", owner.name,
+                        owner.api_version, owner.kind);
+    co_return;
+  }
+  const auto get = apiserver::get(apiserver::component("system:kube-controller-manager"), place->first, place->second);
+  try {
+    const auto reply = co_await api_client().execute(get);
+    if (reply->code == 404 || (reply->ok() && reply->object->uid() != owner.uid)) co_return absent.add(owner, ns);
+    error = reply->ok() ? "the informer does not show its owner " + owner.name : failure_text(*reply);
+  } catch (const request_error& failure) {
+    error = failure.what();
+  }
+}
+
+task<> garbage_state::run_step(const controllers::step& step, std::string& error) {
+  const auto request = call_of(*env->types(), step);
+  const auto reply = co_await api_client().execute(request).or_error();
+  if (!reply || !is_success(step, **reply)) error = reply ? failure_text(**reply) : text_of(reply.error());
 }
 
 void garbage_state::done(const std::string& uid, const std::string& error) {
@@ -236,10 +228,10 @@ caf::behavior garbage_collector(garbage_state::self_pointer self, environment_pt
   s.env = std::move(env);
   s.config = config;
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.api, [&s] { s.pump(); });
+  needs.bind(roles::api_server, s.api, [&s] { s.pump(); });
   s.directory = directory;
   s.types_changed(*s.env->types());
-  needs.subscribe(types::types_role);
+  needs.subscribe(roles::resource_types);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) {

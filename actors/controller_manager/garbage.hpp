@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/controller_manager/readable_check.hpp"
+#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
 
@@ -17,11 +18,14 @@ struct garbage_state {
   void remove(const api::object& object);
   void types_changed(const policies::schema::registry& types);
   void pump();
-  void work(const std::string& uid);
-  void verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns);
-  /// Runs a plan that removes an owner's finalizer, unless the owner may have a dependent that the plan lacks.
-  task<> finalize(api::object_ptr owner, std::shared_ptr<const controllers::plan> steps);
-  void run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch);
+  task<> work(std::string uid);
+  // These tasks set `error` if a request fails.
+  task<> verify(const std::string& uid, std::vector<controllers::owner_reference>& owners, std::string& error);
+  task<> look_up(controllers::owner_reference owner, const std::string& ns, std::string& error);
+  task<> run_step(const controllers::step& step, std::string& error);
+  /// Whether the graph has all dependents of an owner. Only then may a plan remove the owner's finalizer.
+  task<bool> confirm_dependents(api::object_ptr owner, std::string& error);
+  [[nodiscard]] apiserver::client api_client() const { return {self->core(), api, config.call_timeout}; }
   /// An empty error means success.
   void done(const std::string& uid, const std::string& error);
 

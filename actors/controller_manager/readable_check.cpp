@@ -1,7 +1,6 @@
 #include "actors/controller_manager/readable_check.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
-#include "actors/framework/informer/provider.hpp"
 #include "policies/apiserver/interface/unreadable.hpp"
 
 namespace troupe::actors::controller {
@@ -23,8 +22,8 @@ bool is_readable(const apiserver::reply& list) {
 
 } // namespace
 
-void readable_check::set_informer(const api::group_resource& type, const caf::strong_actor_ptr& provider) {
-  if (policies::pipeline::informers_may_omit_unreadable(type)) types_[type].source = informer::from_provider(provider);
+void readable_check::set_informer(const api::group_resource& type, const informer::dated_informer_actor& provider) {
+  if (policies::pipeline::informers_may_omit_unreadable(type)) types_[type].source = provider;
 }
 
 void readable_check::invalidate(const api::group_resource& type) {
@@ -46,20 +45,16 @@ task<> readable_check::confirm(const policies::schema::registry& types, std::str
 task<> readable_check::confirm_type(const policies::schema::descriptor& type, std::string ns, caf::timespan timeout) {
   if (!types_.contains(type.storage)) co_return;
   const auto before = types_.at(type.storage);
-  const auto server = server_;
-  if (!server || !before.source) throw request_error(make_error(errc::unavailable, type.storage.text()));
-  auto request = short_list(type, "");
-  auto list = co_await send_request(self_, server, timeout, call_atom::value, request);
+  const apiserver::client server(self_, server_, timeout);
+  if (!server_ || !before.source) throw request_error(make_error(errc::unavailable, type.storage.text()));
+  auto list = co_await server.execute(short_list(type, ""));
   const bool everywhere = list->ok();
-  if (!is_readable(*list) && !ns.empty()) {
-    request = short_list(type, ns);
-    list = co_await send_request(self_, server, timeout, call_atom::value, request);
-  }
+  if (!is_readable(*list) && !ns.empty()) list = co_await server.execute(short_list(type, ns));
   if (!is_readable(*list))
     throw request_error(make_error(errc::storage_failed, type.storage.text().append(": ").append(list->message())));
   // The informer may not have sent an object that has just become readable.
-  const std::int64_t revision = list->revision;
-  co_await send_request(self_, before.source, timeout, read_atom::value, revision);
+  const informer::client source(self_, before.source, timeout);
+  co_await source.wait_for_revision(list->revision);
   if (const auto now = types_.find(type.storage); now != types_.end() && now->second.updates == before.updates)
     now->second.readable = everywhere;
 }

@@ -14,7 +14,7 @@ public:
   /// `server` must outlive the check.
   readable_check(actor_core& self, const apiserver::apiserver_actor& server) : self_(self), server_(server) {}
 
-  void set_informer(const api::group_resource& type, const caf::strong_actor_ptr& provider);
+  void set_informer(const api::group_resource& type, const informer::dated_informer_actor& provider);
   void forget(const api::group_resource& type) { types_.erase(type); }
   /// Call this for every update. An informer sends one, possibly empty, whenever an object becomes unreadable.
   void invalidate(const api::group_resource& type);

@@ -7,7 +7,6 @@
 #include "net/netlink/address.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::dns {
@@ -88,8 +87,8 @@ void dns_state::continue_drain() {
 void dns_state::close() {
   phase = dns_phase::off;
   const dependencies needs(self, directory);
-  for (const auto type : record_types) needs.forget("informer/" + std::string(type));
-  needs.forget("informer/nodes");
+  for (const auto type : record_types) needs.forget(roles::informer_of(type));
+  needs.forget(roles::informer_of("nodes"));
   for (auto* table : {&services, &slices, &namespaces, &nodes}) table->clear();
   synced.clear();
   index.reset();
@@ -191,10 +190,9 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
   s.start = std::move(start);
   s.directory = directory;
   const dependencies needs(self, directory);
-  needs.bind("service_proxy", s.proxy, [&s] { s.announce(); });
-  needs.watch(events::node_conditions_role,
-              [&s](const caf::strong_actor_ptr& reporter) { s.unavailable.connect(reporter); });
-  needs.subscribe("membership");
+  needs.bind(roles::service_proxy, s.proxy, [&s] { s.announce(); });
+  s.unavailable.bind(needs);
+  needs.subscribe(roles::membership);
   if (!s.config.host.name.empty()) {
     s.annotator = events::spawn_annotator(*self, directory, s.config.host, policies::services::dns_port_annotation);
     self->link_to(s.annotator);

@@ -7,6 +7,7 @@
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/proxy/interface/service_proxy.hpp"
 #include "policies/api/object_table.hpp"
 #include <functional>
 
@@ -72,7 +73,8 @@ struct dns_state {
   starter start;
   running_server server;
   directory::directory_actor directory;
-  caf::actor proxy, annotator;
+  actors::proxy::service_proxy_actor proxy;
+  caf::actor annotator;
   dns_phase phase = dns_phase::off;
   std::uint64_t drain = 0; ///< Identifies the current drain. Timers of earlier ones are ignored.
   node_list members;

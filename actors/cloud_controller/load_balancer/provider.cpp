@@ -6,7 +6,6 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/protocol.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::load_balancer {
 
@@ -56,8 +55,7 @@ void provider_state::members_changed(const node_list& members) {
 
 void provider_state::tell() {
   if (knows_services && knows_members && !std::exchange(offered, true))
-    self->send(directory, offer_atom::value, std::string(cloud::provider_role),
-               caf::actor_cast<caf::strong_actor_ptr>(self));
+    directory::offer(directory, roles::cloud_provider, self);
   for (auto& key : book.take_woken())
     if (controller) self->send(controller, changed_atom::value, key.ns, key.name);
 }
@@ -85,7 +83,7 @@ caf::behavior provider(provider_state::self_pointer self, const directory::direc
   self->state.book = policies::load_balancer::address_book(std::move(pool));
   const dependencies needs(self, directory);
   needs.follow("services");
-  needs.subscribe("membership");
+  needs.subscribe(roles::membership);
   needs.follow(policies::ingress::ports_type.text());
   tell_state(self, [self] {
     auto& s = self->state;

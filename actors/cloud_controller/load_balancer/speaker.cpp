@@ -9,7 +9,6 @@
 #include "policies/api/services/backends.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/balancer.hpp"
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::load_balancer {
@@ -83,8 +82,8 @@ void speaker_state::look() {
   constexpr const char* reason = "AnnouncementFailed";
   if (!network && wanted.empty()) return health::reporter(*self).clear(reason);
   if (!network) {
-    auto opened = config.open([weak = self->address()](net::lan::advertisement said) {
-      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value, std::move(said));
+    auto opened = config.open([weak = weak_handle<>(self)](net::lan::advertisement said) {
+      weak.notify(event_atom::value, std::move(said));
     });
     if (!opened) {
       health::reporter(*self).raise({reason, "", "cannot announce load balancer addresses: " + opened.error(),
@@ -169,7 +168,7 @@ caf::behavior speaker(speaker_state::self_pointer self, directory::directory_act
   s.directory = std::move(directory);
   const dependencies needs(self, s.directory);
   needs.follow("services");
-  needs.bind("events", s.recorder);
+  needs.bind(roles::event_recorder, s.recorder);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },

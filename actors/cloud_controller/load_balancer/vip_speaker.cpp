@@ -47,8 +47,8 @@ struct vip_state {
 };
 
 void vip_state::open_network() {
-  auto opened = config.open([weak = self->address()](net::lan::advertisement message) {
-    if (auto to = caf::actor_cast<caf::actor>(weak)) actors::notify(to, event_atom::value, std::move(message));
+  auto opened = config.open([weak = weak_handle<>(self)](net::lan::advertisement message) {
+    weak.notify(event_atom::value, std::move(message));
   });
   if (!opened) return reporter.report({"AnnouncementFailed", opened.error()});
   network = std::move(*opened);
@@ -63,7 +63,8 @@ void vip_state::probe() {
   if (!api) return vip_probe_failed.set(*self, config.node_name, "");
   const auto call = apiserver::get(apiserver::admin(), {"", "v1", "namespaces"}, {"", "kube-system"});
   const auto until = self->clock().now() + policy::vip_health_timeout;
-  self->request(api, policy::vip_health_timeout, call_atom::value, call)
+  apiserver::client(self->core(), api, policy::vip_health_timeout)
+      .execute(call)
       .then(
           [this, until](const shared<apiserver::reply>& reply) {
             vip_probe_failed.set(*self, config.node_name, reply->ok() ? "" : reply->message());
@@ -103,8 +104,8 @@ caf::behavior vip_speaker(vip_state::self_pointer self, const environment_ptr& e
   s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
   s.config = std::move(config);
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.api);
-  needs.subscribe("membership");
+  needs.bind(roles::api_server, s.api);
+  needs.subscribe(roles::membership);
   s.reporter.start(needs, env, {s.config.node_name, "vip_speaker", "VirtualIPUnavailable"});
   tell_state(self, [&s] {
     return api::json::object{{"address", policies::services::to_text(s.config.address)},

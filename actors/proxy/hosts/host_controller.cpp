@@ -9,8 +9,6 @@ namespace {
 
 constexpr caf::timespan lost_after = std::chrono::seconds(1), settle = std::chrono::milliseconds(10);
 
-std::string presence_role(std::uint64_t id) { return "node/" + std::to_string(id); }
-
 /// Keeps the binding's host table current. It runs inside the controller's actor.
 class host_tracker {
 public:
@@ -23,11 +21,10 @@ public:
     for (const auto& member : members) {
       const auto id = member.id;
       if (member.removed || id == own_id_ || !binding_.watches(member)) {
-        if (watched_.erase(id) > 0) needs.forget(presence_role(id));
+        if (watched_.erase(id) > 0) needs.forget(roles::presence(id));
       } else if (watched_.try_emplace(id).second) {
         presence_changed(id, false);
-        needs.watch(presence_role(id),
-                    [this, id](const caf::strong_actor_ptr& host) { presence_changed(id, host != nullptr); });
+        needs.watch(roles::presence(id), [this, id](const caf::actor& host) { presence_changed(id, bool(host)); });
       }
     }
     update_soon();
@@ -81,7 +78,7 @@ caf::behavior host_controller(controller::controller_state::self_pointer self, c
                               const host_binding& binding) {
   const auto loop = controller::controller(self, binding.what, env, directory, {});
   const auto tracker = std::make_shared<host_tracker>(self, own_id, binding);
-  dependencies(self, directory).subscribe("membership");
+  dependencies(self, directory).subscribe(roles::membership);
   const caf::message_handler own{
       [tracker](nodes_atom, const shared<node_list>& members) { tracker->members_changed(*members); },
       [tracker](retry_atom) { tracker->update(); }};

@@ -16,7 +16,6 @@
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
@@ -240,11 +239,10 @@ caf::behavior router(router_state::self_pointer self, const directory::directory
                      router_config config) {
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
-  needs.bind("events", self->state.recorder);
+  needs.bind(roles::event_recorder, self->state.recorder);
   self->state.annotator = events::spawn_annotator(*self, directory, self->state.host(), model::ports_annotation);
   self->link_to(self->state.annotator);
-  needs.watch(events::node_conditions_role,
-              [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
+  self->state.unavailable.bind(needs);
   for (auto& type : {model::served_type, service_type, slice_type, node_type})
     needs.follow(type.text());
   tell_state(self, [self] { return describe(self->state); });

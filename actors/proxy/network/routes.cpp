@@ -8,7 +8,6 @@
 #include "actors/proxy/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::network {
@@ -74,18 +73,24 @@ void routes_state::look() {
   cluster.outlying = std::move(addresses);
   cluster.nodes = std::move(found.nodes);
   known = false;
-  write();
+  start_task(write());
 }
 
-void routes_state::write() {
-  again = writing;
-  if (writing) return;
-  writing = true;
-  soon = false;
-  ++timer;
-  self->request(kernel, config.kernel_timeout, write_atom::value,
-                kernel_job{std::make_shared<const policy::cluster_view>(cluster)})
-    .then([this](const kernel_report& r) { done(r); }, [this](caf::error& e) { failed(e); });
+task<> routes_state::write() {
+  again = true;
+  if (std::exchange(writing, true)) co_return;
+  while (std::exchange(again, false)) {
+    soon = false;
+    ++timer;
+    const kernel_job job{std::make_shared<const policy::cluster_view>(cluster)};
+    const auto report = co_await self->request(kernel, config.kernel_timeout, write_atom::value, job).or_error();
+    if (!report) co_return failed(report.error());
+    done(*report);
+    if (!again) known = report->errors.empty();
+  }
+  writing = false;
+  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  next(!known ? retry_after : soon ? config.repair : config.reconcile);
 }
 
 /// Also our own changes come back this way: a look at what was just written finds nothing, and that is the end of it.
@@ -96,7 +101,6 @@ void routes_state::disturbed() {
 }
 
 void routes_state::done(const kernel_report& r) {
-  writing = false;
   for (auto& e : r.errors) spdlog::error("routes: step_failed error=\"{}\"", e);
   if (r.steps > 0)
     spdlog::info("routes: written nodes={} steps={} tunnel={}", cluster.nodes.size(), r.steps, r.tunnel);
@@ -109,10 +113,6 @@ void routes_state::done(const kernel_report& r) {
   if (!r.errors.empty() && retry_after != caf::timespan{0}) host.push_back({"RoutesNotWritten", r.errors.front()});
   if (!r.problems.empty()) host.push_back({"PodsUnreachable", r.problems.front()});
   set_host_problems(std::move(host));
-  if (again) return write();
-  known = r.errors.empty();
-  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
-  next(!known ? retry_after : soon ? config.repair : config.reconcile);
 }
 
 void routes_state::failed(const caf::error& e) {
@@ -182,21 +182,18 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
   s.nodes_listed = s.config.external_network || s.config.wireguard;
   if (!s.nodes_listed) needs.follow("nodes");
   needs.follow("services");
-  needs.bind("kubelet/" + s.config.node_name, s.kubelet, [&s] {
+  needs.bind(roles::kubelet_of(s.config.node_name), s.kubelet, [&s] {
     // A new kubelet assumes that the host has no problems.
     if (!s.host_problems.empty()) s.report_host();
   });
-  if (watch)
-    s.watch = watch([weak = self->address()] {
-      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value);
-    });
+  if (watch) s.watch = watch([weak = weak_handle<>(self)] { weak.notify(event_atom::value); });
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](tick_atom) { self->state.look(); },
       [self](event_atom) { self->state.disturbed(); },
       [self](retry_atom, std::uint64_t of) {
-        if (of == self->state.timer) self->state.write();
+        if (of == self->state.timer) start_task(self->state.write());
       },
   };
 }

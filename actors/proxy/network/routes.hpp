@@ -3,6 +3,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/node/kubelet.hpp"
 #include "actors/proxy/network/config.hpp"
 #include "actors/proxy/network/messages.hpp"
 #include "policies/api/object_table.hpp"
@@ -24,7 +25,7 @@ struct routes_state {
   void changed(const informer::update& u);
   void report_host();
   void look();
-  void write();
+  task<> write();
   void disturbed();
   void done(const kernel_report& r);
   void failed(const caf::error& e);
@@ -39,7 +40,7 @@ struct routes_state {
   std::vector<std::string> problems; ///< told last; each set of them is logged once
   std::vector<std::string> node_problems; ///< of the nodes' objects
   std::vector<host_problem> host_problems; ///< of this machine, told last
-  caf::actor kubelet; ///< writes them into the node's status; null while there is none
+  actors::kubelet::kubelet_actor kubelet; ///< writes them into the node's status; null while there is none
   std::uint64_t timer = 0; ///< number of the timer for the next comparison; others are void
   bool known = false;   ///< the kernel was brought in line with `cluster.nodes`
   bool writing = false; ///< a job is with the kernel: the next one waits for its answer

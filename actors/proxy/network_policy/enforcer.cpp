@@ -12,7 +12,6 @@
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/network_policy/planner.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -195,9 +194,8 @@ caf::behavior enforcer(enforcer_state::self_pointer self, const directory::direc
                        enforcer_config config) {
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
-  needs.bind("events", self->state.recorder);
-  needs.watch(events::node_conditions_role,
-              [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
+  needs.bind(roles::event_recorder, self->state.recorder);
+  self->state.unavailable.bind(needs);
   for (auto& [type, what] : followed_types())
     needs.follow(type.text(), what == model::input::own_pods ? self->state.config.node_name : std::string());
   tell_state(self, [self] { return describe(self->state); });

@@ -1,8 +1,8 @@
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/proxy/interface/service_proxy.hpp"
 #include "actors/proxy/services/kernel.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::proxy {
 
@@ -40,11 +40,9 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   const dependencies needs(self, directory);
   for (auto* type : {"services", "endpointslices.discovery.k8s.io", "nodes"})
     needs.follow(type);
-  needs.bind("events", s.recorder);
-  needs.watch(events::node_conditions_role, [self](const caf::strong_actor_ptr& reporter) {
-    self->state.unavailable.connect(reporter);
-  });
-  self->send(directory, offer_atom::value, std::string("service_proxy"), caf::actor_cast<caf::strong_actor_ptr>(self));
+  needs.bind(roles::event_recorder, s.recorder);
+  self->state.unavailable.bind(needs);
+  directory::offer(directory, roles::service_proxy, self);
   self->delayed_send(self, s.config.check, status_atom::value);
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -70,9 +70,7 @@ private:
   void touch_slice(const informer::change& c);
 };
 
-/// Keeps the kernel's rules for services like the cluster's services and endpoint slices. Under the directory role
-/// "service_proxy" it accepts `(nodes_atom, shared<node_list>)` and `(open_atom, port of the node's DNS server)`,
-/// where 0 means that it has none.
+/// Keeps the kernel's rules for services like the cluster's services and endpoint slices. Provides `service_proxy`.
 caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
                     proxy_config config, kernel_actor kernel);
 

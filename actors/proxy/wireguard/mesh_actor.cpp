@@ -30,8 +30,7 @@ struct mesh_state {
   using self_pointer = stateful<mesh_state>*;
   explicit mesh_state(self_pointer s) : self(s) {}
 
-  void start_round();
-  void apply(const rules::device_state& present);
+  task<> run_round();
   void finish_round(const std::string& reason, const std::string& message);
 
   self_pointer self;
@@ -47,29 +46,22 @@ struct mesh_state {
   std::string problem;
 };
 
-void mesh_state::start_round() {
-  self->request(device, device_timeout, read_atom::value)
-      .then([this](const rules::device_state& present) { apply(present); },
-            [this](caf::error& error) { finish_round("DeviceFailed", text_of(error)); });
-}
-
-void mesh_state::apply(const rules::device_state& present) {
+task<> mesh_state::run_round() {
+  const auto present = co_await self->request(device, device_timeout, read_atom::value).or_error();
+  if (!present) co_return finish_round("DeviceFailed", text_of(present.error()));
   // The peers of the previous process stay until this one knows the cluster.
-  if (!nodes_listed || records.empty()) return self->delayed_send(self, rules::probe_interval, tick_atom::value);
+  if (!nodes_listed || records.empty()) co_return self->delayed_send(self, rules::probe_interval, tick_atom::value);
   const auto relays = plan.relays;
-  plan = mesh.plan(rules::members_of(records, nodes, cluster_cidrs), present, self->clock().now().time_since_epoch());
+  plan = mesh.plan(rules::members_of(records, nodes, cluster_cidrs), *present, self->clock().now().time_since_epoch());
   if (plan.relays != relays) spdlog::info("wireguard: paths_changed relayed_nodes={}", plan.relays.size());
   self->send(annotator, write_atom::value, rules::encode(plan.announced));
-  const device_job job{present.peers, plan.peers, plan.probes};
-  self->request(device, device_timeout, write_atom::value, job)
-      .then(
-          [this](bool) {
-            if (plan.unreachable.empty()) return finish_round({}, {});
-            finish_round("PodsUnreachable",
-                         fmt::format("no direct or relayed connection to {}; allow UDP port {} between the nodes",
-                                     text::join(plan.unreachable, ", "), policies::services::wireguard_port));
-          },
-          [this](caf::error& error) { finish_round("DeviceFailed", text_of(error)); });
+  const device_job job{present->peers, plan.peers, plan.probes};
+  const auto written = co_await self->request(device, device_timeout, write_atom::value, job).or_error();
+  if (!written) co_return finish_round("DeviceFailed", text_of(written.error()));
+  if (plan.unreachable.empty()) co_return finish_round("", "");
+  finish_round("PodsUnreachable",
+               fmt::format("no direct or relayed connection to {}; allow UDP port {} between the nodes",
+                           text::join(plan.unreachable, ", "), policies::services::wireguard_port));
 }
 
 void mesh_state::finish_round(const std::string& reason, const std::string& message) {
@@ -92,9 +84,8 @@ caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directo
   self->link_to(s.annotator);
   const dependencies needs(self, directory);
   needs.follow("nodes");
-  needs.subscribe("membership");
-  needs.watch(events::node_conditions_role,
-              [&s](const caf::strong_actor_ptr& reporter) { s.unavailable.connect(reporter); });
+  needs.subscribe(roles::membership);
+  s.unavailable.bind(needs);
   tell_state(self, [&s] {
     api::json::object relays;
     for (const auto& [node, relay] : s.plan.relays)
@@ -104,13 +95,13 @@ caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directo
                              {"relays", std::move(relays)},
                              {"problem", s.problem}};
   });
-  s.start_round();
+  start_task(s.run_round());
   return {[&s](changed_atom, const shared<informer::update>& update) {
             informer::apply(s.nodes, *update);
             s.nodes_listed = true;
           },
           [&s](nodes_atom, const shared<node_list>& records) { s.records = *records; },
-          [&s](tick_atom) { s.start_round(); }};
+          [&s](tick_atom) { start_task(s.run_round()); }};
 }
 
 } // namespace

@@ -84,7 +84,7 @@ struct cloud_cluster : api_fixture {
 
   cloud_cluster() {
     start_api();
-    actors::notify(dir, offer_atom::value, std::string(provider_role),
+    actors::notify(dir, offer_atom::value, roles::cloud_provider.name(),
                    caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(unreliable_provider, cloud))));
     elect_another();
   }
