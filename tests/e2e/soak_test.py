@@ -24,7 +24,7 @@ RUNS = "hosts"
 MINUTES = float(os.environ.get("TROUPE_SOAK_MINUTES", 120))
 ROLLOUT_INTERVAL = 20
 # A resource may grow by a tenth plus this amount between the two periods that are compared.
-SLACK = {"memory MiB": 4, "descriptors": 4, "disk MiB": 8}
+SLACK = {"anonymous MiB": 4, "descriptors": 4, "disk MiB": 8}
 
 
 def progress(text):
@@ -117,10 +117,11 @@ def restore(fleet):
 
 def usage(fleet, host):
     process = pathlib.Path(f"/proc/{fleet.processes[host].pid}")
-    memory = int(re.search(r"RssAnon:\s*(\d+)", (process / "status").read_text())[1])
+    status = (process / "status").read_text()
+    anonymous, rss = (int(re.search(rf"{field}:\s*(\d+)", status)[1]) // 1024 for field in ("RssAnon", "VmRSS"))
     # The database's volume grows with the orders, and its images are a constant that would hide other growth.
     disk = run_command(["du", "-sxm", "--exclude=pgdata", "--exclude=images", host.data]).stdout.split()[0]
-    return {"memory MiB": memory // 1024, "descriptors": len(os.listdir(process / "fd")), "disk MiB": int(disk)}
+    return {"anonymous MiB": anonymous, "RSS MiB": rss, "descriptors": len(os.listdir(process / "fd")), "disk MiB": int(disk)}
 
 
 def measure_rollouts(fleet, until):
@@ -134,7 +135,7 @@ def measure_rollouts(fleet, until):
         for host in fleet.hosts:
             for resource, value in usage(fleet, host).items():
                 lowest[host.name, resource] = min(value, lowest.get((host.name, resource), value))
-    for resource in SLACK if lowest else ():
+    for resource in (*SLACK, "RSS MiB") if lowest else ():
         progress(f"{resource}: {[lowest[host.name, resource] for host in fleet.hosts]}")
     return lowest
 
@@ -152,5 +153,9 @@ def test_a_database_survives_maintenance_and_the_nodes_do_not_grow(c):
         customer.verify("the rollouts")
         customer.stopped.set()
         customer.thread.join()
-        grown = {key: (before[key], value) for key, value in after.items() if value > 1.1 * before[key] + SLACK[key[1]]}
+        grown = {
+            key: (before[key], value)
+            for key, value in after.items()
+            if key[1] in SLACK and value > 1.1 * before[key] + SLACK[key[1]]
+        }
         expect(after and not grown, f"resources before and after: {grown}")

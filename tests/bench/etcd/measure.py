@@ -59,9 +59,9 @@ class Server:
             self.process.wait()
             self.process = None
 
-    def resident_mib(self):
+    def mebibytes(self, field):
         with open(f"/proc/{self.process.pid}/status") as status:
-            return next(int(line.split()[1]) for line in status if line.startswith("VmRSS")) / 1024
+            return next(int(line.split()[1]) for line in status if line.startswith(field)) / 1024
 
     def bench(self, *words):
         done = subprocess.run([self.options.troupe, "bench", "etcd", "--endpoint", f"127.0.0.1:{self.port}", "--pid",
@@ -116,11 +116,16 @@ def gets(options):
     loads(options, "get", [(64, 256), (512, 256)])
 
 
+def memory_rows(servers, when):
+    for name, field in (("anonymous memory", "RssAnon"), ("RSS", "VmRSS")):
+        row(f"{name} {when}", *(each.mebibytes(field) for each in servers), "MiB")
+
+
 def watches(options):
     print("\n| 100,000 watches | Troupe | etcd | ratio |\n|---|---|---|---|")
     with Pair(options) as (ours, theirs):
         got = [each.bench("--mode", "watch", "--watchers", "100000") for each in (ours, theirs)]
-        row("resident memory", got[0]["server_rss_mib"], got[1]["server_rss_mib"], "MiB")
+        row("RSS", got[0]["server_rss_mib"], got[1]["server_rss_mib"], "MiB")
         row("a watch", got[0]["bytes_per_watch"], got[1]["bytes_per_watch"], "bytes")
         row("opened in", got[0]["opening_seconds"], got[1]["opening_seconds"], "s")
 
@@ -131,11 +136,11 @@ def keys(options):
         for each in servers:
             each.bench("--mode", "put", "--clients", "256", "--value-bytes", "1024", "--keys", "1000000", "--count",
                        "1000000", "--keep")
-        row("resident memory", *(each.resident_mib() for each in servers), "MiB")
+        memory_rows(servers, "after the writes")
         for each in servers:
             each.stop()
         row("restart to the first answer", *(each.start() for each in servers), "s")
-        row("resident memory then", *(each.resident_mib() for each in servers), "MiB")
+        memory_rows(servers, "after the restart")
 
 
 def perf(options):

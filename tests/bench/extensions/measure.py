@@ -79,10 +79,10 @@ class Cluster:
         ]
         return subprocess.Popen(["wrk", *how, self.url + path], stdout=subprocess.PIPE, text=True)
 
-    def megabytes_at_rest(self) -> float:
+    def megabytes_at_rest(self, field: str) -> float:
         time.sleep(max(0.0, self.began + SECONDS_TO_REST - time.monotonic()))
         process = self.run("status", f"--data-dir={self.home}/data").split("(process ")[1].split(")")[0]
-        return int(pathlib.Path(f"/proc/{process}/status").read_text().split("RssAnon:")[1].split()[0]) * 1024 / 1e6
+        return int(pathlib.Path(f"/proc/{process}/status").read_text().split(f"{field}:")[1].split()[0]) * 1024 / 1e6
 
 
 @contextlib.contextmanager
@@ -104,7 +104,8 @@ def definitions(troupe: str, _: int) -> None:
     with cluster(troupe) as empty, cluster(troupe) as full:
         times = [full.define(f"Thing{n}x", 270) for n in range(100)]
         print(f"a definition of 50 KB established after: median {statistics.median(times):.0f} ms, worst {max(times):.0f} ms")
-        print(f"100 of them, unused: {full.megabytes_at_rest() - empty.megabytes_at_rest():.1f} MB more at rest")
+        for name, field in (("anonymous memory", "RssAnon"), ("RSS", "VmRSS")):
+            print(f"100 of them, unused: {full.megabytes_at_rest(field) - empty.megabytes_at_rest(field):.1f} MB more {name}")
 
 
 def creates(troupe: str, seconds: int) -> None:

@@ -5,7 +5,7 @@
 WHAT: kills   longest time without an acknowledged write when the leader's process dies under load
       cuts    the same when the leader is cut off
       join    start to voter of a third node with 100 MB of data; start to Ready of a worker
-      memory  resident memory of an idle control-plane node and of a worker, and the most that it ever was
+      memory  anonymous memory, RSS and peak RSS of idle control-plane nodes and of a worker
 """
 import argparse
 import os
@@ -117,7 +117,7 @@ def memory(bench, options):
             now, own, most = (int(next(line.split()[1] for line in status.splitlines() if line.startswith(name + ":"))) / 1024
                               for name in ("VmRSS", "RssAnon", "VmHWM"))
             print(f"{host.name} ({'worker' if host is hosts[3] else 'control-plane'}) idle for {options.idle} s: "
-                  f"{now:.1f} MB resident, of which {own:.1f} MB no file's; at most {most:.1f} MB", flush=True)
+                  f"{own:.1f} MiB anonymous, {now:.1f} MiB RSS, {most:.1f} MiB peak RSS", flush=True)
 
 
 def main():

@@ -125,11 +125,14 @@ class ControlPlane:
                 if line.startswith(b'{"type":"ADDED"'):
                     yield json.loads(line)["object"]
 
-    def usage(self) -> tuple[float, float]:
-        """CPU seconds and peak MiB, summed over the processes."""
-        cpu, memory = 0.0, 0.0
+    def mebibytes(self, field: str) -> float:
+        """Sums a field of /proc/PID/status over the processes."""
+        texts = [pathlib.Path(f"/proc/{process.pid}/status").read_text() for process in self.processes.values()]
+        return sum(int(text.split(f"{field}:")[1].split()[0]) for text in texts) / 1024
+
+    def cpu_seconds(self) -> float:
+        cpu = 0.0
         for process in self.processes.values():
             fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
             cpu += (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-            memory += int(pathlib.Path(f"/proc/{process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
-        return cpu, memory
+        return cpu

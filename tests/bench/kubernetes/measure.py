@@ -73,12 +73,15 @@ def measure_pods(options: argparse.Namespace) -> None:
             for number in range(DEPLOYMENTS):
                 peer.request("POST", "/apis/apps/v1/namespaces/default/deployments", deployment(f"app-{number}", replicas))
             nodes.run_pods(replicas * DEPLOYMENTS)
-            seconds, (cpu, memory) = time.monotonic() - begin, peer.usage()
+            seconds, cpu = time.monotonic() - begin, peer.cpu_seconds()
+            anonymous, rss, peak = map(peer.mebibytes, ("RssAnon", "VmRSS", "VmHWM"))
         finally:
             nodes.stop()
     compare("Seconds until all pods run", ours["all_running_seconds"], seconds)
     compare("CPU seconds", ours["cpu_seconds"], cpu)
-    compare("Peak MiB", ours["peak_rss_mib"], memory)
+    compare("Anonymous MiB at the end", ours["anonymous_mib"], anonymous)
+    compare("RSS MiB at the end", ours["rss_mib"], rss)
+    compare("Peak RSS MiB", ours["peak_rss_mib"], peak)
 
 
 def measure_requests(options: argparse.Namespace) -> None:

@@ -80,8 +80,8 @@ def measure_workers(cluster: Cluster, workers: int) -> None:
     before = cluster.cpu()
     time.sleep(IDLE_SECONDS)
     idle = sum(seconds for name, seconds in cluster.cpu_since(before).items() if name in servers) / IDLE_SECONDS
-    memory = ", ".join(f"{node.mebibytes():.0f}" for node in servers.values())
-    print(f"Idle control plane: {idle:.1%} of a core in total; {memory} MiB", flush=True)
+    memory = "; ".join(node.memory() for node in servers.values())
+    print(f"Idle control plane: {idle:.1%} of a core in total; {memory}", flush=True)
 
     members = json.loads(cluster.first.run("store", "members", "-o", "json", *cluster.on(cluster.first)))["members"]
     leader = next(member["name"] for member in members if member["leader"])

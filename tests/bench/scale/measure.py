@@ -19,7 +19,7 @@ PODS_A_DEPLOYMENT = 1000
 PODS_A_NODE = 100
 # For each 1,000 objects, on two cores; and what an empty cluster takes.
 SECONDS_A_THOUSAND, SECONDS_AT_LEAST = 0.4, 30.0
-MIB_A_THOUSAND, MIB_AT_LEAST = 12.0, 300.0
+MIB_A_THOUSAND, MIB_AT_LEAST = 12.0, 260.0  # These limit anonymous memory.
 
 
 class Node:
@@ -63,9 +63,12 @@ class Node:
         said = self.run("status", "--data-dir", str(self.dir))
         return int(said.split("(process ")[1].split(")")[0])
 
-    def mebibytes(self) -> float:
+    def mebibytes(self, field: str) -> float:
         status = pathlib.Path(f"/proc/{self.pid()}/status").read_text()
-        return int(status.split("VmRSS:")[1].split()[0]) / 1024
+        return int(status.split(f"{field}:")[1].split()[0]) / 1024
+
+    def memory(self) -> str:
+        return f"{self.mebibytes('VmRSS'):.0f} MiB RSS, {self.mebibytes('RssAnon'):.0f} MiB anonymous"
 
     def kubectl(self, *args: str) -> str:
         command = ["kubectl", "--kubeconfig", str(self.dir / "kubeconfig"), *args]
@@ -131,11 +134,11 @@ def main() -> int:
 
     def tell(what: str, seconds: float, node: Node) -> None:
         nonlocal failed
-        memory = node.mebibytes()
+        memory = node.mebibytes("RssAnon")
         good = seconds <= seconds_max and memory <= mebibytes_max
         failed += not good
         print(
-            f"{what}: {seconds:.1f} s (at most {seconds_max:.0f}), {memory:.0f} MiB (at most {mebibytes_max:.0f})"
+            f"{what}: {seconds:.1f} s (at most {seconds_max:.0f}), {node.memory()} (at most {mebibytes_max:.0f})"
             f"{'' if good else '  TOO MUCH'}",
             flush=True,
         )
@@ -144,7 +147,7 @@ def main() -> int:
         first.start()
         began = time.monotonic()
         fill(first, options)
-        print(f"filled in {time.monotonic() - began:.0f} s, {first.mebibytes():.0f} MiB", flush=True)
+        print(f"filled in {time.monotonic() - began:.0f} s, {first.memory()}", flush=True)
         first.stop()
         tell("started again, and a controller acts", first.start() + acts(first, PODS_A_DEPLOYMENT - 1), first)
         backup = home / "backup"

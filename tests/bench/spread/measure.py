@@ -44,6 +44,7 @@ def idle(fleet: Any, seconds: float) -> Results:
     time.sleep(seconds)
     return {
         "Idle CPU, % of a core": 100 * (sum(map(cpu_seconds, pids)) - before) / seconds,
+        "Idle memory, anonymous in MiB": sum(mebibytes(pid, "Anonymous") for pid in pids),
         "Idle memory, PSS in MiB": sum(mebibytes(pid, "Pss") for pid in pids),
         "Idle memory, RSS in MiB": sum(mebibytes(pid, "Rss") for pid in pids),
     }
