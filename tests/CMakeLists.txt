@@ -1,5 +1,5 @@
 # Each label has a target, so that tests/run builds only the tests that it runs.
-foreach(label unit actor simulation integration threaded nightly)
+foreach(label unit actor simulation integration threaded)
   add_custom_target(tests_${label})
 endforeach()
 # `tests/run thread` builds these programs with the tsan preset. The others are single-threaded, or use only the

@@ -183,6 +183,7 @@ class Kubectl:
         self.binary, self.minor, self.cluster, self.namespace = binary, minor, cluster, namespace
         # Clients cache discovery in the home directory: versions must not share it.
         self.env = dict(os.environ, KUBECONFIG=cluster.kubeconfig, HOME=home, KUBECACHEDIR=os.path.join(home, "cache"))
+        self.env["GOGC"] = "400"  # Fewer garbage collections save a quarter of kubectl's startup CPU time.
 
     def within(self, namespace):
         return Kubectl(self.binary, self.minor, self.cluster, self.env["HOME"], namespace)

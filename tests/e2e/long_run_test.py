@@ -27,7 +27,7 @@ PHASE = 240
 DATABASE = r"""mkdir -p /data/cgi-bin
 cat > /data/cgi-bin/put <<'END'
 #!/bin/sh
-echo "$QUERY_STRING" >> /data/records && sync && printf 'Content-Type: text/plain\r\n\r\nstored\n'
+echo "$QUERY_STRING" >> /data/records && sync /data/records && printf 'Content-Type: text/plain\r\n\r\nstored\n'
 END
 chmod +x /data/cgi-bin/put; touch /data/records
 httpd -f -p 8080 -h /data & trap 'kill $!; exit 0' TERM; wait"""

@@ -2,7 +2,7 @@
 
   python3 tests/e2e/run.py --troupe build/release/troupe [--only WORD] [--clients all] [--kubectl BINARY] [--jobs N]
 
-Clients are the oldest kubectl and the newest of those found; with --clients all every one.
+A default run uses the newest kubectl, and also the oldest for OLDEST_CLIENT. The list below applies to --clients all.
 
 Every *_test.py says in RUNS where it belongs:
   objects     with each client, on a cluster of hollow nodes
@@ -37,6 +37,8 @@ from harness import Failure, Kubectl, Skipped, run_command
 from hosts import HostFailure
 
 HOLLOW_NODES = 20
+# In these modules, old clients use other protocols or APIs: SPDY, OpenAPI v2, legacy discovery and beta versions.
+OLDEST_CLIENT = ("apply", "change", "crd", "create", "describe", "discovery", "exec", "node", "ownership", "run")
 # All nodes of the tests share the machine with the builds and with whatever else is on its disk. They keep their pods
 # and images however full it is; a test of eviction says otherwise with flags.
 NODE_SETTINGS = {"TROUPE_EVICTION_HARD": "none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD": "100"}
@@ -95,6 +97,7 @@ def parse():
     parser.add_argument("--previous", help="Binary of an earlier release to upgrade from. Use a disposable machine: "
                                            "see the warning in docs/internals/testing.md")
     parser.add_argument("--only", default="", help="run only tests that have this word in 'version module.test'")
+    parser.add_argument("--module", help="Run only this module, such as cni for cni_test.py")
     parser.add_argument("--clients", choices=("few", "all"), default="few")
     parser.add_argument("--kubectl", action="append", help="use this binary instead of those found")
     parser.add_argument("--runtime", default="embedded",
@@ -108,6 +111,10 @@ def parse():
 def modules():
     for path in sorted(HERE.glob("*_test.py")):
         yield importlib.import_module(path.stem)
+
+
+def short_name(module):
+    return module.__name__.removesuffix("_test")
 
 
 def tests_of(module):
@@ -162,7 +169,9 @@ class Run:
         self.clients = []
 
     def wanted(self, minor, module):
-        short = module.__name__.removesuffix("_test")
+        short = short_name(module)
+        if self.options.module not in (None, short):
+            return []
         version = f"1.{minor} " if minor else ""
         named = [(f"{version}{short}.{n.removeprefix('test_')}", f) for n, f in tests_of(module)]
         chosen = {n for n, _ in named if self.options.only in n}
@@ -223,6 +232,8 @@ class Run:
             if module.RUNS in ("plain", "hosts", "machine"):
                 continue
             versions = {"objects": each, "nodes": each, "containers": few, "alone": few}.get(module.RUNS, [one])
+            if self.options.clients == "few" and not self.options.kubectl and short_name(module) not in OLDEST_CLIENT:
+                versions = versions[-1:]
             versions = [v for v in versions if self.wanted(v[0], module)]
             where = {"objects": self.hollow, "nodes": self.nodes}.get(module.RUNS, self.real)
             if versions and not where:

@@ -4,7 +4,8 @@ troupe_compile_as(test_main pure_test)
 
 # The release build cannot inject bugs. A test that links this library gets objects that can, in place of the others.
 if(TROUPE_INJECTABLE)
-  list(TRANSFORM TROUPE_INJECTABLE PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
+  set(sources ${TROUPE_INJECTABLE})
+  _troupe_combine(sources injected_bugs 60)
   add_library(injected_bugs OBJECT EXCLUDE_FROM_ALL ${sources})
   target_compile_definitions(injected_bugs PUBLIC TROUPE_MUTATIONS)
   target_link_libraries(injected_bugs PUBLIC actors)

@@ -94,6 +94,12 @@ function(_troupe_add_ctest name timeout labels)
   else()
     set(timeout 300)
   endif()
+  if("integration" IN_LIST labels)
+    # These tests share the host's network and cgroups. They run one at a time, beside tests with other labels.
+    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK host COST 10000)
+  elseif("actor" IN_LIST labels AND TROUPE_SANITIZE)
+    math(EXPR timeout "10 * ${timeout}") # Their timeouts are meant for the release build.
+  endif()
   set(support ${CMAKE_SOURCE_DIR}/tests/support)
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} ENVIRONMENT
     "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1:suppressions=${support}/ubsan.supp;TSAN_OPTIONS=suppressions=${support}/tsan.supp")
@@ -151,16 +157,4 @@ function(troupe_test name)
     string(REPLACE "/" "_" entry ${entry})
     _troupe_add_ctest(${entry} "${ARG_TIMEOUT}" "${ARG_LABELS}" ${name} --folder=${directory})
   endforeach()
-endfunction()
-
-# troupe_nightly_test(name binary FILTER pattern ENVIRONMENT variables TIMEOUT seconds [LABELS labels])
-# Runs some tests of a binary from troupe_test again under the nightly label, usually with more seeds.
-function(troupe_nightly_test name binary)
-  cmake_parse_arguments(ARG "" "FILTER;TIMEOUT" "ENVIRONMENT;LABELS" ${ARGN})
-  add_dependencies(tests_nightly ${binary})
-  list(APPEND ARG_LABELS nightly)
-  _troupe_add_ctest(${name}_nightly ${ARG_TIMEOUT} "${ARG_LABELS}" ${binary} --gtest_filter=${ARG_FILTER})
-  set_property(TEST ${name}_nightly APPEND PROPERTY ENVIRONMENT ${ARG_ENVIRONMENT})
-  # GoogleTest succeeds if the filter selects nothing.
-  set_property(TEST ${name}_nightly PROPERTY FAIL_REGULAR_EXPRESSION " 0 tests from 0 test suites ran")
 endfunction()

@@ -2,6 +2,7 @@
 #include "actors/runtime/images/layer_stack.hpp"
 #include "net/registry/digest.hpp"
 #include "tests/actors/runtime/archive.hpp"
+#include <dlfcn.h>
 #include <filesystem>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -74,9 +75,7 @@ TEST(root_path, a_file_that_cannot_be_examined_is_not_missing) {
   const std::string root = std::filesystem::canonical(std::filesystem::temp_directory_path());
   EXPECT_EQ(resolve_in_root(root, "/"), "/");
   EXPECT_FALSE(resolve_in_root(root, "/troupe-missing/file"));
-#ifdef __SANITIZE_ADDRESS__
-  GTEST_SKIP() << "the sanitizers need file descriptors";
-#endif
+  if (dlsym(RTLD_DEFAULT, "__sanitizer_print_stack_trace")) GTEST_SKIP() << "the sanitizers need file descriptors";
   rlimit usual{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
   const rlimit none{0, usual.rlim_max};

@@ -4,7 +4,3 @@ troupe_test(simulation_raft_test OPTIMIZED SOURCES cluster.cpp faults.cpp networ
 set_tests_properties(simulation_raft_test PROPERTIES COST 1000)
 # Members that forget everything, and who keeps them together.
 troupe_test(simulation_forgetful_test OPTIMIZED SOURCES forgetful.cpp forgetful_faults.cpp forgetful_test.cpp forgetful_upkeep.cpp EXTRA ${raft_helpers} LINKS policies storage LABELS simulation TIMEOUT 900)
-troupe_nightly_test(simulation_raft simulation_raft_test FILTER raft_simulation.keeps*
-  ENVIRONMENT TROUPE_SEEDS=10000 TIMEOUT 7200)
-troupe_nightly_test(simulation_forgetful simulation_forgetful_test FILTER forgetful_members.*
-  ENVIRONMENT TROUPE_SEEDS=5000 TIMEOUT 7200)

@@ -1,0 +1,167 @@
+"""The steps of each long suite. New scenarios, test directories and end-to-end modules are found automatically."""
+
+import dataclasses
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+
+from steps import Command, Step
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+NIGHTLY = {"TROUPE_NIGHTLY": "1"}
+SCENARIOS = "simulation_scenarios_test"
+SCENARIO_SEEDS, SEEDS_PER_STEP = 500, 10
+# ctest sets the same options, in tools/cmake/Targets.cmake and tests/simulation/cluster/CMakeLists.txt.
+SANITIZER_OPTIONS = {
+    "UBSAN_OPTIONS": f"print_stacktrace=1:halt_on_error=1:suppressions={ROOT}/tests/support/ubsan.supp",
+    "TSAN_OPTIONS": f"suppressions={ROOT}/tests/support/tsan.supp",
+}
+KEEP_FREED = {"GLIBC_TUNABLES": "glibc.malloc.tcache_count=65535"}
+# These are the minutes of the end-to-end modules in each suite. All other modules belong to `clusters`.
+MODULES = {
+    "peers": {"cni": 10, "hostpath": 5, "stock": 15, "traffic_replacements": 5, "differential": 25, "kubelet_differential": 35},
+    "crash": {"multi_host_failure": 5, "power": 5, "exactly_once": 15, "real_images": 30},
+    "soak": {"leak": 5, "long_run": 5, "year": 25, "soak": 125},
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Binary:
+    directory: pathlib.Path
+    label: str
+
+
+def find_binaries() -> dict[str, Binary]:
+    """Reads the CMake files, so that listing the steps needs no build directory."""
+    binaries = {}
+    for path in sorted(ROOT.glob("tests/**/CMakeLists.txt")):
+        for name, arguments in re.findall(r"^troupe_test\((\w+)([^)]*)", path.read_text(), re.M):
+            label = re.search(r"LABELS (\w+)", arguments)
+            binaries[name] = Binary(path.parent.relative_to(ROOT), label[1] if label else "unit")
+    return binaries
+
+
+BINARIES = find_binaries()
+
+
+def build(preset: str, *targets: str) -> tuple[Command, ...]:
+    return ("tools/packages",), ("cmake", "--preset", preset), ("cmake", "--build", "--preset", preset, "--target", *targets)
+
+
+def gtest(name: str, preset: str, binary: str, pattern: str, minutes: float, **variables: object) -> Step:
+    command = f"build/{preset}/{BINARIES[binary].directory}/{binary}", "--gtest_brief=1", f"--gtest_filter={pattern}"
+    environment = {key: str(value) for key, value in variables.items()}
+    environment |= SANITIZER_OPTIONS if preset.endswith("san") else KEEP_FREED if binary == SCENARIOS else {}
+    parallel = BINARIES[binary].label != "integration"
+    return Step(name, command, minutes, "gtest", build(preset, binary), environment, parallel)
+
+
+def labeled(preset: str, label: str, minutes: float) -> Iterator[Step]:
+    """Like ctest, this runs each directory of a binary in its own process."""
+    for name, binary in BINARIES.items():
+        if binary.label != label or name == SCENARIOS:
+            continue
+        top = ROOT / binary.directory
+        nested = [path.parent for path in top.glob("*/**/CMakeLists.txt")]
+        directories = {path.parent for path in top.rglob("*_test.cpp") if not any(map(path.is_relative_to, nested))}
+        step = gtest(f"{preset}-{name}", preset, name, "*", minutes)
+        for directory in sorted(directories):
+            yield dataclasses.replace(
+                step,
+                name="-".join((step.name, *directory.relative_to(top).parts)),
+                command=(*step.command, f"--folder={directory.relative_to(ROOT)}") if directories != {top} else step.command,
+                setup=build(preset, f"tests_{label}"),
+            )
+
+
+def scenarios(preset: str, first: int, count: int, minutes: float) -> Iterator[Step]:
+    for path in sorted(ROOT.glob("tools/chaos/scenarios/*.yaml")):
+        name, pattern = f"{preset}-scenario-{path.stem}-{first}", f"all/shipped_scenario.holds/{path.stem.replace('-', '_')}"
+        yield gtest(name, preset, SCENARIOS, pattern, minutes, TROUPE_SEED=first, TROUPE_SEEDS=count)
+
+
+def end_to_end(modules: dict[str, int]) -> Iterator[Step]:
+    setup = build("release", "troupe", "troupe_releases", "troupe_drivers")
+    for module, minutes in modules.items():
+        command = sys.executable, "tests/e2e/run.py", "--clients=all", "--max-failures=0", f"--module={module}"
+        yield Step(f"e2e-{module}", command, minutes, "summary", setup, NIGHTLY)
+
+
+def seeds() -> Iterator[Step]:
+    yield from scenarios("release", 1, SEEDS_PER_STEP, 2)
+    yield gtest("determinism", "release", SCENARIOS, "-all/shipped_scenario.*", 20, TROUPE_TWICE=500)
+    for binary, pattern, count in (
+        ("simulation_raft_test", "raft_simulation.keeps*", 10_000),
+        ("simulation_forgetful_test", "forgetful_members.*", 5_000),
+        ("simulation_store_test", "store_simulation.keeps*", 2_000),
+        ("actors_disclosure_test", "disclosure_test.*", 10_000),
+        ("policies_cel_test", "cel_mutation.*", 500_000),
+        ("policies_documents_test", "forms.*", 5_000_000),
+    ):
+        yield gtest(f"seeds-{binary}", "release", binary, pattern, 20, TROUPE_SEEDS=count)
+    yield gtest("transitions", "dev", "policies_test", "transitions.*", 20, **NIGHTLY)
+    for first in range(1 + SEEDS_PER_STEP, SCENARIO_SEEDS, SEEDS_PER_STEP):
+        yield from scenarios("release", first, SEEDS_PER_STEP, 2)
+
+
+def sanitizers() -> Iterator[Step]:
+    yield from labeled("asan", "unit", 1)
+    yield from labeled("asan", "simulation", 4)
+    (threaded,) = re.findall(r"set\(TROUPE_THREADED([^)]*)", (ROOT / "tests/CMakeLists.txt").read_text())
+    for binary in threaded.split():
+        yield dataclasses.replace(gtest(f"tsan-{binary}", "tsan", binary, "*", 1), setup=build("tsan", "tests_threaded"))
+    yield from labeled("asan", "actor", 10)
+    yield from scenarios("asan", 1, 3, 10)
+    yield gtest("asan-determinism", "asan", SCENARIOS, "-all/shipped_scenario.*", 30, TROUPE_TWICE=20)
+
+
+def clusters() -> Iterator[Step]:
+    modules = [path.stem.removesuffix("_test") for path in sorted(ROOT.glob("tests/e2e/*_test.py"))]
+    yield from end_to_end({module: 5 for module in modules if not any(module in suite for suite in MODULES.values())})
+    for step in labeled("release", "integration", 2):
+        if not step.name.endswith(("integration_crash_test", "store_kill_test", "policies_scaling_test")):
+            yield step
+
+
+def crash() -> Iterator[Step]:
+    yield gtest("crash-store", "release", "store_kill_test", "*", 2, **NIGHTLY)
+    parts = {"steps": "*any_step*", "user-namespace": "*user_namespace", "files": "-*any_step*:*user_namespace"}
+    for name, pattern in parts.items():
+        yield gtest(f"crash-{name}", "release", "integration_crash_test", pattern, 20, **NIGHTLY)
+    yield from end_to_end(MODULES["crash"])
+
+
+def scaling() -> Iterator[Step]:
+    """The steps divide the fields by the first letter of their kind."""
+    for letters in ("ABC", "D", "EFGHIJKLMNO", "P", "QR", "STUVWXYZ"):
+        yield gtest(f"scaling-{letters}", "release", "policies_scaling_test", "*", 25, TROUPE_LISTS=f"^[{letters}]")
+
+
+def sources() -> Iterator[Step]:
+    lint = sys.executable, "tests/tidy/lint.py", "compiled"
+    yield Step("clang-tidy", lint, 15, setup=build("release", "generated_includes"), environment=NIGHTLY)
+    # Units hide missing includes and shadowed names, so the debug preset compiles each file separately.
+    for target in ("policies", "actors", "troupe", "policies_test", "tests_unit", "tests_actor", "all"):
+        *setup, command = build("debug", target)
+        yield Step(f"debug-{target}", command, 30, setup=tuple(setup))
+
+
+def vm() -> Iterator[Step]:
+    command = sys.executable, "tests/vm/run.py", "--package=build/release"
+    yield Step("vm", command, 40, "summary", (("tools/packages", "vm"), *build("release", "deb")))
+
+
+def suites() -> dict[str, list[Step]]:
+    """`nightly` runs them in this order, with the longest suite last."""
+    return {
+        "clusters": list(clusters()),
+        "sanitizers": list(sanitizers()),
+        "peers": list(end_to_end(MODULES["peers"])),
+        "crash": list(crash()),
+        "vm": list(vm()),
+        "sources": list(sources()),
+        "scaling": list(scaling()),
+        "soak": list(end_to_end(MODULES["soak"])),
+        "seeds": list(seeds()),
+    }
