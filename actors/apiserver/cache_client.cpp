@@ -1,7 +1,6 @@
 #include "actors/apiserver/cache_client.hpp"
 #include "actors/apiserver/operation.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::apiserver {
 
@@ -25,15 +24,15 @@ cache_client::cache_client(worker_env& env, dependencies needs, request_meter& m
 }
 
 void cache_client::follow(const std::string& type) {
-  needs_.watch("watch_cache/" + type, [this, type](const caf::strong_actor_ptr& provider) {
-    caches_[type] = caf::actor_cast<cache>(provider);
+  needs_.watch(roles::watch_cache_of(type), [this, type](const cache& provider) {
+    caches_[type] = provider;
     if (provider) return follower_.came(type);
     // The cache of a custom resource stops when its CRD is deleted.
     if (policies::schema::registry::builtin().find_stored(api::parse_group_resource(type)) || !follower_.forget(type))
       return;
     caches_.erase(type);
     meter_.forget(type);
-    needs_.forget("watch_cache/" + type);
+    needs_.forget(roles::watch_cache_of(type));
   });
 }
 
@@ -55,22 +54,31 @@ std::size_t cache_client::available() const {
 
 response_of<object_handle> cache_client::get(const cache& from, const std::string& ns, const std::string& name,
                                              std::int64_t at_least) {
-  return env_.self()->request(from, env_.config().read_timeout, read_atom::value, ns, name, at_least);
+  return watch_cache::client(env_.core(), from, env_.config().read_timeout).get(ns, name, at_least);
 }
 
 response_of<shared<watch_cache::list_result>> cache_client::list(const cache& from, watch_cache::list_query query) {
-  return env_.self()->request(from, env_.config().read_timeout, list_atom::value, share(std::move(query)));
+  return watch_cache::client(env_.core(), from, env_.config().read_timeout).list(share(std::move(query)));
 }
 
-void cache_client::try_list(const api::group_resource& type, const watch_cache::list_query& query,
-                            const std::function<void(const watch_cache::list_result*)>& then) {
-  when_ready(type, [=, this] {
-    const auto& from = caches_[type.text()];
-    if (!from) return then(nullptr);
-    list(from, query)
-        .then([then](const shared<watch_cache::list_result>& found) { then(&*found); },
-              [then](caf::error&) { then(nullptr); });
-  });
+task<> cache_client::start(const api::group_resource& type) {
+  completion<> started;
+  when_ready(type, started.callback());
+  co_await started;
+}
+
+task<shared<watch_cache::list_result>> cache_client::try_list(const api::group_resource& type,
+                                                              const watch_cache::list_query& query) {
+  co_await start(type);
+  const auto from = caches_[type.text()];
+  if (!from) co_return shared<watch_cache::list_result>();
+  const auto found = co_await list(from, query).or_error();
+  co_return found.value_or(shared<watch_cache::list_result>());
+}
+
+task<object_handle> cache_client::latest(const api::group_resource& type, const api::object_key& key) {
+  const auto& from = require(type.text());
+  co_return co_await get(from, key.ns, key.name);
 }
 
 } // namespace troupe::actors::apiserver

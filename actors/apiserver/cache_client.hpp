@@ -19,7 +19,11 @@ public:
   /// For tasks: throws `status_error` if the cache is not ready.
   const cache& require(const std::string& type);
   /// Starts the cache on first use. Continues when it is ready, or after a timeout.
-  void when_ready(const api::group_resource& type, callback then) { follower_.when_there(type, std::move(then)); }
+  template <class Callback> void when_ready(const api::group_resource& type, Callback then) {
+    follower_.is_settled(type.text()) ? then() : follower_.when_there(type, std::move(then));
+  }
+  /// As `when_ready`, for tasks.
+  task<> start(const api::group_resource& type);
   /// Whether the caches that any request may need are ready.
   [[nodiscard]] bool ready() const;
   [[nodiscard]] std::size_t available() const;
@@ -28,10 +32,12 @@ public:
   /// `at_least` has the same meaning as in `list_query`.
   response_of<object_handle> get(const cache& from, const std::string& ns, const std::string& name,
                                  std::int64_t at_least = -1);
+  /// Reads the latest version of an object, and throws `status_error` if its cache is not ready.
+  task<object_handle> latest(const api::group_resource& type, const api::object_key& key);
   response_of<shared<watch_cache::list_result>> list(const cache& from, watch_cache::list_query query);
-  /// Waits for the cache and lists from it. `then` receives null on any failure.
-  void try_list(const api::group_resource& type, const watch_cache::list_query& query,
-                const std::function<void(const watch_cache::list_result*)>& then);
+  /// Waits for the cache and lists from it. Returns null on any failure.
+  task<shared<watch_cache::list_result>> try_list(const api::group_resource& type,
+                                                  const watch_cache::list_query& query);
 
 private:
   void follow(const std::string& type);

@@ -20,6 +20,10 @@ public:
       : watch_(std::move(watch)), later_(std::move(later)) {}
 
   void follow(const std::string& type);
+  /// Whether `when_there` would continue at once.
+  [[nodiscard]] bool is_settled(const std::string& type) const {
+    return followed_.contains(type) && !awaited_.contains(type);
+  }
   /// Goes on when the cache is there, or does not come.
   void when_there(const api::group_resource& type, std::function<void()> then);
   void came(const std::string& type);

@@ -91,10 +91,10 @@ filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_
                            remote_client& remote, resource_registry& registry, session_factory& sessions)
     : env_(env), providers_(providers), tokens_(tokens), authorizer_(access), gate_(gate), meter_(meter),
       remote_(remote), registry_(registry), sessions_(sessions) {
-  needs.watch(extension_role, [this](const caf::strong_actor_ptr& provider) {
+  needs.watch(roles::registrar_routes, [this](const extension_actor& provider) {
     // Connections stay in their process, so a registrar on another host cannot serve them.
-    const bool local = provider && provider->node() == env_.self()->node();
-    registrar_ = caf::actor_cast<extension_actor>(local ? provider : nullptr);
+    const bool local = provider && provider.node() == env_.self()->node();
+    registrar_ = local ? provider : extension_actor();
   });
 }
 
@@ -104,18 +104,18 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
   case stage::authenticate: {
     if (x->request.peer) meter_.note_certificate(x->request.peer->certificate, env_.now());
     auto found = authenticate(x->request, env_.config());
-    if (!found) return authenticate_bootstrap_token(x, found.error());
-    if (const auto& token = found->token) return validate_token(x, *token, found->who);
+    if (!found) return start_task(authenticate_other_token(x, found.error()));
+    if (auto& token = found->token) return start_task(validate_token(x, std::move(*token), std::move(found->who)));
     c.what.who = std::move(found->who);
     [[fallthrough]];
   }
   case stage::audit:
     begin_trail(env_.config(), x, c.what.who);
-    if (impersonates(x->request)) return authorize_impersonation(x, c.what.who, 0);
+    if (impersonates(x->request)) return start_task(authorize_impersonation(x, c.what.who));
     [[fallthrough]];
   case stage::authorize: {
     note_sender(x->trail, c.what.who);
-    if (x->request.path.starts_with(extension_prefix)) return serve_extension(x, c.what.who);
+    if (x->request.path.starts_with(extension_prefix)) return start_task(serve_extension(x, c.what.who));
     auto parsed = read_request(*x, std::move(c.what.who));
     if (!parsed) return respond_error(*x, parsed.error());
     c = std::move(*parsed);
@@ -124,7 +124,7 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     note_decision(x->trail, wanted, authorizer_.rules());
     note_request(x->trail, c.what, env_.config());
     c.flow = gate_.classify(wanted);
-    if (!authorizer_.allow(wanted)) return authorize_by_webhook(x, std::move(c), wanted);
+    if (!authorizer_.allow(wanted)) return start_task(authorize_by_webhook(x, std::move(c), wanted));
     if (needs_create_permission(c, wanted)) return authorize_create(x, std::move(c), std::move(wanted));
     [[fallthrough]];
   }
@@ -171,28 +171,25 @@ void filter_chain::resume_as(const http_exchange_ptr& x, user who, stage from) {
   run(x, std::move(c), from);
 }
 
-void filter_chain::validate_token(const http_exchange_ptr& x, const token_identity& token, const user& who) {
-  tokens_.validate(token, [this, x, who](token_state state) {
-    if (state == token_state::unknown) return respond_error(*x, token_unknown());
-    state == token_state::valid ? resume_as(x, who, stage::audit) : reject_credentials(x, api::unauthorized());
-  });
+task<> filter_chain::validate_token(http_exchange_ptr x, token_identity token, user who) {
+  const auto state = co_await tokens_.validate(token);
+  if (state == token_state::unknown) co_return respond_error(*x, token_unknown());
+  state == token_state::valid ? resume_as(x, std::move(who), stage::audit) : reject_credentials(x, api::unauthorized());
 }
 
-void filter_chain::authenticate_bootstrap_token(const http_exchange_ptr& x, const api::status& error) {
-  const auto token = policies::authentication::parse_bootstrap_token(bearer_token(x->request));
-  if (!token) return authenticate_externally(x, error);
-  tokens_.identify(*token, [this, x, error](token_state state, const user& who) {
-    if (state == token_state::unknown) return respond_error(*x, token_unknown());
-    state == token_state::valid ? resume_as(x, who, stage::audit) : authenticate_externally(x, error);
-  });
-}
-
-void filter_chain::authenticate_externally(const http_exchange_ptr& x, const api::status& error) {
+/// Tries the bearer token as a bootstrap token, and then with the external providers.
+task<> filter_chain::authenticate_other_token(http_exchange_ptr x, api::status error) {
   const auto token = bearer_token(x->request);
-  if (token.empty() || !providers_.knows_users()) return reject_credentials(x, error);
-  providers_.identify(token, [this, x](const tl::expected<user, std::string>& who) {
-    who ? resume_as(x, *who, stage::audit) : reject_credentials(x, api::unauthorized());
-  });
+  const auto bootstrap = policies::authentication::parse_bootstrap_token(token);
+  if (bootstrap) {
+    user who;
+    const auto state = co_await tokens_.identify(*bootstrap, who);
+    if (state == token_state::unknown) co_return respond_error(*x, token_unknown());
+    if (state == token_state::valid) co_return resume_as(x, std::move(who), stage::audit);
+  }
+  if (token.empty() || !providers_.knows_users()) co_return reject_credentials(x, error);
+  const auto external = co_await providers_.identify(token);
+  external ? resume_as(x, *external, stage::audit) : reject_credentials(x, api::unauthorized());
 }
 
 void filter_chain::reject_credentials(const http_exchange_ptr& x, const api::status& error) {
@@ -200,56 +197,54 @@ void filter_chain::reject_credentials(const http_exchange_ptr& x, const api::sta
   respond_error(*x, error);
 }
 
-/// Impersonation needs several permissions, of which the first `granted` have already been checked.
-void filter_chain::authorize_impersonation(const http_exchange_ptr& x, const user& sender, std::size_t granted) {
-  std::size_t checked = 0;
-  std::optional<authorization::attributes> denied;
-  auto who = impersonate(x->request, sender, [&](auto& wanted) {
-    auto ok = ++checked <= granted ? api::result<void>() : authorizer_.allow(wanted);
-    if (!ok) denied = wanted;
-    return ok;
+task<> filter_chain::authorize_impersonation(http_exchange_ptr x, user sender) {
+  // Each permission may need the webhook, so they are collected first and checked below.
+  std::vector<authorization::attributes> required;
+  auto who = impersonate(x->request, sender, [&required](const authorization::attributes& permission) {
+    required.push_back(permission);
+    return api::result<void>();
   });
-  if (who) return resume_as(x, std::move(*who), stage::authorize);
-  if (!denied) return respond_error(*x, who.error());
-  authorizer_.decide(*denied, sender, [=, this](const api::result<void>& ok) {
-    ok ? authorize_impersonation(x, sender, checked) : respond_error(*x, ok.error());
-  });
+  if (!who) co_return respond_error(*x, who.error());
+  for (const auto& permission : required) {
+    const auto ok = co_await authorizer_.decide(permission, sender);
+    if (!ok) co_return respond_error(*x, ok.error());
+  }
+  resume_as(x, std::move(*who), stage::authorize);
 }
 
-void filter_chain::authorize_by_webhook(const http_exchange_ptr& x, http_call&& c,
-                                        const authorization::attributes& wanted) {
-  const auto held = std::make_shared<http_call>(std::move(c));
-  authorizer_.decide(wanted, held->what.who, [this, x, held, wanted](const api::result<void>& ok) {
-    if (!ok) return respond_error(*x, ok.error());
-    note_webhook_consent(x->trail);
-    if (needs_create_permission(*held, wanted)) return authorize_create(x, std::move(*held), wanted);
-    run(x, std::move(*held), stage::route);
-  });
+task<> filter_chain::authorize_by_webhook(http_exchange_ptr x, http_call c, authorization::attributes wanted) {
+  const auto ok = co_await authorizer_.decide(wanted, c.what.who);
+  if (!ok) co_return respond_error(*x, ok.error());
+  note_webhook_consent(x->trail);
+  if (needs_create_permission(c, wanted)) co_return authorize_create(x, std::move(c), std::move(wanted));
+  run(x, std::move(c), stage::route);
 }
 
 void filter_chain::authorize_create(const http_exchange_ptr& x, http_call&& c, authorization::attributes wanted) {
   wanted.verb = "create";
   note_decision(x->trail, wanted, authorizer_.rules());
-  if (!authorizer_.allow(wanted)) return authorize_by_webhook(x, std::move(c), wanted);
+  if (!authorizer_.allow(wanted)) return start_task(authorize_by_webhook(x, std::move(c), wanted));
   run(x, std::move(c), stage::route);
 }
 
-void filter_chain::serve_extension(const http_exchange_ptr& x, const user& who) {
-  auto forward = [this, x, who](api::result<void> allowed) {
-    x->allowed = std::move(allowed);
-    if (!registrar_) return respond_error(*x, api::service_unavailable("the registrar is starting"));
-    env_.self()->send(registrar_, http_atom::value, x, who);
-  };
+task<> filter_chain::serve_extension(http_exchange_ptr x, user who) {
   const auto wanted = attributes_of_extension(*x, who);
-  wanted ? authorizer_.decide(*wanted, who, forward) : forward(api::failure(wanted.error()));
+  api::result<void> allowed;
+  if (wanted)
+    allowed = co_await authorizer_.decide(*wanted, who);
+  else
+    allowed = api::failure(wanted.error());
+  x->allowed = std::move(allowed);
+  if (!registrar_) co_return respond_error(*x, api::service_unavailable("the registrar is starting"));
+  env_.self()->send(registrar_, http_atom::value, x, who);
 }
 
 /// Sending is most of the work of a long response, so it keeps its seats until it is sent or `send_timeout` passes.
 std::shared_ptr<const std::string> filter_chain::release_when_sent(const std::shared_ptr<const std::string>& body,
                                                                    const callback& release_seats) {
   const auto timer = env_.start_timer(send_timeout, release_seats);
-  return {body.get(), [body, worker = env_.self()->address(), timer](const std::string*) {
-            if (auto alive = caf::actor_cast<caf::actor>(worker)) actors::notify(alive, retry_atom::value, timer);
+  return {body.get(), [body, worker = weak_handle<worker_actor>(env_.self()), timer](const std::string*) {
+            worker.notify(retry_atom::value, timer);
           }};
 }
 

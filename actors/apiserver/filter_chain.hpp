@@ -24,15 +24,14 @@ private:
   void resume_as(const http_exchange_ptr& x, user who, stage from);
 
   // These can wait for another actor. Each responds with an error or resumes `run`.
-  void validate_token(const http_exchange_ptr& x, const token_identity& token, const user& who);
-  void authenticate_bootstrap_token(const http_exchange_ptr& x, const api::status& error);
-  void authenticate_externally(const http_exchange_ptr& x, const api::status& error);
-  void authorize_impersonation(const http_exchange_ptr& x, const user& sender, std::size_t granted);
-  void authorize_by_webhook(const http_exchange_ptr& x, http_call&& c, const authorization::attributes& wanted);
+  task<> validate_token(http_exchange_ptr x, token_identity token, user who);
+  task<> authenticate_other_token(http_exchange_ptr x, api::status error);
+  task<> authorize_impersonation(http_exchange_ptr x, user sender);
+  task<> authorize_by_webhook(http_exchange_ptr x, http_call c, authorization::attributes wanted);
   void authorize_create(const http_exchange_ptr& x, http_call&& c, authorization::attributes wanted);
 
   void reject_credentials(const http_exchange_ptr& x, const api::status& error);
-  void serve_extension(const http_exchange_ptr& x, const user& who);
+  task<> serve_extension(http_exchange_ptr x, user who);
   void await_seats(const http_exchange_ptr& x, http_call&& c, const policies::schema::descriptor_ptr& type);
   void schedule_queue_expiry();
   void execute(const http_exchange_ptr& x, http_call&& c, const policies::schema::descriptor_ptr& type,

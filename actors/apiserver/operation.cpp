@@ -1,4 +1,5 @@
 #include "actors/apiserver/operation.hpp"
+#include "actors/apiserver/completion.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "policies/api/schema/decode.hpp"
@@ -17,7 +18,7 @@ task<> fail_on_error(operation_ptr op, task<> steps) {
   } catch (const status_error& error) {
     op->fail(error.status);
   } catch (const request_error& error) {
-    op->fail(error.cause());
+    op->fail(status_of(error.cause()));
   }
 }
 
@@ -29,29 +30,28 @@ void operation::finish(reply result) { queue->finish(*this, std::move(result)); 
 
 void operation::fail(const api::status& status) { finish(failed(status)); }
 
-void operation::fail(const caf::error& error) {
+api::status status_of(const caf::error& error) {
   switch (code_of(error)) {
   case errc::compacted:
-    return fail(api::expired("The resourceVersion for the provided list is too old."));
+    return api::expired("The resourceVersion for the provided list is too old.");
   case errc::future_revision: {
     auto s = api::timeout("Too large resource version", 1);
     s.details.causes.push_back({"ResourceVersionTooLarge", "Too large resource version", ""});
-    return fail(s);
+    return s;
   }
   case errc::may_have_happened:
-    return fail(api::timeout("request did not complete within the allotted timeout"));
+    return api::timeout("request did not complete within the allotted timeout");
   case errc::overloaded:
-    return fail(api::too_many_requests(text_of(error)));
+    return api::too_many_requests(text_of(error));
   case errc::not_leader:
   case errc::did_not_happen:
   case errc::unavailable:
-    return fail(api::service_unavailable(text_of(error)));
+    return api::service_unavailable(text_of(error));
   default:
     break;
   }
-  if (error == caf::sec::request_timeout)
-    return fail(api::timeout("request did not complete within the allotted timeout"));
-  fail(api::internal_error(text_of(error)));
+  if (error == caf::sec::request_timeout) return api::timeout("request did not complete within the allotted timeout");
+  return api::internal_error(text_of(error));
 }
 
 void operation_queue::track(operation& op) {
@@ -78,11 +78,13 @@ void operation_queue::yield_turn(const operation_ptr& op) {
   start_next(op->left_order);
 }
 
-void operation_queue::regain_turn(const operation_ptr& op, std::function<void()> then) {
-  if (op->left_order.empty()) return then();
-  op->resume = std::move(then);
+task<> operation_queue::regain_turn(const operation_ptr& op) {
+  if (op->left_order.empty()) co_return;
+  completion<> turn;
+  op->resume = turn.callback();
   op->order_key = std::exchange(op->left_order, {});
   enqueue(op);
+  co_await turn;
 }
 
 void operation_queue::finish(operation& op, reply result) {

@@ -40,7 +40,7 @@ class operation_queue;
 struct operation {
   void finish(reply result);
   void fail(const api::status& status);
-  void fail(const caf::error& error);
+  void fail_not_found() { fail(api::not_found(type->resource, what->name)); }
   /// The namespace of the object, or an empty string for a cluster-scoped type.
   [[nodiscard]] std::string ns() const { return type->namespaced ? what->ns : std::string(); }
 
@@ -89,7 +89,7 @@ public:
   /// Releases the operation's seats and its place in a type's queue while it waits for a webhook.
   void yield_turn(const operation_ptr& op);
   /// Continues when it is the operation's turn again.
-  void regain_turn(const operation_ptr& op, std::function<void()> then);
+  task<> regain_turn(const operation_ptr& op);
   void finish(operation& op, reply result);
 
   [[nodiscard]] std::uint64_t in_progress() const { return in_progress_; }
@@ -107,6 +107,12 @@ private:
 struct status_error {
   api::status status;
 };
+template <class T> T value_or_throw(api::result<T> result) {
+  if (!result) throw status_error{std::move(result.error())};
+  if constexpr (!std::is_void_v<T>) return std::move(*result);
+}
+/// The Status for a failed request to the store or a cache.
+[[nodiscard]] api::status status_of(const caf::error& error);
 /// Runs `steps`, and fails the operation if they throw `status_error` or `request_error`.
 void run_task(operation_ptr op, task<> steps);
 

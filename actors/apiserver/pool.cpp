@@ -4,9 +4,9 @@
 #include "actors/framework/base/burst.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/routing/request_path.hpp"
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
@@ -61,7 +61,7 @@ void entrance::accept(http_exchange_ptr x) const {
     index = next_.fetch_add(1, std::memory_order_relaxed) % workers->size();
   auto& worker = (*workers)[index];
   if (!worker) return respond_status(x->responder, api::service_unavailable("the API server is starting"));
-  auto& system = caf::actor_cast<caf::abstract_actor*>(worker)->home_system();
+  auto& system = worker.home_system();
   if (!together || &together->system() != &system) together = std::make_unique<burst>(system);
   together->send(worker, http_atom::value, std::move(x));
 }
@@ -111,7 +111,7 @@ apiserver_actor::behavior_type pool(pool_state::self_pointer self, context_ptr c
       self->send_exit(w, m.reason);
     self->quit(m.reason);
   });
-  self->send(directory, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::api_server, self);
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](call_atom a, const shared<call>& c) {

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
 #include "actors/store/interface/quorum_problem.hpp"
 
@@ -30,7 +31,7 @@ void check_quorum(stateful<quorum_monitor_state>* self) {
 }
 
 caf::behavior quorum_monitor(stateful<quorum_monitor_state>* self, const directory::directory_actor& directory) {
-  dependencies(self, directory).bind("store/0", self->state.member);
+  dependencies(self, directory).bind(roles::store_shard(0), self->state.member);
   tell_state(self, [self] { return api::json::object{{"quorumLost", self->state.quorum.lost()}}; });
   self->delayed_send(self, store::quorum_probe::interval, tick_atom::value);
   return {[self](tick_atom) { check_quorum(self); }};

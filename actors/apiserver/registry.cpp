@@ -10,10 +10,6 @@ namespace {
 
 namespace pipeline = policies::pipeline;
 
-/// After a start, writes poll until the webhook configurations are loaded.
-constexpr caf::timespan startup_poll_interval{std::chrono::milliseconds(20)};
-constexpr int startup_polls_max = 50;
-
 bool is_write(verb v) { return v == verb::create || v == verb::update || v == verb::patch || v == verb::remove; }
 
 policies::schema::verb schema_verb(verb v) {
@@ -85,13 +81,13 @@ api::result<void> check_verb(const operation& op) {
 resource_registry::resource_registry(worker_env& env, const dependencies& needs, const store_client& stores,
                                      cache_client& caches, remote_client& remote, authorizer& access,
                                      review_handler& reviews)
-    : env_(env), stores_(stores), caches_(caches), remote_(remote), authorizer_(access), reviews_(reviews),
+    : env_(env), stores_(stores), caches_(caches), remote_(remote), reviews_(reviews),
       operations_([this](const operation_ptr& op) { dispatch(op); }), reader_(env, stores, caches, remote),
       addresses_(env, stores, caches), commits_(env, stores, caches, reader_, view_, addresses_),
       admission_(env, caches, remote, reader_, access, view_),
-      writes_(env, caches, access, view_, admission_, addresses_, commits_) {
-  needs.bind(metrics::metrics_role, metrics_);
-}
+      writes_(env, caches, access, view_, admission_, addresses_, commits_), updates_(env, access, reader_, writes_),
+      deletions_(env, stores, access, reader_, admission_, writes_, commits_),
+      subresources_(env, caches, writes_, commits_, deletions_), computed_(env, needs, caches) {}
 
 bool resource_registry::ready() const {
   // Clients of a new cluster write to "default" at once, and it is the last initial namespace to be created.
@@ -110,7 +106,7 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   op->done = std::move(done);
   auto& c = *op->what;
   const auto types = env_.types();
-  if (auto* remote = types->remote(c.group, c.version)) return remote_.forward(*remote, c, std::move(op->done));
+  if (auto* remote = types->remote(c.group, c.version)) return start_task(remote_.forward(*remote, op));
   op->type = policies::schema::registry::hold(types, c.group, c.version, c.resource);
   if (!op->type) return op->done(failed(types->complete() ? api::unknown_resource() : types_unread()));
   if (!c.subresource.empty()) {
@@ -129,66 +125,63 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   caches_.when_ready(op->type->storage, [this, op] { operations_.enqueue(op); });
 }
 
-bool resource_registry::awaits_admission(const operation_ptr& op) {
-  const bool lacks_limits = op->type->namespaced && op->what->what == verb::create && !op->sub && !view_.has_limits();
-  if (admitters().complete() && !lacks_limits) return false;
-  if (++op->collisions <= startup_polls_max)
-    env_.after(startup_poll_interval, [this, op] { dispatch(op); });
-  else if (!admitters().complete())
-    op->fail(webhooks_unread());
-  else
-    op->fail(api::service_unavailable("ResourceQuotas and LimitRanges are not loaded yet; retry in a moment"));
-  return true;
-}
-
 /// Runs once for each attempt.
 void resource_registry::dispatch(const operation_ptr& op) {
   // A deletion waits later, so that an unreadable webhook configuration can be deleted.
-  if (is_write(op->what->what) && op->what->what != verb::remove && op->type->stored() && awaits_admission(op)) return;
+  if (is_write(op->what->what) && op->what->what != verb::remove && op->type->stored() && admission_.defers(op)) return;
   op->also.clear();
   op->notes = {};
   op->owners_noted = false;
-  if (op->type->gvk.kind == "ComponentStatus" && !op->type->custom) return component_status(op);
+  if (op->type->gvk.kind == "ComponentStatus" && !op->type->custom) return run_task(op, computed_.component_status(op));
   if (!op->type->stored() && !op->sub) {
-    if (op->type->verbs.has(policies::schema::verb::get)) return run_task(op, read_metrics(op));
-    return op->type->gvk.kind == "Binding" ? bind(op) : reviews_.review(op);
+    if (op->type->verbs.has(policies::schema::verb::get)) return run_task(op, computed_.read_metrics(op));
+    return run_task(op, op->type->gvk.kind == "Binding" ? subresources_.bind(op) : reviews_.review(op));
   }
   constexpr auto needs_connection = "this request requires a dedicated connection";
   if (op->sub) {
     const auto& name = op->sub->name;
-    if (name == "scale") return scale(op);
-    if (name == "binding") return bind(op);
-    if (name == "eviction") return run_task(op, evict(op));
-    if (name == "token") return run_task(op, issue_token(op));
+    if (name == "scale") return start_task(updates_.scale(op));
+    if (name == "binding") return run_task(op, subresources_.bind(op));
+    if (name == "eviction") return run_task(op, subresources_.evict(op));
+    if (name == "token") return run_task(op, subresources_.issue_token(op));
     if (name != "status" && name != "finalize" && name != "approval" && name != "ephemeralcontainers" &&
         name != "resize")
       return op->fail(api::bad_request(needs_connection));
   }
   switch (op->what->what) {
   case verb::get:
-    return term_fence::is_requested(*op) ? commits_.fence_earlier_terms(op) : reader_.get(op);
+    return start_task(term_fence::is_requested(*op) ? commits_.fence_earlier_terms(op) : reader_.get(op));
   case verb::list:
-    return reader_.list(op);
+    return start_task(reader_.list(op));
   case verb::create:
-    return create(op);
+    return updates_.create(op);
   case verb::update:
-    return update(op);
+    return start_task(updates_.update(op));
   case verb::patch:
-    return patch(op);
+    return start_task(updates_.patch(op));
   case verb::remove:
-    return remove(op);
+    return run_task(op, deletions_.remove(op));
   case verb::remove_collection:
-    return remove_collection(op);
+    return run_task(op, deletions_.remove_collection(op, [this](call one) { return execute_nested(std::move(one)); }));
   case verb::watch:
   case verb::connect:
     return op->fail(api::bad_request(needs_connection));
   }
 }
 
-void resource_registry::admit_connect(const operation_ptr& op) {
+task<reply> resource_registry::execute_nested(call request) {
+  completion<reply> finished;
+  execute(share(std::move(request)), finished.callback());
+  auto result = co_await finished;
+  co_return result;
+}
+
+task<> resource_registry::admit_connect(operation_ptr op) {
   operations_.track(*op);
-  auto options = policies::webhooks::connect_options(*op->sub, op->what->query);
-  admission_.admit(op, {policies::admission::operation::connect, options, {}}, [op](auto&) { op->finish({}); });
+  admission_input input{
+      policies::admission::operation::connect, policies::webhooks::connect_options(*op->sub, op->what->query), {}};
+  co_await admission_.admit(op, input);
+  op->finish({});
 }
 
 } // namespace troupe::actors::apiserver

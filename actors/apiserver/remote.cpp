@@ -59,7 +59,7 @@ using policies::routing::destination;
 
 } // namespace
 
-void remote_client::send_call(const destination& where, const call& c, on_reply done) {
+task<reply> remote_client::send_call(const destination& where, const call& c) {
   outbound::call out{
       where, {.target = target_of(c), .fields = {{"Accept", "application/json"}}, .timeout = std::chrono::seconds(10)}};
   if (c.what == verb::remove || c.what == verb::remove_collection) {
@@ -68,27 +68,21 @@ void remote_client::send_call(const destination& where, const call& c, on_reply 
     out.request.body = std::make_shared<const std::string>(c.body);
   }
   name_sender(out.request.fields, c.who);
-  send(std::move(out), [done = std::move(done)](const outbound::answer& got) { done(reply_of(got)); });
+  const auto response = co_await send(std::move(out));
+  co_return reply_of(response);
 }
 
-/// For a type without deletecollection: one after the other, up to the first that fails.
-void remote_client::remove_singly(const destination& where, call c, const std::shared_ptr<reply>& listed,
-                                  const on_reply& done) {
-  if (listed->items.empty()) return done(std::move(*listed));
+/// Deletes the objects of a type without deletecollection one at a time, and stops at the first failure.
+task<reply> remote_client::remove_singly(const destination& where, call c) {
+  c.what = verb::list;
+  auto remaining = co_await send_call(where, c);
   c.what = verb::remove;
-  c.name = listed->items.back()->name();
-  listed->items.pop_back();
-  send_call(where, c, [this, where, c, listed, done](reply got) {
-    got.ok() || got.code == 404 ? remove_singly(where, c, listed, done) : done(std::move(got));
-  });
-}
-
-void remote_client::send(outbound::call request, const std::function<void(const outbound::answer&)>& then) {
-  if (!outbound_) return then({0, "the server is starting"});
-  const auto timeout = outbound::patience_for(request);
-  env_.self()
-      ->request(outbound_, timeout, call_atom::value, std::move(request))
-      .then([then](const outbound::answer& got) { then(got); }, [then](caf::error& e) { then({0, text_of(e)}); });
+  for (; remaining.ok() && !remaining.items.empty(); remaining.items.pop_back()) {
+    c.name = remaining.items.back()->name();
+    auto result = co_await send_call(where, c);
+    if (!result.ok() && result.code != 404) co_return result;
+  }
+  co_return remaining;
 }
 
 const remote_group* remote_group_of(const policies::schema::registry& types, const http_call& c) {
@@ -123,21 +117,16 @@ void remote_client::proxy(const remote_group& to, http_call c, const http_exchan
   env_.self()->send(outbound_, http_atom::value, std::move(out), x.responder);
 }
 
-void remote_client::forward(const remote_group& to, const call& c, on_reply done) {
+task<> remote_client::forward(remote_group to, operation_ptr op) {
+  const auto& c = *op->what;
   if (c.what != verb::get && c.what != verb::list && c.what != verb::remove_collection)
-    return done(failed(method_refused()));
-  if (!to.resources) return done(failed(remote_unavailable()));
-  auto where = policies::routing::destination_of(*to.service);
-  if (c.what != verb::remove_collection) return send_call(where, c, std::move(done));
-  send_call(where, c, [this, where, c, done = std::move(done)](reply got) {
-    if (got.code != 404 && got.code != 405) return done(std::move(got));
-    auto list = c;
-    list.what = verb::list;
-    send_call(where, list, [this, where, c, done](reply listed) {
-      if (!listed.ok()) return done(std::move(listed));
-      remove_singly(where, c, std::make_shared<reply>(std::move(listed)), done);
-    });
-  });
+    co_return op->done(failed(method_refused()));
+  if (!to.resources) co_return op->done(failed(remote_unavailable()));
+  const auto where = policies::routing::destination_of(*to.service);
+  auto result = co_await send_call(where, c);
+  if (c.what == verb::remove_collection && (result.code == 404 || result.code == 405))
+    result = co_await remove_singly(where, c);
+  op->done(std::move(result));
 }
 
 } // namespace troupe::actors::apiserver

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
+#include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/outbound/messages.hpp"
 #include "actors/apiserver/worker_env.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -13,24 +14,23 @@ namespace troupe::actors::apiserver {
 /// Calls webhooks and aggregated API servers through the outbound actor.
 class remote_client {
 public:
-  using on_reply = std::function<void(reply)>;
-
   remote_client(worker_env& env, const dependencies& needs) : env_(env) {
-    needs.bind(outbound::outbound_role, outbound_);
+    needs.bind(roles::outbound_calls, outbound_);
   }
 
-  void send(outbound::call request, const std::function<void(const outbound::answer&)>& then);
+  task<outbound::answer> send(outbound::call request) {
+    return outbound::client(env_.core(), outbound_).send(std::move(request));
+  }
   /// Proxies an authorized HTTP request on behalf of its user.
   void proxy(const policies::schema::remote_group& to, http_call c, const http_exchange& x);
   /// Forwards a component's get, list or deletecollection.
-  void forward(const policies::schema::remote_group& to, const call& c, on_reply done);
+  task<> forward(policies::schema::remote_group to, operation_ptr op);
   /// Null while the outbound actor is not running.
   [[nodiscard]] const outbound::outbound_actor& handle() const { return outbound_; }
 
 private:
-  void send_call(const policies::routing::destination& where, const call& c, on_reply done);
-  void remove_singly(const policies::routing::destination& where, call c, const std::shared_ptr<reply>& listed,
-                     const on_reply& done);
+  task<reply> send_call(const policies::routing::destination& where, const call& c);
+  task<reply> remove_singly(const policies::routing::destination& where, call c);
 
   worker_env& env_;
   outbound::outbound_actor outbound_;

@@ -10,10 +10,9 @@ namespace troupe::actors::apiserver {
 /// The classes of one worker. Each uses only those that are declared before it.
 struct worker_parts {
   worker_parts(worker_env::actor& self, context_ptr context, const directory::directory_actor& directory)
-      : needs(&self, directory), env(self, std::move(context)), stores(needs), remote(env, needs),
-        caches(env, needs, meter), providers(env.config().providers, provider_means()), access(env, providers),
-        tokens(env, caches), reviews(env, access, providers, tokens),
-        registry(env, needs, stores, caches, remote, access, reviews),
+      : needs(&self, directory), env(self, std::move(context)), stores(env, needs), remote(env, needs),
+        caches(env, needs, meter), providers(env, remote), access(env, providers), tokens(env, caches),
+        reviews(env, access, providers, tokens), registry(env, needs, stores, caches, remote, access, reviews),
         sessions(env, caches, remote, registry, directory),
         filters(env, needs, providers, tokens, access, gate, meter, remote, registry, sessions) {
     gate.seats = env.config().seats;
@@ -22,11 +21,6 @@ struct worker_parts {
     for (const auto* types : {&admission_view::types(), &admitter_view::types(), &flow_gate::types()})
       for (const auto& type : *types)
         needs.follow(type.text());
-  }
-
-  provider_client::means provider_means() {
-    return {[this](auto call, auto then) { remote.send(std::move(call), std::move(then)); },
-            [this] { return env.now(); }, health::reporter(*env.self())};
   }
 
   void report_missing_secret(const shards::shard_map& map) {

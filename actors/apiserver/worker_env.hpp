@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/apiserver/completion.hpp"
 #include "actors/apiserver/worker.hpp"
 #include <caf/actor_clock.hpp>
 #include <functional>
@@ -21,6 +22,7 @@ public:
   worker_env& operator=(const worker_env&) = delete;
 
   [[nodiscard]] actor* self() const { return &self_; }
+  [[nodiscard]] actor_core& core() const { return self_.core(); }
   [[nodiscard]] const server_context& config() const { return *context_; }
   [[nodiscard]] const context_ptr& shared_config() const { return context_; }
   [[nodiscard]] auto types() const { return context_->env->types(); }
@@ -29,6 +31,12 @@ public:
   [[nodiscard]] const policies::strategy::random_source& random() const { return random_; }
 
   void after(caf::timespan delay, callback then) { start_timer(delay, std::move(then)); }
+  /// Unlike `wait_for`, this counts in `pending_timers`.
+  task<> sleep(caf::timespan delay) {
+    completion<> elapsed;
+    after(delay, elapsed.callback());
+    co_await elapsed;
+  }
   /// Returns the ID of the timer.
   std::uint64_t start_timer(caf::timespan delay, callback then) {
     timers_.emplace(++last_timer_, std::move(then));

@@ -1,11 +1,11 @@
 #include "actors/metrics/collector.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/api/view.hpp"
-#include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
@@ -38,6 +38,19 @@ struct usage_reader_state {
   static inline const char* name = "usage_reader";
 };
 
+task<> read_usage(stateful<usage_reader_state>* self, directory::directory_actor directory, std::string node,
+                  collector_config config, response_promise<std::string> promise) {
+  try {
+    const auto target =
+        co_await directory::client(self->core(), directory, config.find_timeout).find(roles::kubelet_of(node));
+    auto usage = co_await kubelet::kubelet_client(self->core(), target, config.node_timeout).usage();
+    promise.deliver(std::move(usage));
+  } catch (const request_error& error) {
+    promise.deliver(error.cause());
+  }
+  self->quit();
+}
+
 /// Reads the usage of one node. A node can message any actor that has written to it, so the collector, which knows the
 /// usage of all nodes, must not write to kubelets itself.
 caf::behavior usage_reader(stateful<usage_reader_state>* self, const directory::directory_actor& directory,
@@ -45,18 +58,7 @@ caf::behavior usage_reader(stateful<usage_reader_state>* self, const directory::
   tell_state(self, [node] { return json::object{{"node", node}}; });
   return {[=](run_atom) -> caf::result<std::string> {
     const auto promise = self->make_promise<std::string>();
-    const auto finish = [=](const auto& result) {
-      promise.deliver(result);
-      self->quit();
-    };
-    const auto fail = [=](caf::error& e) { finish(e); };
-    self->request(directory, config.find_timeout, lookup_atom::value, "kubelet/" + node)
-        .then(
-            [=](const caf::strong_actor_ptr& provider) {
-              self->request(caf::actor_cast<kubelet::kubelet_actor>(provider), config.node_timeout, stats_atom::value)
-                  .then([=](const std::string& text) { finish(text); }, fail);
-            },
-            fail);
+    start_task(read_usage(self, directory, node, config, promise));
     return promise;
   }};
 }
@@ -137,7 +139,7 @@ metrics_actor::behavior_type collector(collector_state::self_pointer self, const
                                        collector_config config) {
   self->state.directory = directory;
   self->state.config = config;
-  self->send(directory, offer_atom::value, std::string(metrics_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::metrics_collector, self);
   tell_state(self, [self] { return describe(self->state); });
   return {[=](read_atom, const shared<std::vector<std::string>>& wanted) { return self->state.read(*wanted); }};
 }

@@ -4,16 +4,23 @@
 #include "policies/apiserver/admission_policy/evaluation.hpp"
 #include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
+#include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
 
 namespace {
 
+namespace admission_policy = policies::admission_policy;
 namespace webhooks = policies::webhooks;
 using action = policies::admission::operation;
 using policies::schema::descriptor_ptr;
+
+/// After a start, writes poll until the webhook configurations are loaded.
+constexpr caf::timespan startup_poll_interval{std::chrono::milliseconds(20)};
+constexpr int startup_polls_max = 50;
 
 api::json::object options_of(const operation& op, const admission_input& input) {
   if (input.what == action::connect) return {};
@@ -28,22 +35,6 @@ api::json::object options_of(const operation& op, const admission_input& input) 
   return out;
 }
 
-/// Returns an operation whose failure becomes a verdict instead of ending `op`.
-operation_ptr sub_operation_of(const operation_ptr& op, const std::function<void(webhooks::verdict)>& then) {
-  auto out = std::make_shared<operation>();
-  out->what = op->what;
-  out->type = op->type;
-  out->sub = op->sub;
-  out->done = [then](const reply& r) {
-    if (r.ok()) return;
-    api::status failure;
-    failure.message = r.message();
-    then({std::move(failure)});
-  };
-  op->queue->track(*out);
-  return out;
-}
-
 webhooks::subject subject_of(const operation& op, const admission_input& input) {
   auto& c = *op.what;
   return {input.what, op.type, c.subresource, op.type->namespaced ? c.ns : "",
@@ -55,20 +46,50 @@ bool failed_open(const webhooks::verdict& verdict) {
                              [](auto& each) { return each.first.starts_with("failed-open."); });
 }
 
-void take_notes(operation& op, api::notes& notes) {
-  op.notes.warnings.insert(op.notes.warnings.end(), notes.warnings.begin(), notes.warnings.end());
-  op.notes.annotations.merge(notes.annotations);
+bool writes_scale(const operation& op) { return op.sub && op.sub->name == "scale"; }
+
+object_handle as_requested(const operation& op, const object_handle& stored) {
+  if (stored && writes_scale(op)) return api::object::make(policies::strategy::scale_of(*stored, op.type->scale()));
+  return op.type->convert ? served(*op.type, stored) : stored;
+}
+
+admission_input input_of(const write& x) {
+  return {x.current ? action::update : action::create, as_requested(*x.op, api::object::make(*x.body)),
+          as_requested(*x.op, x.current)};
+}
+
+/// A webhook cannot change managedFields.
+void take_changes(write& x, const api::object& changed) {
+  if (writes_scale(*x.op))
+    return policies::schema::put_at(*x.body, x.op->type->scale().wanted, api::int_at(changed.spec(), {"replicas"}));
+  auto next = policies::pipeline::to_stored(*x.op->type, changed.body());
+  api::erase_at(next, {"metadata", "managedFields"});
+  if (auto* owners = api::find(*x.body, {"metadata", "managedFields"}))
+    api::set_at(next, {"metadata", "managedFields"}, *owners);
+  *x.body = std::move(next);
+}
+
+/// Runs the built-in plugins again on an object that a webhook has changed.
+object_handle readmit(write& x, const api::object& changed) {
+  take_changes(x, changed);
+  value_or_throw(policies::pipeline::mutate_again(x.context, *x.body, x.old()));
+  auto seen = as_requested(*x.op, api::object::make(*x.body))->body();
+  // A different encoding of managedFields must not cause a reinvocation.
+  if (auto* owners = changed.metadata().if_contains("managedFields"))
+    api::set_at(seen, {"metadata", "managedFields"}, *owners);
+  return api::object::make(std::move(seen));
 }
 
 } // namespace
 
 /// Converts between served versions. A subresource with its own kind is the same in all of them.
-void dynamic_admission::change_version(const operation_ptr& op, const descriptor_ptr& from, const descriptor_ptr& to,
-                                       std::vector<object_handle> objects, const object_reader::on_objects& then) {
-  if (from->gvk == to->gvk || (op->sub && op->sub->kind != op->type->gvk)) return then(std::move(objects));
+task<> dynamic_admission::change_version(const operation& op, const descriptor_ptr& from, const descriptor_ptr& to,
+                                         std::vector<object_handle>& objects) {
+  if (from->gvk == to->gvk || (op.sub && op.sub->kind != op.type->gvk)) co_return;
   for (auto& one : objects)
     if (one && from->convert) one = api::object::make(policies::pipeline::to_stored(*from, one->body()));
-  reader_.convert(op, to, std::move(objects), then);
+  auto converted = co_await reader_.convert(to, objects);
+  objects = value_or_throw(std::move(converted));
 }
 
 /// For expressions that ask the `authorizer`.
@@ -79,106 +100,79 @@ policies::cel::access_review dynamic_admission::access_reviewer() {
   };
 }
 
-/// A request in the version that an admitter wants.
-struct dynamic_admission::admission_case {
-  webhooks::subject of;
-  descriptor_ptr version;
-  api::object_ptr object, old, home;
-};
-
-void dynamic_admission::call_webhook(const operation_ptr& op, const webhooks::webhook_ptr& hook,
-                                     const admission_case& c, const on_verdict& then) {
-  auto review = std::make_shared<const webhooks::admission_review>(hook, c.of, *c.version, c.object.get(), c.old.get(),
-                                                                   policies::strategy::random_uuid(env_.random()));
-  if (auto without = review->without_call(access_reviewer())) return then(std::move(*without));
+task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op, std::string_view name,
+                                                        const webhooks::admission_review& review) {
+  if (auto without = review.without_call(access_reviewer())) co_return std::move(*without);
   op->queue->yield_turn(op);
   const auto& faults = env_.config().faults;
-  const auto delay = std::min<std::chrono::milliseconds>(
-      faults ? faults->delay_of(hook->name()) : std::chrono::milliseconds(), review->timeout());
-  const auto send = [=, this] {
-    if (delay == review->timeout())
-      return then(review->judge(tl::unexpected<std::string>("context deadline exceeded")));
-    remote_.send(outbound::review(review->destination(), review->request(), review->timeout()),
-                 [=, this](const outbound::answer& got) {
-                   const auto response = got.success();
-                   auto verdict = review->judge(response);
-                   if (failed_open(verdict))
-                     health::reporter(*env_.self())
-                         .record({"WebhookSkipped", std::string(hook->name()),
-                                  "a request was admitted without this webhook: " +
-                                      (response ? "its response is invalid" : response.error()),
-                                  "Repair the webhook, or set its failurePolicy to Fail."});
-                   then(std::move(verdict));
-                 });
-  };
-  delay.count() == 0 ? send() : env_.after(caf::timespan{delay}, send);
+  const auto delay =
+      std::min<caf::timespan>(faults ? faults->delay_of(name) : std::chrono::milliseconds(), review.timeout());
+  if (delay.count() != 0) co_await env_.sleep(delay);
+  if (delay == review.timeout()) co_return review.judge(tl::unexpected<std::string>("context deadline exceeded"));
+  auto request = outbound::review(review.destination(), review.request(), review.timeout());
+  const auto response = co_await remote_.send(std::move(request));
+  const auto body = response.success();
+  auto verdict = review.judge(body);
+  if (failed_open(verdict))
+    health::reporter(*env_.self())
+        .record({"WebhookSkipped", std::string(name),
+                 "a request was admitted without this webhook: " + (body ? "its response is invalid" : body.error()),
+                 "Repair the webhook, or set its failurePolicy to Fail."});
+  co_return verdict;
 }
 
-/// Runs one policy or webhook if it selects the request.
-void dynamic_admission::consult(const operation_ptr& op, const admitter& target, const admission_input& input,
-                                const on_verdict& then) {
+task<admission_policy::parameter_list> dynamic_admission::read_parameters(const operation& op,
+                                                                          const admission_policy::bound_policy& bound) {
+  const auto types = env_.types();
+  const auto source = admission_policy::parameter_query_of(bound, *types, op.ns());
+  if (!source) co_return tl::unexpected(source.error());
+  if (!source->type) co_return std::vector<api::object_ptr>(1);
+  const descriptor_ptr type(types, source->type);
+  const watch_cache::list_query wanted{{source->ns, source->name}, 0};
+  const auto all = co_await caches_.try_list(type->storage, wanted);
+  if (!all)
+    co_return tl::unexpected(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
+  const auto items = co_await reader_.convert(type, all->items);
+  if (!items) throw status_error{items.error()};
+  co_return admission_policy::choose_parameters(bound, std::vector<api::object_ptr>(items->begin(), items->end()));
+}
+
+/// Runs one policy or webhook if it selects the request, and adds its warnings and annotations to the operation.
+task<> dynamic_admission::consult(const operation_ptr& op, const admitter& target, const admission_input& input,
+                                  webhooks::verdict& result) {
   auto& c = *op->what;
   const auto types = env_.types();
   auto of = subject_of(*op, input);
   auto* wanted = target.wanted_version(of, *types);
   const auto home = of.ns.empty() ? nullptr : view_.find(namespaces_type, {"", of.ns});
-  if (!wanted || !target.selects(of, input.object.pointer().get(), input.old.pointer().get(), home.get()))
-    return then({});
+  if (!wanted || !target.selects(of, input.object.pointer().get(), input.old.pointer().get(), home.get())) co_return;
   of.by = {c.who.name, c.who.groups, c.who.uid, c.who.extra};
   of.dry_run = op->dry_run;
   of.options = options_of(*op, input);
   const auto version = wanted == op->type.get() ? op->type : descriptor_ptr(types, wanted);
-  const auto inner = sub_operation_of(op, then);
-  const on_verdict end = [=, this](webhooks::verdict verdict) {
-    change_version(inner, version, op->type, {verdict.changed}, [=](const std::vector<object_handle>& back) mutable {
-      verdict.changed = back[0];
-      inner->finish({});
-      then(std::move(verdict));
-    });
-  };
-  change_version(
-      inner, op->type, version, {input.object, input.old}, [=, this](const std::vector<object_handle>& sent) {
-        const admission_case one{of, version, sent[0].pointer(), sent[1].pointer(), home};
-        if (target.hook) return call_webhook(op, target.hook, one, end);
-        read_parameters(inner, target.policy, [=, this](policies::admission_policy::parameter_list parameters) {
-          end(policies::admission_policy::evaluate({*target.policy, one.of, *one.version, one.object.get(),
-                                                    one.old.get(), one.home.get(), std::move(parameters),
-                                                    access_reviewer()}));
-        });
-      });
-}
-
-struct dynamic_admission::mutation {
-  operation_ptr op;
-  admission_input input;
-  readmission readmit;
-  on_object then;
-  std::vector<admitter> hooks;
-  std::vector<object_handle> left_by{}; ///< the object as each of them left it in the first round
-  std::size_t next = 0;                 ///< counts through both rounds
-  bool unseen = false;                  ///< the built-in steps have not seen the last change
-};
-
-void dynamic_admission::call_next_mutating(const std::shared_ptr<mutation>& m) {
-  const auto count = m->hooks.size();
-  auto& object = m->input.object;
-  if (m->next % count == 0 && m->readmit && std::exchange(m->unseen, false)) {
-    auto again = m->readmit(object);
-    if (!again) return m->op->fail(again.error());
-    if ((*again)->body() != object->body()) object = *again;
+  try {
+    std::vector<object_handle> sent{input.object, input.old};
+    co_await change_version(*op, op->type, version, sent);
+    const auto *object = sent[0].pointer().get(), *old = sent[1].pointer().get();
+    if (target.hook) {
+      const webhooks::admission_review review(target.hook, of, *version, object, old,
+                                              policies::strategy::random_uuid(env_.random()));
+      result = co_await call_webhook(op, target.hook->name(), review);
+    } else {
+      auto parameters = co_await read_parameters(*op, *target.policy);
+      result = admission_policy::evaluate(
+          {*target.policy, of, *version, object, old, home.get(), std::move(parameters), access_reviewer()});
+    }
+    std::vector<object_handle> changed(1, result.changed);
+    co_await change_version(*op, version, op->type, changed);
+    result.changed = changed[0].pointer();
+  } catch (const status_error& error) {
+    // A failed conversion denies the request, whatever the failurePolicy is.
+    result = webhooks::verdict();
+    result.refusal.emplace().message = error.status.message;
   }
-  auto is_due = [&](std::size_t i) { return m->hooks[i].reinvoked() && m->left_by[i].pointer() != object.pointer(); };
-  if (m->next == 2 * count) return m->op->queue->regain_turn(m->op, [m] { m->then(m->input.object); });
-  const auto place = m->next++;
-  if (place >= count && !is_due(place - count)) return call_next_mutating(m);
-  consult(m->op, m->hooks[place % count], m->input, [=, this](webhooks::verdict verdict) {
-    take_notes(*m->op, verdict.notes);
-    if (verdict.refusal) return m->op->fail(*verdict.refusal);
-    if (verdict.changed) m->input.object = verdict.changed;
-    m->unseen = m->unseen || verdict.changed;
-    m->left_by.push_back(m->input.object);
-    call_next_mutating(m);
-  });
+  op->notes.warnings.insert(op->notes.warnings.end(), result.notes.warnings.begin(), result.notes.warnings.end());
+  op->notes.annotations.merge(result.notes.annotations);
 }
 
 /// Returns the admitters whose rules match. A cluster may have many for other types.
@@ -191,50 +185,100 @@ std::vector<admitter> dynamic_admission::matching(const operation& op, const adm
   return out;
 }
 
+task<> dynamic_admission::call_mutating(const operation_ptr& op, admission_input& input, write* target) {
+  const auto all = matching(*op, input, admitters_.mutating);
+  if (all.empty()) co_return;
+  std::vector<object_handle> outputs(all.size()); // The object as each admitter left it.
+  for (int round = 0; round < 2; ++round) {
+    bool changed = false;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if (round > 0 && (!all[i].reinvoked() || outputs[i].pointer() == input.object.pointer())) continue;
+      webhooks::verdict verdict;
+      co_await consult(op, all[i], input, verdict);
+      if (verdict.refusal) throw status_error{*verdict.refusal};
+      if (verdict.changed) input.object = verdict.changed;
+      changed = changed || verdict.changed;
+      outputs[i] = input.object;
+    }
+    if (!changed || !target) continue;
+    const auto readmitted = readmit(*target, *input.object);
+    if (readmitted->body() != input.object->body()) input.object = readmitted;
+  }
+  co_await op->queue->regain_turn(op);
+}
+
 /// If several deny the request, the first in the list determines the error.
-void dynamic_admission::consult_all(const operation_ptr& op, std::span<const admitter> all,
-                                    const admission_input& input, const callback& then) {
-  if (all.empty()) return then();
-  auto open = std::make_shared<std::size_t>(all.size());
-  auto denials = std::make_shared<std::map<std::size_t, api::status>>();
+task<> dynamic_admission::consult_all(const operation_ptr& op, std::span<const admitter> all,
+                                      const admission_input& input) {
+  std::vector<webhooks::verdict> verdicts(all.size());
+  std::vector<task<>> calls;
+  calls.reserve(all.size());
   for (std::size_t i = 0; i < all.size(); ++i)
-    consult(op, all[i], input, [=](webhooks::verdict verdict) {
-      take_notes(*op, verdict.notes);
-      if (verdict.refusal) denials->emplace(i, std::move(*verdict.refusal));
-      if (--*open == 0) denials->empty() ? op->queue->regain_turn(op, then) : op->fail(denials->begin()->second);
-    });
+    calls.push_back(consult(op, all[i], input, verdicts[i]));
+  co_await when_all(std::move(calls));
+  for (const auto& verdict : verdicts)
+    if (verdict.refusal) throw status_error{*verdict.refusal};
+  co_await op->queue->regain_turn(op);
 }
 
-void dynamic_admission::call_mutating(const operation_ptr& op, admission_input input, readmission readmit,
-                                      on_object then) {
-  auto hooks = matching(*op, input, admitters_.mutating);
-  if (hooks.empty()) return then(input.object);
-  call_next_mutating(std::make_shared<mutation>(
-      mutation{op, std::move(input), std::move(readmit), std::move(then), std::move(hooks)}));
-}
-
-void dynamic_admission::call_validating(const operation_ptr& op, const admission_input& input, const callback& then) {
+task<> dynamic_admission::call_validating(operation_ptr op, admission_input input) {
   const auto all = matching(*op, input, admitters_.validating);
-  const auto bound = static_cast<std::size_t>(std::ranges::count(all, nullptr, &admitter::hook));
-  consult_all(op, std::span(all).first(bound), input,
-              [=, this] { consult_all(op, std::span(all).subspan(bound), input, then); });
+  const auto count = static_cast<std::size_t>(std::ranges::count(all, nullptr, &admitter::hook));
+  const auto bound_policies = std::span(all).first(count), hooks = std::span(all).subspan(count);
+  if (!bound_policies.empty()) co_await consult_all(op, bound_policies, input);
+  if (!hooks.empty()) co_await consult_all(op, hooks, input);
 }
 
-void dynamic_admission::admit(const operation_ptr& op, const admission_input& input, const on_object& then) {
-  const auto call_all = [=, this] {
-    call_mutating(op, input, {}, [=, this](const object_handle& object) {
-      auto now = input;
-      now.object = object;
-      call_validating(op, now, [=] { then(object); });
-    });
-  };
+task<> dynamic_admission::mutate(write& x) {
+  auto input = input_of(x);
+  co_await call_mutating(x.op, input, &x);
+}
+
+task<> dynamic_admission::validate(const write& x) { return call_validating(x.op, input_of(x)); }
+
+task<> dynamic_admission::admit(const operation_ptr& op, admission_input& input) {
   const api::object_key ns{"", op->ns()};
-  if (ns.name.empty() || view_.find(namespaces_type, ns)) return call_all();
   // The informer lags, and a namespaceSelector needs the labels.
-  reader_.fetch(op, namespaces_type, ns, -1, [call_all, this](const object_handle& found) {
+  if (!ns.name.empty() && !view_.find(namespaces_type, ns)) {
+    const auto found = co_await caches_.latest(namespaces_type, ns);
     if (found) view_.put(namespaces_type, found);
-    call_all();
-  });
+  }
+  co_await call_mutating(op, input, nullptr);
+  co_await call_validating(op, input);
+}
+
+bool dynamic_admission::defers(const operation_ptr& op) {
+  const bool lacks_limits = op->type->namespaced && op->what->what == verb::create && !op->sub && !view_.has_limits();
+  if (admitters().complete() && !lacks_limits) return false;
+  if (++op->collisions <= startup_polls_max)
+    env_.after(startup_poll_interval, [op] { op->queue->start(op); });
+  else if (!admitters().complete())
+    op->fail(webhooks_unread());
+  else
+    op->fail(api::service_unavailable("ResourceQuotas and LimitRanges are not loaded yet; retry in a moment"));
+  return true;
+}
+
+api::result<void> dynamic_admission::check_parameter_access(const write& x) const {
+  auto same = [&](std::string_view member) {
+    auto *now = api::find(*x.body, {"spec", member}), *before = x.current->spec().if_contains(member);
+    return now && before ? *now == *before : now == before;
+  };
+  if (x.current && same("paramKind") && same("paramRef") && same("policyName")) return {};
+  auto& of_kind = x.op->type->storage.resource.starts_with("mutating") ? admission_policy::mutating_type
+                                                                       : admission_policy::validating_type;
+  const auto named =
+      admitters_.brought.at(of_kind).find({"", std::string(api::string_at(*x.body, {"spec", "policyName"}))});
+  auto wanted = admission_policy::right_to_refer(*x.body, named.get(), *env_.types());
+  if (!wanted) return {};
+  auto& who = x.op->what->who;
+  wanted->who = {who.name, who.uid, who.groups};
+  if (authorizer_.allow(*wanted)) return {};
+  const api::field_error error{api::field_error_type::forbidden,
+                               api::find(*x.body, {"spec", "paramRef"}) ? "spec.paramRef" : "spec.paramKind", "",
+                               policies::authorization::forbidden_text(*wanted)};
+  return api::failure(api::invalid(admission_policy::group, x.op->type->gvk.kind,
+                                   api::string_at(*x.body, {"metadata", "name"}), {error}));
 }
 
 } // namespace troupe::actors::apiserver

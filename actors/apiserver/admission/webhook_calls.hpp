@@ -15,48 +15,40 @@ struct admission_input {
   api::json::object options = {}; ///< DeleteOptions.
 };
 
-/// Runs admission policies and webhooks. If one denies the request, the operation fails and `then` is not called.
+/// Runs admission policies and webhooks. If one denies the request, the task throws `status_error`.
 class dynamic_admission {
 public:
-  using on_object = object_reader::on_object;
-
   dynamic_admission(worker_env& env, cache_client& caches, remote_client& remote, object_reader& reader,
                     const authorizer& access, admission_view& view)
       : env_(env), caches_(caches), remote_(remote), reader_(reader), authorizer_(access), view_(view) {}
 
   void apply(const informer::update& update) { admitters_.apply(update); }
   [[nodiscard]] const admitter_view& admitters() const { return admitters_; }
+  /// Returns true if admission lacks its configuration. The operation is then retried later, or has failed.
+  [[nodiscard]] bool defers(const operation_ptr& op);
 
   /// Runs the mutating ones in order, and again where `reinvocationPolicy` asks for it.
-  void mutate(const write_ptr& x, const callback& then);
+  task<> mutate(write& x);
   /// Runs all validating policies concurrently, then all validating webhooks.
-  void validate(const write_ptr& x, const callback& then);
-  /// Runs both phases, for requests that have no stages between them.
-  void admit(const operation_ptr& op, const admission_input& input, const on_object& then);
+  task<> validate(const write& x);
+  /// Runs both phases, for requests that have no stages between them. Mutations change `input.object`.
+  task<> admit(const operation_ptr& op, admission_input& input);
   /// Checks that the author of a policy or binding may read the parameters that it refers to.
   [[nodiscard]] api::result<void> check_parameter_access(const write& x) const;
 
 private:
-  /// Runs the built-in plugins again on an object that a webhook has changed.
-  using readmission = std::function<api::result<object_handle>(const object_handle& changed)>;
-  using on_verdict = std::function<void(policies::webhooks::verdict)>;
-  using on_parameters = std::function<void(policies::admission_policy::parameter_list)>;
-  struct mutation;
-  struct admission_case;
-
-  void call_mutating(const operation_ptr& op, admission_input input, readmission readmit, on_object then);
-  void call_next_mutating(const std::shared_ptr<mutation>& m);
-  void call_validating(const operation_ptr& op, const admission_input& input, const callback& then);
-  void consult_all(const operation_ptr& op, std::span<const admitter> all, const admission_input& input,
-                   const callback& then);
-  void consult(const operation_ptr& op, const admitter& target, const admission_input& input, const on_verdict& then);
-  void call_webhook(const operation_ptr& op, const policies::webhooks::webhook_ptr& hook, const admission_case& c,
-                    const on_verdict& then);
-  void read_parameters(const operation_ptr& op, const policies::admission_policy::bound_policy_ptr& bound,
-                       const on_parameters& then);
-  void change_version(const operation_ptr& op, const policies::schema::descriptor_ptr& from,
-                      const policies::schema::descriptor_ptr& to, std::vector<object_handle> objects,
-                      const object_reader::on_objects& then);
+  /// With a `target`, the built-in plugins run again on an object that a webhook has changed.
+  task<> call_mutating(const operation_ptr& op, admission_input& input, write* target);
+  task<> call_validating(operation_ptr op, admission_input input);
+  task<> consult_all(const operation_ptr& op, std::span<const admitter> all, const admission_input& input);
+  task<> consult(const operation_ptr& op, const admitter& target, const admission_input& input,
+                 policies::webhooks::verdict& result);
+  task<policies::webhooks::verdict> call_webhook(const operation_ptr& op, std::string_view name,
+                                                 const policies::webhooks::admission_review& review);
+  task<policies::admission_policy::parameter_list>
+  read_parameters(const operation& op, const policies::admission_policy::bound_policy& bound);
+  task<> change_version(const operation& op, const policies::schema::descriptor_ptr& from,
+                        const policies::schema::descriptor_ptr& to, std::vector<object_handle>& objects);
   std::vector<admitter> matching(const operation& op, const admission_input& input, const std::vector<admitter>& all);
   policies::cel::access_review access_reviewer();
 

@@ -3,7 +3,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "net/owned/directory.hpp"
-#include <caf/actor_cast.hpp>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -137,7 +136,7 @@ caf::behavior writer(writer_state::self_pointer self, journal_ptr from, std::sha
   auto& s = self->state;
   s.from = std::move(from);
   s.to = std::move(to);
-  s.from->serve(caf::actor_cast<caf::actor>(self));
+  s.from->serve(self);
   self->set_exit_handler([=](caf::exit_msg& m) {
     self->state.from->serve({});
     self->state.write();

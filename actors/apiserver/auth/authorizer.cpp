@@ -1,6 +1,5 @@
 #include "actors/apiserver/auth/authorizer.hpp"
 #include "actors/framework/base/error.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::apiserver {
 
@@ -8,9 +7,8 @@ void authorizer::follow(const dependencies& needs) {
   for (const auto& type : reference_view::types())
     needs.follow(type.text());
   for (const auto& type : access_view::types())
-    needs.follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
-      rbac_informers_[type] = caf::actor_cast<informer::dated_informer_actor>(provider);
-    });
+    needs.follow(type.text(), {},
+                 [this, type](const informer::dated_informer_actor& provider) { rbac_informers_[type] = provider; });
 }
 
 api::result<void> authorizer::allow(const policies::authorization::attributes& wanted) const {
@@ -19,32 +17,28 @@ api::result<void> authorizer::allow(const policies::authorization::attributes& w
   return api::failure(api::service_unavailable("RBAC rules are not loaded yet; retry in a moment"));
 }
 
-void authorizer::decide(const authorization::attributes& wanted, const user& who,
-                        const std::function<void(api::result<void>)>& then) {
+task<api::result<void>> authorizer::decide(const authorization::attributes& wanted, const user& who) {
   auto ok = allow(wanted);
-  if (ok || !providers_.knows_rights() || !rbac_.complete()) return then(std::move(ok));
-  providers_.authorize(wanted, who, [=](const authorization::verdict& verdict) {
-    if (verdict.outcome == authorization::decision::allow) return then({});
-    then(verdict.reason.empty() ? ok : api::failure(authorization::forbidden_status(wanted, verdict.reason)));
-  });
+  if (ok || !providers_.knows_rights() || !rbac_.complete()) co_return ok;
+  const auto verdict = co_await providers_.authorize(wanted, who);
+  if (verdict.outcome == authorization::decision::allow) co_return api::result<void>();
+  if (verdict.reason.empty()) co_return ok;
+  co_return api::failure(authorization::forbidden_status(wanted, verdict.reason));
+}
+
+task<> authorizer::await_current_rules() {
+  std::vector<task<>> informers;
+  informers.reserve(access_view::types().size());
+  for (const auto& type : access_view::types())
+    informers.push_back(await_informer(type));
+  return when_all(std::move(informers));
 }
 
 // An informer sends its pending updates before it responds.
-void authorizer::await_current_rules(const std::function<void(const caf::error&)>& then) {
-  auto pending = std::make_shared<std::size_t>(access_view::types().size());
-  auto failure = std::make_shared<caf::error>();
-  auto count_down = [=](const caf::error& error) {
-    if (error) *failure = error;
-    if (--*pending == 0) then(*failure);
-  };
-  for (const auto& type : access_view::types()) {
-    if (const auto& source = rbac_informers_[type])
-      env_.self()
-          ->request(source, env_.config().read_timeout, read_atom::value, std::int64_t{-1})
-          .then([=](std::int64_t) { count_down({}); }, count_down);
-    else
-      count_down(make_error(errc::unavailable, "the informer of " + type.text()));
-  }
+task<> authorizer::await_informer(const api::group_resource& type) {
+  const auto source = rbac_informers_[type];
+  if (!source) throw request_error(make_error(errc::unavailable, "the informer of " + type.text()));
+  co_await informer::client(env_.core(), source, env_.config().read_timeout).wait_for_revision(-1);
 }
 
 } // namespace troupe::actors::apiserver

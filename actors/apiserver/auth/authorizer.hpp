@@ -30,12 +30,13 @@ public:
   /// Asks the built-in authorizers. A denial is 403, or 503 until all RBAC rules are loaded.
   [[nodiscard]] api::result<void> allow(const authorization::attributes& wanted) const;
   /// As `allow`, but asks the webhook about a request that they deny.
-  void decide(const authorization::attributes& wanted, const user& who,
-              const std::function<void(api::result<void>)>& then);
-  /// Continues when `rules` includes every acknowledged RBAC change, or with the error that prevented that.
-  void await_current_rules(const std::function<void(const caf::error&)>& then);
+  task<api::result<void>> decide(const authorization::attributes& wanted, const user& who);
+  /// Ends when `rules` includes every acknowledged RBAC change, or throws `request_error`.
+  task<> await_current_rules();
 
 private:
+  task<> await_informer(const api::group_resource& type);
+
   worker_env& env_;
   provider_client& providers_;
   access_view rbac_;

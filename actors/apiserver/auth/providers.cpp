@@ -1,4 +1,5 @@
 #include "actors/apiserver/auth/providers.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/certificates/digest.hpp"
 #include "policies/apiserver/authentication/issuer_claim.hpp"
 #include "policies/apiserver/authentication/reviews.hpp"
@@ -25,114 +26,119 @@ api::json::value document_in(const outbound::answer& got) {
 
 } // namespace
 
-void provider_client::fetch(const authentication::issuer& of, std::string_view url,
-                            std::function<void(api::json::value)> then) {
-  outbound::call asked{{.url = std::string(url), .authorities = std::string(of.authorities())},
-                       {.target = "", .fields = {{"Accept", "application/json"}}, .timeout = provider_timeout}};
-  with_.send(std::move(asked), [&of, then = std::move(then)](const outbound::answer& got) {
-    if (auto ok = got.success(); !ok)
-      spdlog::warn("oidc: provider_failed issuer={} error=\"{}\"", of.url(), ok.error());
-    then(document_in(got));
-  });
+task<api::json::value> provider_client::fetch(const authentication::issuer& of, std::string_view url) {
+  outbound::call request{{.url = std::string(url), .authorities = std::string(of.authorities())},
+                         {.target = "", .fields = {{"Accept", "application/json"}}, .timeout = provider_timeout}};
+  const auto response = co_await remote_.send(std::move(request));
+  if (auto ok = response.success(); !ok)
+    spdlog::warn("oidc: provider_failed issuer={} error=\"{}\"", of.url(), ok.error());
+  co_return document_in(response);
 }
 
-void provider_client::read_keys(const authentication::issuer& of, std::function<void()> then) {
+task<> provider_client::await_keys(const authentication::issuer& of) {
+  auto& waiting = keys_[of.url()].waiting;
+  completion<> loaded;
+  waiting.emplace_back(loaded.callback());
+  if (waiting.size() == 1) start_task(read_keys(of));
+  co_await loaded;
+}
+
+task<> provider_client::read_keys(const authentication::issuer& of) {
+  const auto discovery_url = of.discovery_url();
+  const auto discovery = co_await fetch(of, discovery_url);
+  const auto issuer = api::string_at(discovery, {"issuer"}), url = api::string_at(discovery, {"jwks_uri"});
+  api::json::value key_set;
+  if (issuer == of.url() && url.starts_with("https://"))
+    key_set = co_await fetch(of, url);
+  else if (!discovery.is_null())
+    spdlog::warn("oidc: wrong_discovery issuer={} named={} keys={}", of.url(), issuer, url);
   auto& known = keys_[of.url()];
-  known.waiting.push_back(std::move(then));
-  if (known.waiting.size() > 1) return;
-  // The keys that there are go on to count while the provider is away.
-  auto take = [this, &known, &of](const api::json::value& set) {
-    if (api::array_at(set, {"keys"}))
-      known.keys = net::certificates::published_keys(set);
-    else
-      with_.problems.record(
-          {"OIDCKeysUnavailable", std::string(of.url()), "cannot read the issuer's signing keys",
-           "Check that this node can reach the issuer, and that it serves a valid discovery document and key set."});
-    known.asked = with_.now();
-    for (auto& each : std::exchange(known.waiting, {}))
-      each();
-  };
-  fetch(of, of.discovery_url(), [this, &of, take](const api::json::value& about) {
-    const auto where = api::string_at(about, {"jwks_uri"});
-    if (api::string_at(about, {"issuer"}) == of.url() && where.starts_with("https://")) return fetch(of, where, take);
-    if (!about.is_null())
-      spdlog::warn("oidc: wrong_discovery issuer={} named={} keys={}", of.url(), api::string_at(about, {"issuer"}),
-                   where);
-    take(nullptr);
-  });
+  // The known keys stay valid while the provider is unreachable.
+  if (api::array_at(key_set, {"keys"}))
+    known.keys = net::certificates::published_keys(key_set);
+  else
+    health::reporter(*env_.self())
+        .record(
+            {"OIDCKeysUnavailable", std::string(of.url()), "cannot read the issuer's signing keys",
+             "Check that this node can reach the issuer, and that it serves a valid discovery document and key set."});
+  known.asked = env_.now();
+  for (auto& each : std::exchange(known.waiting, {}))
+    each();
 }
 
-void provider_client::identify(std::string_view token, const on_user& then) {
-  auto conclude = [then](const tl::expected<authentication::user, std::string>& found) { then(found.map(as_sender)); };
-  const auto text = std::make_shared<const std::string>(token);
-  const auto parts = net::certificates::split_token(*text);
+task<tl::expected<user, std::string>> provider_client::identify(std::string_view token) {
+  const auto parts = net::certificates::split_token(token);
   const auto claims = (parts ? parts->claims() : std::nullopt).value_or(api::json::object());
   const auto issuer_url = authentication::issuer_url_of(api::string_at(claims, {"iss"}));
   const auto from = std::ranges::find(whom_->issuers, issuer_url, &authentication::issuer::url);
   if (from == whom_->issuers.end()) {
-    if (!whom_->of_tokens) return then(tl::unexpected<std::string>("invalid bearer token"));
-    return review(*whom_->of_tokens, authentication::token_review(token, whom_->of_tokens->version),
-                  [conclude](auto& got) { conclude(got.success().and_then(authentication::reviewed_user)); });
+    if (!whom_->of_tokens) co_return tl::unexpected<std::string>("invalid bearer token");
+    const auto& webhook = whom_->of_tokens.value();
+    const auto response = co_await review(webhook, authentication::token_review(token, webhook.version));
+    co_return response.success().and_then(authentication::reviewed_user).map(as_sender);
   }
-  auto& known = keys_[from->url()];
-  auto is_signed = [this, &known, text, parts] { return known.keys.have_signed(*parts, whom_->algorithms); };
-  auto judge = [=, this, &known](bool genuine) {
-    const auto found =
-        genuine ? from->user_of(claims, with_.now()) : tl::unexpected<std::string>("oidc: failed to verify signature");
-    // The sender is told nothing. Anybody can send tokens, so the log gets a sample of the reasons.
-    if (!found && with_.now() - known.complained >= complaint_period) {
-      known.complained = with_.now();
-      spdlog::warn("oidc: token_refused issuer={} why={}", from->url(),
-                   api::json::serialize(api::json::value(found.error())));
-    }
-    conclude(found);
-  };
-  const auto age = with_.now() - known.asked;
-  const bool genuine = is_signed();
-  if (genuine && age > keys_age_max && known.waiting.empty()) read_keys(*from, [] {});
-  if (genuine || age < keys_age_min || known.waiting.size() >= answers_max) return judge(genuine);
-  read_keys(*from, [=] { judge(is_signed()); });
+  auto& known = keys_[from->url()]; // Entries are never removed.
+  const auto age = env_.now() - known.asked;
+  bool is_signed = known.keys.have_signed(parts.value(), whom_->algorithms);
+  if (is_signed && age > keys_age_max && known.waiting.empty()) start_task(await_keys(*from));
+  if (!is_signed && age >= keys_age_min && known.waiting.size() < answers_max) {
+    co_await await_keys(*from);
+    is_signed = known.keys.have_signed(parts.value(), whom_->algorithms);
+  }
+  const auto found =
+      is_signed ? from->user_of(claims, env_.now()) : tl::unexpected<std::string>("oidc: failed to verify signature");
+  // The client does not learn the reason. Any client can send tokens, so the log gets only a sample.
+  if (!found && env_.now() - known.complained >= complaint_period) {
+    known.complained = env_.now();
+    spdlog::warn("oidc: token_refused issuer={} why={}", from->url(),
+                 api::json::serialize(api::json::value(found.error())));
+  }
+  co_return found.map(as_sender);
 }
 
-void provider_client::authorize(const policies::authorization::attributes& wanted, const user& who,
-                                const std::function<void(const policies::authorization::verdict&)>& then) {
+task<policies::authorization::verdict> provider_client::authorize(const policies::authorization::attributes& wanted,
+                                                                  const user& who) {
   const auto& webhook = whom_->of_access.value();
-  review(webhook, authentication::access_review(wanted, who.extra, webhook.version),
-         [then](const outbound::answer& got) {
-           const auto body = got.success();
-           then(body ? authentication::reviewed_access(*body)
-                     : policies::authorization::verdict{.reason = "the authorization webhook did not respond"});
-         });
+  const auto response = co_await review(webhook, authentication::access_review(wanted, who.extra, webhook.version));
+  if (const auto body = response.success()) co_return authentication::reviewed_access(*body);
+  co_return policies::authorization::verdict{.reason = "the authorization webhook did not respond"};
 }
 
-void provider_client::review(const authentication::review_webhook& webhook, std::string question, on_answer then) {
-  const auto key = net::certificates::sha256(question);
+task<outbound::answer> provider_client::review(const authentication::review_webhook& webhook, std::string body) {
   if (answers_.size() >= answers_max) std::erase_if(answers_, [](auto& each) { return each.second.waiting.empty(); });
-  auto& entry = answers_[key];
-  if (entry.until > with_.now()) return then(outbound::answer(entry.answer));
-  if (entry.waiting.empty() && open_ >= questions_max) return then({0, "too many webhook requests are in progress"});
-  entry.waiting.push_back(std::move(then));
-  if (entry.waiting.size() > 1) return;
-  auto asked = outbound::review(webhook.to, std::move(question), provider_timeout);
-  asked.request.target.clear();
-  if (!webhook.token.empty()) asked.request.fields.add("Authorization", "Bearer " + webhook.token);
+  auto& entry = answers_[net::certificates::sha256(body)];
+  if (entry.until > env_.now()) co_return entry.answer;
+  if (entry.waiting.empty() && open_ >= questions_max)
+    co_return outbound::answer{0, "too many webhook requests are in progress"};
+  completion<outbound::answer> reviewed;
+  entry.waiting.emplace_back(reviewed.callback());
+  if (entry.waiting.size() == 1) start_task(send_review(webhook, std::move(body), entry));
+  auto response = co_await reviewed;
+  co_return response;
+}
+
+/// `entry` is not removed while callers wait for it.
+task<> provider_client::send_review(const authentication::review_webhook& webhook, std::string body,
+                                    remembered& entry) {
+  auto request = outbound::review(webhook.to, std::move(body), provider_timeout);
+  request.request.target.clear();
+  if (!webhook.token.empty()) request.request.fields.add("Authorization", "Bearer " + webhook.token);
   ++open_;
-  with_.send(std::move(asked), [this, &webhook, &entry](const outbound::answer& got) {
-    --open_;
-    const auto said = document_in(got);
-    const bool consent = api::bool_at(said, {"status", "allowed"}) || api::bool_at(said, {"status", "authenticated"});
-    if (auto ok = got.success(); !ok) spdlog::warn("apiserver: review_failed error=\"{}\"", ok.error());
-    if (said.is_null())
-      with_.problems.record({"AuthWebhookFailed", webhook.to.text(),
-                             "a request was denied because the webhook sent no valid response",
-                             "Check that the webhook runs and that this node can reach it."});
-    entry.answer = got;
-    entry.until = with_.now() + (said.is_null() ? api::duration()
-                                 : consent      ? webhook.keep_consent
-                                                : webhook.keep_refusal);
-    for (auto& each : std::exchange(entry.waiting, {}))
-      each(got);
-  });
+  const auto response = co_await remote_.send(std::move(request));
+  --open_;
+  const auto result = document_in(response);
+  const bool allowed = api::bool_at(result, {"status", "allowed"}) || api::bool_at(result, {"status", "authenticated"});
+  if (auto ok = response.success(); !ok) spdlog::warn("apiserver: review_failed error=\"{}\"", ok.error());
+  if (result.is_null())
+    health::reporter(*env_.self())
+        .record({"AuthWebhookFailed", webhook.to.text(),
+                 "a request was denied because the webhook sent no valid response",
+                 "Check that the webhook runs and that this node can reach it."});
+  entry.answer = response;
+  entry.until = env_.now();
+  if (!result.is_null()) entry.until += allowed ? webhook.keep_consent : webhook.keep_refusal;
+  for (auto& each : std::exchange(entry.waiting, {}))
+    each(response);
 }
 
 } // namespace troupe::actors::apiserver

@@ -11,11 +11,12 @@ public:
   review_handler(worker_env& env, const authorizer& access, provider_client& providers, token_validator& tokens)
       : env_(env), authorizer_(access), providers_(providers), tokens_(tokens) {}
 
-  void review(const operation_ptr& op);
+  task<> review(operation_ptr op);
 
 private:
-  void review_access(const operation_ptr& op, const api::json::object& review);
-  void review_token(const operation_ptr& op, api::json::object body);
+  // These return the status of the review, or throw `status_error`.
+  task<api::json::object> review_access(const operation& op, const api::json::object& body);
+  task<api::json::object> review_token(const api::json::object& body);
 
   worker_env& env_;
   const authorizer& authorizer_;

@@ -40,10 +40,9 @@ void token_validator::record_use(const api::object& secret) {
         .record({"TokenUseNotRecorded", subject, "cannot label the token as used: " + std::string(error),
                  "Allow updates of this Secret. A token that appears unused is eventually invalidated."});
   };
-  auto self = caf::actor_cast<apiserver_actor>(env_.self());
-  env_.self()
-      ->request(self, env_.config().store_timeout, call_atom::value,
-                merge_patch(who, {"", "v1", "secrets"}, secret.key(), patch))
+  client(env_.core(), env_.self(), env_.config().store_timeout, std::move(who))
+      .secrets()
+      .merge_patch(secret.ns(), secret.name(), patch)
       .then(
           [report](const shared<reply>& response) {
             if (!response->ok() && response->code != 404) report(response->message());
@@ -51,50 +50,38 @@ void token_validator::record_use(const api::object& secret) {
           [report](caf::error& error) { report(text_of(error)); });
 }
 
-void token_validator::validate_bound_object(const token_identity& token, const on_state& then) {
-  if (token.bound_name.empty()) return then(token_state::valid);
-  auto& cache = caches_[token.bound_type];
-  if (!cache) return then(token_state::unknown);
-  auto ns = token.bound_type == "nodes" ? std::string{} : token.ns;
-  caches_.get(cache, ns, token.bound_name, 0)
-      .then(
-          [=, this](const object_handle& found) {
-            const bool kept = !token.kept.empty();
-            if (!(kept ? holds_token(found, token) : exists(found, token.bound_uid, env_.now())))
-              return then(token_state::revoked);
-            if (kept) record_use(*found);
-            then(token_state::valid);
-          },
-          [=](caf::error&) { then(token_state::unknown); });
-}
-
 api::status token_unknown() { return api::service_unavailable("the token cannot be verified yet; retry in a moment"); }
 
-void token_validator::identify(const policies::authentication::bootstrap_token& token,
-                               const std::function<void(token_state, const user&)>& then) {
-  auto& secrets = caches_["secrets"];
-  if (!secrets) return then(token_state::unknown, {});
-  caches_.get(secrets, "kube-system", token.secret_name(), 0)
-      .then(
-          [=, this](const object_handle& secret) {
-            const auto found =
-                secret ? policies::authentication::bootstrap_user_of(token, *secret, env_.now()) : std::nullopt;
-            if (!found) return then(token_state::revoked, {});
-            then(token_state::valid, {found->name, "", found->groups, {}});
-          },
-          [=](caf::error&) { then(token_state::unknown, {}); });
+task<token_state> token_validator::identify(const policies::authentication::bootstrap_token& token, user& who) {
+  const auto& secrets = caches_["secrets"];
+  if (!secrets) co_return token_state::unknown;
+  const api::object_key key{"kube-system", token.secret_name()};
+  const auto secret = co_await caches_.get(secrets, key.ns, key.name, 0).or_error();
+  if (!secret) co_return token_state::unknown;
+  const auto found = *secret ? policies::authentication::bootstrap_user_of(token, **secret, env_.now()) : std::nullopt;
+  if (!found) co_return token_state::revoked;
+  who = {found->name, "", found->groups, {}};
+  co_return token_state::valid;
 }
 
-void token_validator::validate(const token_identity& token, const on_state& then) {
-  auto& accounts = caches_["serviceaccounts"];
-  if (!accounts) return then(token_state::unknown);
-  caches_.get(accounts, token.ns, token.service_account, 0)
-      .then(
-          [=, this](const object_handle& account) {
-            if (!exists(account, token.service_account_uid, env_.now())) return then(token_state::revoked);
-            validate_bound_object(token, then);
-          },
-          [=](caf::error&) { then(token_state::unknown); });
+task<token_state> token_validator::validate(const token_identity& token) {
+  const auto& accounts = caches_["serviceaccounts"];
+  if (!accounts) co_return token_state::unknown;
+  const auto account = co_await caches_.get(accounts, token.ns, token.service_account, 0).or_error();
+  if (!account) co_return token_state::unknown;
+  if (!exists(*account, token.service_account_uid, env_.now())) co_return token_state::revoked;
+  if (token.bound_name.empty()) co_return token_state::valid;
+
+  const auto& cache = caches_[token.bound_type];
+  if (!cache) co_return token_state::unknown;
+  const auto ns = token.bound_type == "nodes" ? std::string() : token.ns;
+  const auto bound = co_await caches_.get(cache, ns, token.bound_name, 0).or_error();
+  if (!bound) co_return token_state::unknown;
+  const bool is_legacy = !token.kept.empty();
+  if (!(is_legacy ? holds_token(*bound, token) : exists(*bound, token.bound_uid, env_.now())))
+    co_return token_state::revoked;
+  if (is_legacy) record_use(**bound);
+  co_return token_state::valid;
 }
 
 } // namespace troupe::actors::apiserver

@@ -11,16 +11,12 @@ enum class token_state : std::uint8_t { valid, revoked, unknown };
 /// Checks that the ServiceAccount of a signed token, and the object that it is bound to, still exist.
 class token_validator {
 public:
-  using on_state = std::function<void(token_state)>;
-
   token_validator(worker_env& env, cache_client& caches) : env_(env), caches_(caches) {}
-  void validate(const token_identity& token, const on_state& then);
-  /// Checks a bootstrap token against its Secret. The user is set only if the token is valid.
-  void identify(const policies::authentication::bootstrap_token& token,
-                const std::function<void(token_state, const user&)>& then);
+  task<token_state> validate(const token_identity& token);
+  /// Checks a bootstrap token against its Secret. Sets `who` only if the token is valid.
+  task<token_state> identify(const policies::authentication::bootstrap_token& token, user& who);
 
 private:
-  void validate_bound_object(const token_identity& token, const on_state& then);
   void record_use(const api::object& secret);
 
   worker_env& env_;

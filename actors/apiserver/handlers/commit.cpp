@@ -55,6 +55,12 @@ mvcc::range_request revision_of(const std::string& key) {
   return out;
 }
 
+void add_side_write(mvcc::txn_request& txn, const value_encoder& with, const side_write& side) {
+  const auto key = api::storage_key(side.type, side.key);
+  txn.compares.push_back(unchanged(key, side.expected_revision));
+  txn.success.emplace_back(with.put(side.type, key, side.body));
+}
+
 /// `home`: the namespace that must not change meanwhile; empty for none.
 mvcc::txn_request transaction(const value_encoder& with, const api::group_resource& type, const write_intent& intent,
                               const std::vector<side_write>& also, const std::string& home) {
@@ -69,11 +75,8 @@ mvcc::txn_request transaction(const value_encoder& with, const api::group_resour
     txn.success.emplace_back(std::move(del));
   }
   if (!home.empty()) txn.compares.push_back(unchanged(home, intent.namespace_revision));
-  for (auto& side : also) {
-    auto side_key = api::storage_key(side.type, side.key);
-    txn.compares.push_back(unchanged(side_key, side.expected_revision));
-    txn.success.emplace_back(with.put(side.type, side_key, side.body));
-  }
+  for (auto& side : also)
+    add_side_write(txn, with, side);
   // These reads show which condition failed.
   if (!also.empty() || !home.empty()) txn.failure.emplace_back(revision_of(key));
   if (!home.empty()) txn.failure.emplace_back(revision_of(home));
@@ -106,10 +109,11 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
 } // namespace
 
 struct committer::commitment {
-  operation_ptr op;
-  write_intent intent;
-  on_written then;
+  const operation_ptr& op;
+  const write_intent& intent;
   std::chrono::steady_clock::time_point until; ///< The deadline for retries while the type moves.
+  std::uint32_t shard = 0;                     ///< Receives the transaction in flight.
+  std::optional<std::size_t> side{}; ///< The index in `op->also`, if that transaction is a side write to another shard.
   // The optional conditions of the transaction in flight.
   bool compares_namespace = false;
   std::optional<mvcc::compare> definition{}, term{};
@@ -125,80 +129,119 @@ struct committer::commitment {
   }
 };
 
-void committer::retry(const operation_ptr& op, int conflicts, const callback& again) {
-  if (env_.steady_now() - op->begun >= policies::pipeline::retry_timeout(query(*op->what, "timeout")))
-    return op->fail(api::timeout("request did not complete within the allotted timeout"));
-  const auto immediate = tunable("apiserver.immediate_retries", 8, 0);
-  const auto delay = policies::pipeline::conflict_backoff(conflicts, immediate, env_.random()());
-  delay.count() == 0 ? again() : env_.after(delay, again);
-}
-
-void committer::restart(const operation_ptr& op, int conflicts) {
-  retry(op, conflicts, [op] { op->queue->start(op); });
-}
-
-/// Returns false if the sender's term must be verified first. The commit then starts over.
-bool committer::obtain_term_condition(const commitment_ptr& c, std::uint32_t shard) {
-  const auto term = query(*c->op->what, policies::election::term_option);
-  if (term.empty()) return true;
-  c->term = fence_.condition(term, shard);
-  if (c->term) return true;
-  fence_.verify(c->op, shard, [c, this] { attempt(c); });
-  return false;
-}
-
-void committer::on_term_conflict(const commitment_ptr& c) {
-  if (c->term) fence_.revoke(*c->term);
-  retry(c->op, ++c->op->collisions, [c, this] { attempt(c); });
-}
-
-void committer::fence_earlier_terms(const operation_ptr& op) {
-  start_task(fence_.fence_shards(op->what->name, [op](reply result) { op->finish(std::move(result)); }));
-}
-
-/// An HTTP client, such as a stock kube-scheduler, acts as soon as it has the Lease, so its response waits.
-committer::on_written committer::after_fencing(const operation& op, const std::string& lease, on_written then) {
-  return [this, lease, waits = op.advise, then = std::move(then)](std::int64_t revision) {
-    start_task(fence_.fence_shards(lease, [=](const reply& result) {
-      if (!waits) return; // Troupe's own leaders repeat the fencing, and report if it fails.
-      if (!result.ok() || !result.warnings.empty()) spdlog::warn("apiserver: shard_not_fenced lease={}", lease);
-      then(revision);
-    }));
-    if (!waits) then(revision);
-  };
-}
-
-void committer::on_side_conflict(const operation_ptr& op) {
-  addresses_.invalidate(op->type->storage);
-  ++op->collisions;
-  // A new IPAddress would lose every race against a stream of Services, so it takes a turn in their queue.
-  if (op->type->storage == policies::strategy::addresses_type && op->order_key.empty()) {
-    op->order_key = api::group_resource{"", "services"}.text();
-    return op->queue->enqueue(op);
+task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, write_intent& intent) {
+  if (op->dry_run) co_return 0;
+  invariant(intent.expected_revision == (intent.before ? intent.before->revision() : 0),
+            "a write is conditional on the version that it was computed from");
+  commitment c{op, intent, env_.steady_now() + move_timeout};
+  if (op->type->custom && intent.body && !op->type->storage_version) co_await convert_to_storage_version(*op, intent);
+  if (intent.body) {
+    const auto error = api::storage_error(*intent.body, intent.before ? &intent.before->body() : nullptr);
+    if (!error.empty()) throw status_error{api::bad_request("the object cannot be stored: " + error)};
   }
-  if (!op->holds_quota) return restart(op, op->collisions);
-  retry(op, op->collisions, [op, this] { run_task(op, reload_quotas(op)); });
+  const auto term = query(*op->what, policies::election::term_option);
+  std::int64_t revision = 0;
+  for (;;) {
+    const auto unavailable = choose_target(c);
+    if (unavailable) {
+      co_await await_move(c, unavailable);
+      continue;
+    }
+    if (!term.empty()) c.term = fence_.condition(term, c.shard);
+    if (!term.empty() && !c.term) {
+      co_await fence_.verify(*op, c.shard);
+      continue;
+    }
+    const auto pending = stores_.txn(stores_.member(c.shard), next_transaction(c));
+    const auto response = co_await pending.or_error();
+    if (!response) {
+      co_await await_move(c, response.error());
+    } else if (c.term_failed(**response)) {
+      fence_.revoke(c.term.value());
+      co_await back_off(*op, op->collisions);
+    } else if (!(*response)->succeeded) {
+      co_await on_conflict(c, **response);
+      co_return std::nullopt;
+    } else {
+      revision = (*response)->header_revision;
+      if (!c.side) break;
+      cache_side_write(op->also[*c.side], revision);
+      op->also.erase(op->also.begin() + static_cast<std::ptrdiff_t>(c.side.value()));
+    }
+  }
+  on_success(c, revision);
+  if (intent.namespace_revision > 0 && !c.compares_namespace) {
+    const bool confirmed = co_await confirm_namespace(c, revision);
+    if (!confirmed) co_return std::nullopt;
+  }
+  // Reply only after the registry has the new CRD, so the client's next request sees it.
+  if (op->type->storage == policies::controllers::definitions_type) co_await await_definitions(revision);
+  if (!term_fence::changes_term(*op, intent)) co_return revision;
+  // An HTTP client, such as a stock kube-scheduler, acts as soon as it has the Lease, so its response waits. Troupe's
+  // own leaders repeat the fencing, and report if it fails.
+  auto fencing = fence_after_write(intent.key.name, op->advise);
+  if (op->advise)
+    co_await fencing;
+  else
+    start_task(std::move(fencing));
+  co_return revision;
 }
 
-task<> committer::reload_quotas(operation_ptr op) {
-  const auto cache = caches_.require(quota_type.text());
-  watch_cache::list_query in_namespace;
-  in_namespace.where.ns = op->what->ns;
-  const auto found = co_await caches_.list(cache, in_namespace);
-  for (const auto& quota : found->items)
-    view_.put(quota_type, quota);
-  op->queue->start(op);
+task<> committer::convert_to_storage_version(const operation& op, write_intent& intent) {
+  const auto types = env_.types();
+  const policies::schema::descriptor_ptr stored(types, types->find_stored(op.type->storage));
+  if (!stored) throw status_error{api::unknown_resource()};
+  std::vector<object_handle> objects(1, api::object::make(*intent.body));
+  auto converted = co_await reader_.convert(stored, std::move(objects));
+  const auto object = value_or_throw(std::move(converted)).front();
+  intent.body = {object.pointer(), &object->body()};
 }
 
-/// The namespace of a new object has changed since admission.
-void committer::on_namespace_conflict(const operation_ptr& op) {
-  const api::object_key home{"", op->what->ns};
-  retry(op, ++op->attempts, [=, this] {
-    reader_.fetch(op, namespaces_type, home, -1, [=, this](const object_handle& found) {
-      found ? view_.put(namespaces_type, found) : view_.forget(namespaces_type, home);
-      op->queue->start(op);
-    });
-  });
+/// Sets the `shard` and `side` of the next transaction. Returns an error if that shard is not available.
+caf::error committer::choose_target(commitment& c) const {
+  const auto& op = *c.op;
+  c.shard = stores_.shard_of(op.type->storage);
+  c.side.reset();
+  for (std::size_t side = 0; side < op.also.size(); ++side) {
+    const auto shard = stores_.shard_of(op.also[side].type);
+    if (shard == c.shard) continue;
+    c.shard = shard;
+    c.side = side;
+    return stores_.member(shard) ? caf::error() : make_error(errc::unavailable, "the store is not available");
+  }
+  // The shard map says which types are encrypted.
+  if (!stores_.member(c.shard) || (env_.config().cipher && !stores_.map()))
+    return make_error(errc::unavailable, policies::cluster::shard_problem(c.shard, "is not available"));
+  const auto encryptable = shards::check_encryption_key(env_.config().cipher, stores_.map(), op.type->storage.text());
+  if (c.intent.body && !encryptable) throw status_error{api::internal_error(encryptable.error())};
+  return {};
+}
+
+mvcc::txn_request committer::next_transaction(commitment& c) {
+  auto& op = *c.op;
+  const auto& intent = c.intent;
+  const value_encoder encoder{env_.config().cipher, stores_.map()};
+  if (c.side) {
+    mvcc::txn_request txn;
+    add_side_write(txn, encoder, op.also[*c.side]);
+    c.require_term(txn);
+    return txn;
+  }
+  c.compares_namespace = intent.namespace_revision > 0 && stores_.shard_of(namespaces_type) == c.shard;
+  const auto home = c.compares_namespace ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();
+  auto txn = transaction(encoder, op.type->storage, intent, op.also, home);
+  c.definition = same_definition(op, intent);
+  if (txn.failure.empty() && (c.definition || c.term)) txn.failure.emplace_back(revision_of(txn.compares[0].keys.key));
+  if (const auto& defined = c.definition) {
+    txn.compares.push_back(*defined);
+    txn.failure.emplace_back(revision_of(defined->keys.key));
+  }
+  c.require_term(txn);
+  if (term_fence::changes_term(op, intent))
+    txn.success.emplace_back(term_fence::invalidation(intent.key.name, c.shard));
+  if (op.attempts > 0 && active(bug::lost_update)) txn.compares.clear();
+  op.sent = env_.now();
+  return txn;
 }
 
 /// A new object must not outlive its CRD or miss a change to it. If they are in different shards, the CRD's
@@ -211,49 +254,15 @@ std::optional<mvcc::compare> committer::same_definition(const operation& op, con
   return unchanged(api::storage_key(definitions_type, definition.key()), definition.revision());
 }
 
-/// The CRD of a new object has changed since the operation started.
-void committer::on_definition_conflict(const operation_ptr& op) {
-  await_definitions(policies::custom_resources::version_of(*op->type).definition().revision() + 1, [=, this] {
-    retry(op, ++op->attempts, [=, this] {
-      auto now = type_of(env_.config(), op->what->group, op->what->version, op->what->resource);
-      if (!now) return op->fail(api::unknown_resource());
-      op->type = std::move(now);
-      op->queue->start(op);
-    });
-  });
-}
-
-/// Deletes a new object again if its namespace, which is in another shard, was deleted during the write.
-void committer::confirm_namespace(const commitment_ptr& c, std::int64_t revision) {
-  auto& op = c->op;
-  auto& key = c->intent.key;
-  reader_.fetch(op, namespaces_type, {"", key.ns}, -1, [=, this](const object_handle& found) {
-    // The namespace controller lists the content only after the namespace is marked, so it will see the object.
-    if (found && !found->deleting()) return c->then(revision);
-    auto to = stores_.of(c->op->type->storage);
-    if (!to) return c->op->fail(api::service_unavailable("the store is not available"));
-    auto name = api::storage_key(c->op->type->storage, c->intent.key);
-    mvcc::txn_request txn;
-    txn.compares.push_back(unchanged(name, revision));
-    mvcc::delete_range_request del;
-    del.keys = {name, {}};
-    txn.success.emplace_back(std::move(del));
-    addresses_.invalidate(c->op->type->storage);
-    env_.self()
-        ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
-        .then([=, this](const shared<mvcc::txn_response>&) { on_namespace_conflict(c->op); },
-              [=](caf::error& e) { c->op->fail(e); });
-  });
-}
-
-void committer::on_error(const commitment_ptr& c, const caf::error& e) {
-  auto& type = c->op->type->storage;
-  const bool moving = store::reason_of(e) == mvcc::errc::moved || !stores_.of(type);
-  if (moving && env_.steady_now() < c->until) return env_.after(moved_delay, [=, this] { attempt(c); });
-  addresses_.invalidate(type);
-  if (store::reason_of(e) == mvcc::errc::moved)
-    return c->op->fail(api::service_unavailable(type.text() + " is being moved to another shard of the store"));
-  c->op->fail(e);
+/// Reads the sender of the store's response, so no `co_await` may come between that response and this call.
+void committer::on_success(const commitment& c, std::int64_t revision) {
+  invariant(revision > c.intent.expected_revision, "a commit increases the revision of its object");
+  const auto* member = env_.self()->current_sender().get();
+  const bool remote = member && member->node() != env_.self()->node();
+  note_commit(*env_.config().env, *c.op, c.intent, revision, remote ? member : nullptr);
+  addresses_.on_commit(*c.op, c.intent, revision);
+  for (auto& side : c.op->also)
+    cache_side_write(side, revision);
 }
 
 /// The next write must see a charge before the informer delivers it.
@@ -261,128 +270,130 @@ void committer::cache_side_write(side_write& side, std::int64_t revision) {
   if (admission_view::follows(side.type)) view_.put(side.type, api::object::make(std::move(side.body), revision));
 }
 
-void committer::write_other_shard(const commitment_ptr& c, std::size_t side) {
-  auto& what = c->op->also[side];
-  auto to = stores_.of(what.type);
-  if (!to) return on_error(c, make_error(errc::unavailable, "the store is not available"));
-  if (!obtain_term_condition(c, stores_.shard_of(what.type))) return;
-  auto key = api::storage_key(what.type, what.key);
-  mvcc::txn_request txn;
-  txn.compares.push_back(unchanged(key, what.expected_revision));
-  txn.success.emplace_back(value_encoder{env_.config().cipher, stores_.map()}.put(what.type, key, what.body));
-  c->require_term(txn);
-  env_.self()
-      ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
-      .then(
-          [=, this](const shared<mvcc::txn_response>& done) {
-            if (c->term_failed(*done)) return on_term_conflict(c);
-            if (!done->succeeded) return on_side_conflict(c->op);
-            cache_side_write(c->op->also[side], done->header_revision);
-            c->op->also.erase(c->op->also.begin() + static_cast<std::ptrdiff_t>(side));
-            attempt(c);
-          },
-          [=, this](caf::error& e) { on_error(c, e); });
+/// Checks the namespace of a new object, which is in another shard. If it was deleted during the write, deletes the
+/// object again, restarts the operation and returns false.
+task<bool> committer::confirm_namespace(const commitment& c, std::int64_t revision) {
+  const api::object_key home{"", c.intent.key.ns};
+  const auto found = co_await caches_.latest(namespaces_type, home);
+  // The namespace controller lists the content only after the namespace is marked, so it will see the object.
+  if (found && !found->deleting()) co_return true;
+  const auto& type = c.op->type->storage;
+  const auto member = stores_.of(type);
+  if (!member) throw status_error{api::service_unavailable("the store is not available")};
+  auto removal = transaction({env_.config().cipher, stores_.map()}, type, {c.intent.key, revision}, {}, "");
+  addresses_.invalidate(type);
+  co_await stores_.txn(member, std::move(removal));
+  co_await on_namespace_conflict(c.op);
+  co_return false;
 }
 
-void committer::on_success(const commitment_ptr& c, std::int64_t revision) {
-  invariant(revision > c->intent.expected_revision, "a commit increases the revision of its object");
-  const auto* member = env_.self()->current_sender().get();
-  const bool remote = member && member->node() != env_.self()->node();
-  note_commit(*env_.config().env, *c->op, c->intent, revision, remote ? member : nullptr);
-  addresses_.on_commit(*c->op, c->intent, revision);
-  for (auto& side : c->op->also)
-    cache_side_write(side, revision);
+task<> committer::fence_earlier_terms(operation_ptr op) {
+  auto result = co_await fence_.fence_shards(op->what->name);
+  op->finish(std::move(result));
 }
 
-void committer::on_failure(const commitment_ptr& c, const mvcc::txn_response& done) {
-  const auto& op = c->op;
-  const auto& intent = c->intent;
-  if (c->term_failed(done)) return on_term_conflict(c);
-  if (c->definition && !held(done, c->compares_namespace ? 2 : 1, c->definition->number))
-    return on_definition_conflict(op);
-  if (held(done, 0, intent.expected_revision)) {
-    if (c->compares_namespace && !held(done, 1, intent.namespace_revision)) return on_namespace_conflict(op);
+task<> committer::fence_after_write(std::string lease, bool reports) {
+  const auto result = co_await fence_.fence_shards(lease);
+  if (reports && (!result.ok() || !result.warnings.empty()))
+    spdlog::warn("apiserver: shard_not_fenced lease={}", lease);
+}
+
+/// Ends when this server has loaded the CRDs up to `revision`, or after about two seconds.
+task<> committer::await_definitions(std::int64_t revision) {
+  caf::timespan backoff = std::chrono::microseconds(250);
+  while (env_.types()->revision() < revision && backoff <= std::chrono::seconds(1)) {
+    co_await env_.sleep(backoff);
+    backoff *= 2;
+  }
+}
+
+/// Waits briefly if the error can come from a move of the type, and throws otherwise.
+task<> committer::await_move(const commitment& c, const caf::error& error) {
+  const auto& type = c.op->type->storage;
+  const bool moved = store::reason_of(error) == mvcc::errc::moved;
+  if ((!moved && stores_.of(type)) || env_.steady_now() >= c.until) {
+    addresses_.invalidate(type);
+    if (!moved) throw request_error(error);
+    throw status_error{api::service_unavailable(type.text() + " is being moved to another shard of the store")};
+  }
+  co_await env_.sleep(moved_delay);
+}
+
+/// Counts a conflict and waits before the retry. Throws if the request has timed out.
+task<> committer::back_off(const operation& op, int& conflicts) {
+  ++conflicts;
+  if (env_.steady_now() - op.begun >= policies::pipeline::retry_timeout(query(*op.what, "timeout")))
+    throw status_error{api::timeout("request did not complete within the allotted timeout")};
+  const auto immediate = tunable("apiserver.immediate_retries", 8, 0);
+  const caf::timespan delay = policies::pipeline::conflict_backoff(conflicts, immediate, env_.random()());
+  if (delay.count() != 0) co_await env_.sleep(delay);
+}
+
+task<> committer::on_conflict(const commitment& c, const mvcc::txn_response& done) {
+  const auto& op = c.op;
+  const auto& intent = c.intent;
+  const bool object_unchanged = held(done, 0, intent.expected_revision);
+  if (c.side) {
+    co_await on_side_conflict(op);
+  } else if (c.definition && !held(done, c.compares_namespace ? 2 : 1, c.definition->number)) {
+    co_await on_definition_conflict(op);
+  } else if (object_unchanged && c.compares_namespace && !held(done, 1, intent.namespace_revision)) {
+    co_await on_namespace_conflict(op);
+  } else if (object_unchanged) {
     invariant(!op->also.empty(), "a failed transaction has a false condition");
-    return on_side_conflict(op);
+    co_await on_side_conflict(op);
+  } else if (op->versioned && intent.before) {
+    op->fail(api::conflict(op->type->resource, op->what->name));
+  } else if (intent.before || op->what->what != verb::create) {
+    // An apply or a PUT that lost a race to create the object is retried as an update.
+    co_await back_off(*op, op->attempts);
+    op->queue->start(op);
+  } else if (op->generated_name && ++op->attempts < generated_names_max) {
+    // A generated name that exists already is drawn again (API conventions, generateName).
+    op->queue->start(op);
+  } else {
+    op->fail(api::already_exists(op->type->resource, intent.key.name));
   }
-  if (op->versioned && intent.before) return op->fail(api::conflict(op->type->resource, op->what->name));
-  // An apply or a PUT that lost a race to create the object is retried as an update.
-  if (intent.before || op->what->what != verb::create) return restart(op, ++op->attempts);
-  // A generated name that exists already is drawn again (API conventions, generateName).
-  if (op->generated_name && ++op->attempts < generated_names_max) return op->queue->start(op);
-  op->fail(api::already_exists(op->type->resource, intent.key.name));
 }
 
-void committer::attempt(const commitment_ptr& c) {
-  const auto& op = c->op;
-  const auto& intent = c->intent;
-  if (intent.body) {
-    const auto error = api::storage_error(*intent.body, intent.before ? &intent.before->body() : nullptr);
-    if (!error.empty()) return op->fail(api::bad_request("the object cannot be stored: " + error));
+task<> committer::on_side_conflict(const operation_ptr& op) {
+  addresses_.invalidate(op->type->storage);
+  // A new IPAddress would lose every race against a stream of Services, so it takes a turn in their queue.
+  if (op->type->storage == policies::strategy::addresses_type && op->order_key.empty()) {
+    ++op->collisions;
+    op->order_key = api::group_resource{"", "services"}.text();
+    co_return op->queue->enqueue(op);
   }
-  auto shard = stores_.shard_of(op->type->storage);
-  for (std::size_t side = 0; side < op->also.size(); ++side)
-    if (stores_.shard_of(op->also[side].type) != shard) return write_other_shard(c, side);
-  auto to = stores_.of(op->type->storage);
-  // The shard map says which types are encrypted.
-  if (!to || (env_.config().cipher && !stores_.map()))
-    return on_error(c, make_error(errc::unavailable, policies::cluster::shard_problem(shard, "is not available")));
-  const auto encryptable = shards::check_encryption_key(env_.config().cipher, stores_.map(), op->type->storage.text());
-  if (intent.body && !encryptable) return op->fail(api::internal_error(encryptable.error()));
-  if (!obtain_term_condition(c, shard)) return;
-  const bool housed = intent.namespace_revision > 0, together = housed && stores_.shard_of(namespaces_type) == shard;
-  auto home = together ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();
-  auto txn = transaction({env_.config().cipher, stores_.map()}, op->type->storage, intent, op->also, home);
-  c->compares_namespace = together;
-  c->definition = same_definition(*op, intent);
-  if (txn.failure.empty() && (c->definition || c->term))
-    txn.failure.emplace_back(revision_of(txn.compares[0].keys.key));
-  if (const auto& defined = c->definition) {
-    txn.compares.push_back(*defined);
-    txn.failure.emplace_back(revision_of(defined->keys.key));
+  co_await back_off(*op, op->collisions);
+  if (op->holds_quota) {
+    const auto cache = caches_.require(quota_type.text());
+    watch_cache::list_query in_namespace;
+    in_namespace.where.ns = op->what->ns;
+    const auto found = co_await caches_.list(cache, in_namespace);
+    for (const auto& quota : found->items)
+      view_.put(quota_type, quota);
   }
-  c->require_term(txn);
-  if (term_fence::changes_term(*op, intent)) txn.success.emplace_back(term_fence::invalidation(intent.key.name, shard));
-  if (op->attempts > 0 && active(bug::lost_update)) txn.compares.clear();
-  op->sent = env_.now();
-  env_.self()
-      ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
-      .then(
-          [=, this](const shared<mvcc::txn_response>& done) {
-            if (!done->succeeded) return on_failure(c, *done);
-            on_success(c, done->header_revision);
-            if (housed && !together) return confirm_namespace(c, done->header_revision);
-            c->then(done->header_revision);
-          },
-          [=, this](caf::error& e) { on_error(c, e); });
+  op->queue->start(op);
 }
 
-/// Continues when this server has loaded the CRDs up to `revision`, or after about two seconds.
-void committer::await_definitions(std::int64_t revision, const callback& then, caf::timespan backoff) {
-  constexpr caf::timespan backoff_max = std::chrono::seconds(1);
-  if (env_.types()->revision() >= revision || backoff > backoff_max) return then();
-  env_.after(backoff, [=, this] { await_definitions(revision, then, backoff * 2); });
+/// The namespace of a new object has changed since admission.
+task<> committer::on_namespace_conflict(const operation_ptr& op) {
+  const api::object_key home{"", op->what->ns};
+  co_await back_off(*op, op->attempts);
+  const auto found = co_await caches_.latest(namespaces_type, home);
+  found ? view_.put(namespaces_type, found) : view_.forget(namespaces_type, home);
+  op->queue->start(op);
 }
 
-void committer::commit(const operation_ptr& op, write_intent intent, on_written then) {
-  invariant(intent.expected_revision == (intent.before ? intent.before->revision() : 0),
-            "a write is conditional on the version that it was computed from");
-  if (term_fence::changes_term(*op, intent)) then = after_fencing(*op, intent.key.name, std::move(then));
-  auto until = env_.steady_now() + move_timeout;
-  // Reply only after the registry has the new CRD, so the client's next request sees it.
-  if (op->type->storage == policies::controllers::definitions_type)
-    then = [this, next = std::move(then)](std::int64_t revision) {
-      await_definitions(revision, [=] { next(revision); });
-    };
-  auto c = std::make_shared<commitment>(commitment{op, std::move(intent), std::move(then), until});
-  if (!op->type->custom || !c->intent.body || op->type->storage_version) return attempt(c);
-  auto types = env_.types();
-  const policies::schema::descriptor_ptr stored(types, types->find_stored(op->type->storage));
-  if (!stored) return op->fail(api::unknown_resource());
-  reader_.convert(op, stored, {api::object::make(*c->intent.body)}, [c, this](const std::vector<object_handle>& one) {
-    c->intent.body = {one[0].pointer(), &one[0]->body()};
-    attempt(c);
-  });
+/// The CRD of a new object has changed since the operation started.
+task<> committer::on_definition_conflict(const operation_ptr& op) {
+  const auto outdated = policies::custom_resources::version_of(*op->type).definition().revision();
+  co_await await_definitions(outdated + 1);
+  co_await back_off(*op, op->attempts);
+  auto current = type_of(env_.config(), op->what->group, op->what->version, op->what->resource);
+  if (!current) co_return op->fail(api::unknown_resource());
+  op->type = std::move(current);
+  op->queue->start(op);
 }
 
 } // namespace troupe::actors::apiserver

@@ -1,11 +1,12 @@
-#include "actors/apiserver/registry.hpp"
+#include "actors/apiserver/handlers/remove.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/strategy/deletion.hpp"
 #include "policies/apiserver/validation/options.hpp"
 #include "policies/framework/tunable.hpp"
 #include <charconv>
-#include <deque>
+#include <span>
+#include <spdlog/spdlog.h>
 #include <utility>
 
 namespace troupe::actors::apiserver {
@@ -69,98 +70,106 @@ api::result<api::json::object> delete_options_of(const worker_env& env, const op
   return options;
 }
 
+/// Deletes objects of a collection one at a time. Several of these tasks share `remaining`.
+task<> remove_each(const call& collection, const delete_handler::executor& execute,
+                   std::span<const object_handle>& remaining, reply& first_failure) {
+  while (!remaining.empty()) {
+    auto one = collection;
+    one.what = verb::remove;
+    one.ns = remaining.front()->ns();
+    one.name = remaining.front()->name();
+    remaining = remaining.subspan(1);
+    auto result = co_await execute(std::move(one));
+    if (!result.ok() && result.code != 404 && first_failure.ok()) first_failure = std::move(result);
+  }
+}
+
 } // namespace
 
-void resource_registry::remove_admitted(const operation_ptr& op, const object_handle& current,
-                                        const api::json::object& options) {
+task<> delete_handler::remove(operation_ptr op) {
+  // Invalid options are rejected even if the object does not exist.
+  const auto options = value_or_throw(delete_options_of(env_, op));
+  const bool ignores_read_errors = api::bool_at(options, {"ignoreStoreReadErrorWithClusterBreakingPotential"});
+  if (ignores_read_errors) {
+    const bool handled = co_await remove_unreadable(op);
+    if (handled) co_return;
+  }
+  if (admission_.defers(op)) co_return;
+  auto found = co_await reader_.fetch(*op);
+  const auto current = value_or_throw(std::move(found));
+  if (!current) co_return op->fail_not_found();
+  warn_of_orphans(*op, options);
+  if (auto ok = writes_.check_delete(op, current); !ok) co_return op->fail(ok.error());
+  // Webhooks have already admitted an eviction.
+  if (!admission_.admitters().empty() && !op->evicts) {
+    admission_input input{policies::admission::operation::remove, {}, served(*op->type, current), options};
+    co_await admission_.admit(op, input);
+  }
+
   auto plan = strategy::plan_delete(op->type->storage_kind, op->type->resource, *current,
                                     strategy::delete_options::parse(options), env_.now());
-  if (!plan) return op->fail(plan.error());
-  using action = strategy::deletion_plan::action;
-  auto object_reply = [type = op->type](api::json::object body, std::int64_t revision) {
-    return succeeded(served(*type, api::object::make(std::move(body), revision)));
-  };
-  if (plan->what == action::nothing) return op->finish(object_reply(current->body(), 0));
-  bool removal = plan->what == action::remove;
-  bool with_object = !removal || strategy::is_answered_with_itself(op->type->storage);
-  auto body = std::make_shared<api::json::object>(std::move(plan->body));
-  auto respond = [=](std::int64_t revision) {
-    op->finish(with_object ? object_reply(std::move(*body), revision) : removed(*op->type, *current));
-  };
-  if (op->dry_run) return respond(0);
-  commits_.commit(op, {current->key(), current->revision(), removal ? nullptr : body, current}, respond);
+  if (!plan) co_return op->fail(plan.error());
+  if (plan->what == strategy::deletion_plan::action::nothing)
+    co_return op->finish(succeeded(served(*op->type, api::object::make(current->body(), 0))));
+  const bool removal = plan->what == strategy::deletion_plan::action::remove;
+  const auto body = std::make_shared<api::json::object>(std::move(plan->body));
+  write_intent intent{current->key(), current->revision(), removal ? nullptr : body, current};
+  const auto revision = co_await commits_.commit(op, intent);
+  if (!revision) co_return;
+  if (removal && !strategy::is_answered_with_itself(op->type->storage))
+    co_return op->finish(removed(*op->type, *current));
+  op->finish(succeeded(served(*op->type, api::object::make(std::move(*body), *revision))));
 }
 
-void resource_registry::remove_current(const operation_ptr& op, const object_handle& current) {
-  auto options = delete_options_of(env_, op);
-  if (!options) return op->fail(options.error());
-  warn_of_orphans(*op, *options);
-  if (auto ok = writes_.check_delete(op, current); !ok) return op->fail(ok.error());
-  // Webhooks have already admitted an eviction.
-  if (admitters().empty() || op->evicts) return remove_admitted(op, current, *options);
-  admission_.admit(op, {policies::admission::operation::remove, {}, served(*op->type, current), *options},
-                   [=, this](auto&) { remove_admitted(op, current, *options); });
+task<> delete_handler::remove_collection(operation_ptr op, executor execute) {
+  warn_of_orphans(*op, value_or_throw(delete_options_of(env_, op)));
+  // This deletes exactly the objects that a list with the same query returns. With a limit, that is one page.
+  auto list = *op->what;
+  list.what = verb::list;
+  list.body.clear();
+  auto found = co_await execute(std::move(list));
+  if (!found.ok()) co_return op->finish(std::move(found));
+  std::span<const object_handle> remaining(found.items);
+  reply first_failure;
+  std::vector<task<>> deletions;
+  while (deletions.size() < remaining.size() &&
+         deletions.size() < tunable("apiserver.collection_window", collection_window))
+    deletions.push_back(remove_each(*op->what, execute, remaining, first_failure));
+  co_await when_all(std::move(deletions));
+  op->finish(std::move(first_failure.ok() ? found : first_failure));
 }
 
-void resource_registry::remove(const operation_ptr& op) {
-  // Invalid options are rejected even if the object does not exist.
-  const auto options = delete_options_of(env_, op);
-  if (!options) return op->fail(options.error());
-  if (api::bool_at(*options, {"ignoreStoreReadErrorWithClusterBreakingPotential"}))
-    return run_task(op, remove_unreadable(op));
-  remove_readable(op);
-}
+// Finalizers, preconditions and admission all need the object, so they are skipped. As in Kubernetes, that requires a
+// permission of its own.
+task<bool> delete_handler::remove_unreadable(const operation_ptr& op) {
+  const auto member = stores_.of(op->type->storage);
+  if (!member) throw status_error{api::service_unavailable("the store is not available")};
+  const api::object_key key{op->ns(), op->what->name};
+  store::mvcc::range_request range;
+  range.keys.key = api::storage_key(op->type->storage, key);
+  const auto found = co_await stores_.range(member, range);
+  if (found->kvs.empty() || shards::object_of(env_.config().cipher, *found->kvs.front())) co_return false;
 
-void resource_registry::remove_readable(const operation_ptr& op) {
-  if (awaits_admission(op)) return;
-  reader_.fetch_current(op, [=, this](const object_handle& current) { remove_current(op, current); });
-}
+  const auto& who = op->what->who;
+  policies::authorization::attributes wanted;
+  wanted.who = {who.name, who.uid, who.groups};
+  wanted.verb = "unsafe-delete-ignore-read-errors";
+  wanted.api_group = op->type->resource.group;
+  wanted.resource = op->type->resource.resource;
+  wanted.ns = key.ns;
+  wanted.name = key.name;
+  value_or_throw(access_.allow(wanted));
 
-void resource_registry::remove_collection(const operation_ptr& op) {
-  auto options = delete_options_of(env_, op);
-  if (!options) return op->fail(options.error());
-  warn_of_orphans(*op, *options);
-  struct progress {
-    std::deque<api::object_key> left;
-    std::size_t open = 0;
-    bool stepping = false; ///< deletions are being begun; what ends at once must not begin the next ones
-    reply first_failure;
-    reply r;
-  };
-  auto p = std::make_shared<progress>();
-  auto step = std::make_shared<std::function<void()>>();
-  // The function holds itself only while deletions are under way.
-  *step = [=, this, weak = std::weak_ptr(step)] {
-    if (std::exchange(p->stepping, true)) return;
-    auto again = weak.lock();
-    while (!p->left.empty() && p->open < tunable("apiserver.collection_window", collection_window)) {
-      auto one = std::make_shared<call>(*op->what);
-      one->what = verb::remove;
-      one->ns = p->left.front().ns;
-      one->name = p->left.front().name;
-      p->left.pop_front();
-      ++p->open;
-      execute(shared<call>{std::move(one)}, [=](reply r) {
-        --p->open;
-        if (!r.ok() && r.code != 404 && p->first_failure.ok()) p->first_failure = std::move(r);
-        (*again)();
-      });
-    }
-    p->stepping = false;
-    if (p->open > 0 || !p->left.empty() || !op->done) return;
-    op->finish(p->first_failure.ok() ? std::move(p->r) : std::move(p->first_failure));
-  };
-  // Exactly what a list with the same query shows is removed: with a limit, one page.
-  auto wanted = std::make_shared<call>(*op->what);
-  wanted->what = verb::list;
-  wanted->body.clear();
-  execute(shared<call>{std::move(wanted)}, [=](reply found) {
-    if (!found.ok()) return op->finish(std::move(found));
-    for (auto& item : found.items)
-      p->left.push_back(item->key());
-    p->r = std::move(found);
-    (*step)();
-  });
+  api::json::object body;
+  api::ensure_object(body, {"metadata"})["name"] = key.name;
+  const object_handle placeholder = api::object::make(std::move(body), found->kvs.front()->mod_revision);
+  write_intent intent{key, placeholder->revision(), nullptr, placeholder};
+  const auto revision = co_await commits_.commit(op, intent);
+  if (revision && !op->dry_run)
+    spdlog::warn("apiserver: unreadable_object_deleted type={} object={} user={}", op->type->storage.text(), key.text(),
+                 who.name);
+  if (revision) op->finish(removed(*op->type, *placeholder));
+  co_return true;
 }
 
 } // namespace troupe::actors::apiserver

@@ -20,12 +20,14 @@ public:
   address_allocator(worker_env& env, const store_client& stores, cache_client& caches)
       : env_(env), stores_(stores), caches_(caches) {}
 
-  /// Fills in the addresses of a Service, or fails the operation.
-  void allocate(const write_ptr& x, const callback& then);
-  /// Reserves the address of a new IPAddress that belongs to no Service, or fails the operation.
-  void reserve(const write_ptr& x, const callback& then);
+  /// Fills in the addresses of a Service if that needs no request.
+  [[nodiscard]] bool try_allocate(write& x);
+  /// Reloads the table and fills in the addresses of a Service, or throws.
+  task<> allocate(write& x);
+  /// Reserves the address of a new IPAddress that belongs to no Service, or throws.
+  task<> reserve(write& x);
   /// Avoids a restart if other Services got different addresses while this one waited for a webhook.
-  void confirm(const write_ptr& x);
+  void confirm(write& x);
   void on_commit(const operation& op, const write_intent& intent, std::int64_t revision);
   /// Discards the table if the result of a Service write is unknown.
   void invalidate(const api::group_resource& type) {
@@ -39,9 +41,8 @@ private:
     std::int64_t revision = 0; ///< The revision of the shared key.
   };
 
-  void load(const write_ptr& x, const std::function<void(address_table)>& then);
-  api::result<void> allocate_from_table(const write_ptr& x);
-  void allocate_from_service_cidrs(const write_ptr& x, const callback& then);
+  task<address_table> load();
+  task<> load_type(api::group_resource type, address_table& table);
 
   worker_env& env_;
   const store_client& stores_;

@@ -23,14 +23,6 @@ store::mvcc::compare term_key_at(const std::string& key, std::int64_t revision) 
 
 } // namespace
 
-struct term_fence::round {
-  std::string lease;
-  shards::shard_map map;
-  std::size_t pending = 0;
-  reply result;
-  std::function<void(reply)> done;
-};
-
 std::optional<store::mvcc::compare> term_fence::condition(std::string_view term, std::uint32_t shard) const {
   const auto found = permits_.find(terms::term_key(terms::lease_of(term), shard));
   if (found == permits_.end()) return std::nullopt;
@@ -45,25 +37,20 @@ void term_fence::revoke(const store::mvcc::compare& failed) {
   if (found != permits_.end() && found->second.revision == failed.number) permits_.erase(found);
 }
 
-void term_fence::verify(const operation_ptr& op, std::uint32_t shard, const callback& then) {
-  caches_.when_ready(election_leases, [=, this] { run_task(op, issue_permit(op, shard, then)); });
-}
-
 /// Reads the key before the Lease. A successor writes them in the opposite order, so one of the two shows it.
-task<> term_fence::issue_permit(operation_ptr op, std::uint32_t shard, callback then) {
+task<> term_fence::verify(const operation& op, std::uint32_t shard) {
+  co_await caches_.start(election_leases);
   permit next;
-  next.term = query(*op->what, terms::term_option);
+  next.term = query(*op.what, terms::term_option);
   next.map_changes = map_changes();
   const api::object_key key{std::string(terms::lease_namespace), std::string(terms::lease_of(next.term))};
-  if (!terms::elected_by(key)) co_return op->fail(api::bad_request(terms::term_option + " names no election Lease"));
+  if (!terms::elected_by(key)) throw status_error{api::bad_request(terms::term_option + " names no election Lease")};
   next.revision = co_await ensure_key(key.name, shard);
-  const auto cache = caches_.require(election_leases.text());
-  const auto lease = co_await caches_.get(cache, key.ns, key.name);
+  const auto lease = co_await caches_.latest(election_leases, key);
   if (!lease || terms::term_of(lease->body()) != next.term)
-    co_return op->fail(api::service_unavailable("the sender no longer holds the Lease " + key.text()));
+    throw status_error{api::service_unavailable("the sender no longer holds the Lease " + key.text())};
   next.expires = env_.steady_now() + permit_lifetime;
   permits_[terms::term_key(key.name, shard)] = std::move(next);
-  then();
 }
 
 /// Returns the revision of the term key. A condition must not accept a missing key, since a volatile shard can lose it.
@@ -71,15 +58,13 @@ task<std::int64_t> term_fence::ensure_key(std::string lease, std::uint32_t shard
   store::mvcc::range_request range;
   range.keys.key = terms::term_key(lease, shard);
   const auto to = member(shard);
-  const auto lookup = share(store::mvcc::range_request(range));
-  const auto found = co_await env_.self()->request(to, env_.config().read_timeout, list_atom::value, lookup);
+  const auto found = co_await stores_.range(to, range);
   if (!found->kvs.empty()) co_return found->kvs.front()->mod_revision;
   store::mvcc::txn_request txn;
   txn.compares.push_back(term_key_at(range.keys.key, 0));
   txn.success.emplace_back(invalidation(lease, shard));
   txn.failure.emplace_back(std::move(range));
-  const auto creation = share(std::move(txn));
-  const auto done = co_await env_.self()->request(to, env_.config().store_timeout, write_atom::value, creation);
+  const auto done = co_await stores_.txn(to, std::move(txn));
   if (done->succeeded) co_return done->header_revision;
   co_return std::get<store::mvcc::range_response>(done->responses.at(0)).kvs.at(0)->mod_revision;
 }
@@ -103,41 +88,42 @@ bool term_fence::is_requested(const operation& op) {
   return elected && elected->user == request.who.name;
 }
 
-task<> term_fence::fence_shards(std::string lease, std::function<void(reply)> done) {
-  const auto all = std::make_shared<round>();
+task<reply> term_fence::fence_shards(const std::string& lease) {
+  shards::shard_map map;
   try {
     // The former leader may have written to a shard that this worker's copy of the map lacks.
     const auto first = member(0);
-    const auto lookup = share(shards::map_range());
-    const auto found = co_await env_.self()->request(first, env_.config().read_timeout, list_atom::value, lookup);
+    const auto range = shards::map_range();
+    const auto found = co_await stores_.range(first, range);
     auto stored = shards::stored_map_in(*found);
-    if (!stored) co_return done(failed(api::internal_error(stored.error())));
-    all->map = std::move(stored->map);
+    if (!stored) co_return failed(api::internal_error(stored.error()));
+    map = std::move(stored->map);
   } catch (const request_error& error) {
-    co_return done(failed(api::service_unavailable("cannot read the shard map: " + text_of(error.cause()))));
+    co_return failed(api::service_unavailable("cannot read the shard map: " + text_of(error.cause())));
   }
-  all->pending = all->map.shards.size();
-  if (all->pending == 1) co_return done(reply()); // The write of the Lease has fenced its own shard.
-  all->lease = std::move(lease);
-  all->done = std::move(done);
-  for (const auto& shard : all->map.shards)
-    start_task(fence_shard(all, shard.id));
+  reply result;
+  if (map.shards.size() == 1) co_return result; // The write of the Lease has fenced its own shard.
+  std::vector<task<>> writes;
+  writes.reserve(map.shards.size());
+  for (const auto& shard : map.shards)
+    writes.push_back(fence_shard(lease, map, shard.id, result));
+  co_await when_all(std::move(writes));
+  co_return result;
 }
 
-task<> term_fence::fence_shard(std::shared_ptr<round> all, std::uint32_t shard) {
+task<> term_fence::fence_shard(const std::string& lease, const shards::shard_map& map, std::uint32_t shard,
+                               reply& result) {
   store::mvcc::txn_request txn;
-  txn.success.emplace_back(invalidation(all->lease, shard));
-  const auto request = share(std::move(txn));
+  txn.success.emplace_back(invalidation(lease, shard));
   try {
-    const auto to = member(shard);
-    co_await env_.self()->request(to, env_.config().read_timeout, write_atom::value, request);
+    const store::client target(env_.core(), member(shard), env_.config().read_timeout);
+    co_await target.txn(std::move(txn));
   } catch (const request_error& error) {
     // Shard 0 has all types that the map does not list.
-    if (shard == 0) all->result = failed(api::service_unavailable(text_of(error.cause())));
-    for (const auto& [type, location] : all->map.types)
-      if (location.shard == shard) all->result.warnings.push_back(type);
+    if (shard == 0) result = failed(api::service_unavailable(text_of(error.cause())));
+    for (const auto& [type, location] : map.types)
+      if (location.shard == shard) result.warnings.push_back(type);
   }
-  if (--all->pending == 0) all->done(std::move(all->result));
 }
 
 store::store_actor term_fence::member(std::uint32_t shard) const {

@@ -15,8 +15,8 @@ public:
 
   /// The condition for a write of `term` to `shard`, or nothing if `verify` must run first.
   [[nodiscard]] std::optional<store::mvcc::compare> condition(std::string_view term, std::uint32_t shard) const;
-  /// Continues if the operation's term is current, and fails the operation otherwise.
-  void verify(const operation_ptr& op, std::uint32_t shard, const callback& then);
+  /// Throws unless the operation's term is current.
+  task<> verify(const operation& op, std::uint32_t shard);
   /// Forgets a condition that the store has found to be false.
   void revoke(const store::mvcc::compare& failed);
 
@@ -25,7 +25,7 @@ public:
   /// The write that invalidates all conditions for a Lease in one shard.
   [[nodiscard]] static store::mvcc::put_request invalidation(std::string_view lease, std::uint32_t shard);
   /// Invalidates the conditions in all shards. The reply's warnings are the types whose shard did not respond.
-  task<> fence_shards(std::string lease, std::function<void(reply)> done);
+  task<reply> fence_shards(const std::string& lease);
   /// Whether the operation is a new leader's request for `fence_shards`.
   [[nodiscard]] static bool is_requested(const operation& op);
 
@@ -36,11 +36,9 @@ private:
     std::int64_t map_changes = 0; ///< After a change of the map, a type may be in a shard that was not fenced.
     std::chrono::steady_clock::time_point expires;
   };
-  struct round;
 
-  task<> issue_permit(operation_ptr op, std::uint32_t shard, callback then);
   task<std::int64_t> ensure_key(std::string lease, std::uint32_t shard);
-  task<> fence_shard(std::shared_ptr<round> all, std::uint32_t shard);
+  task<> fence_shard(const std::string& lease, const shards::shard_map& map, std::uint32_t shard, reply& result);
   [[nodiscard]] store::store_actor member(std::uint32_t shard) const;
   [[nodiscard]] std::int64_t map_changes() const { return stores_.map() ? stores_.map()->changes : 0; }
 

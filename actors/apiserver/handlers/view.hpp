@@ -12,7 +12,7 @@ namespace troupe::actors::apiserver {
 inline const api::group_resource quota_type{"", "resourcequotas"}, namespaces_type{"", "namespaces"};
 
 /// A worker's copy of the objects that admission asks for, kept by informers. It may lag behind the store by a moment:
-/// what it does not have is read from the watch cache (look_up.cpp).
+/// what it does not have is read from the watch cache (`write_pipeline::look_up`).
 class admission_view final : public policies::admission::lookup {
 public:
   /// The types whose informers feed it: those that the steps of admission look at, and quotas.

@@ -1,10 +1,12 @@
 #include "actors/apiserver/handlers/write_pipeline.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "policies/apiserver/authorization/escalation.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/apiserver/pod_security/existing.hpp"
 #include "policies/apiserver/strategy/strategy.hpp"
+#include <set>
 
 namespace troupe::actors::apiserver {
 
@@ -16,24 +18,26 @@ void write_pipeline::run(const write_ptr& x, stage from) {
   auto& op = *x->op;
   auto& body = *x->body;
   const auto& type = op.type->storage;
-  const auto resume_at = [this, &x](stage next) { return [this, x = x, next] { run(x, next); }; };
+  const auto resume_after = [&](task<> step, stage next) { run_task(x->op, run_after(x, std::move(step), next)); };
   switch (from) {
   case stage::begin:
     if (!x->current && !op.dry_run) x->creatable = policies::strategy::check_creatable(body);
     if (auto ok = pipeline::begin(x->context, body, x->old()); !ok) return op.fail(ok.error());
-    if (auto missing = missing_references(*x)) return look_up(x, std::move(*missing), resume_at(stage::mutate));
+    if (auto missing = missing_references(*x)) return resume_after(look_up(*x, std::move(*missing)), stage::mutate);
     [[fallthrough]];
   case stage::mutate:
     if (auto ok = pipeline::mutate(x->context, body, x->old()); !ok) return op.fail(ok.error());
     // A new object must not outlive its namespace, so the store compares the revision that admission saw.
     if (!x->current && op.type->namespaced)
       if (auto ns = x->found.find(namespaces_type, {"", op.what->ns})) op.namespace_revision = ns->revision();
-    if (!admission_.admitters().mutating.empty()) return admission_.mutate(x, resume_at(stage::prepare));
+    if (!admission_.admitters().mutating.empty()) return resume_after(admission_.mutate(*x), stage::prepare);
     [[fallthrough]];
   case stage::prepare:
     pipeline::prepare(x->context, body, x->old());
-    if (!op.sub && access_view::takes(type)) return check_escalation(x, resume_at(stage::validate));
-    if (!op.sub && is_service(type)) return addresses_.allocate(x, resume_at(stage::validate));
+    if (!op.sub && access_view::takes(type) && !check_escalation(*x))
+      return resume_after(recheck_escalation(*x), stage::validate);
+    if (!op.sub && is_service(type) && !addresses_.try_allocate(*x))
+      return resume_after(addresses_.allocate(*x), stage::validate);
     if (!op.sub && policies::admission_policy::is_own_type(type))
       if (auto ok = admission_.check_parameter_access(*x); !ok) return op.fail(ok.error());
     [[fallthrough]];
@@ -44,21 +48,18 @@ void write_pipeline::run(const write_ptr& x, stage from) {
     x->outcome = *outcome;
     if (auto ok = policies::admission::check_optional(env_.config().admission_plugins, *x->context.asked); !ok)
       return op.fail(ok.error());
-    if (!admission_.admitters().validating.empty())
-      return admission_.validate(x, [this, x] {
-        addresses_.confirm(x);
-        run(x, stage::finish);
-      });
+    if (!admission_.admitters().validating.empty()) return resume_after(admission_.validate(*x), stage::finish);
     [[fallthrough]];
   }
   case stage::finish:
+    if (from == stage::finish) addresses_.confirm(*x); // The write has waited for validating webhooks.
     if (!x->creatable) return op.fail(x->creatable.error());
     // An unchanged object is still written if that migrates it to the current storage version.
     if (x->outcome == update_outcome::unchanged && !op.outdated)
       return op.finish(succeeded(served(*op.type, x->current)));
     if (!op.sub && x->outcome != update_outcome::remove) {
-      if (type == policies::strategy::addresses_type) return addresses_.reserve(x, resume_at(stage::quota));
-      if (type == namespaces_type) return warn_of_existing_pods(x, resume_at(stage::quota));
+      if (type == policies::strategy::addresses_type) return resume_after(addresses_.reserve(*x), stage::quota);
+      if (type == namespaces_type && x->current) return resume_after(warn_of_existing_pods(*x), stage::quota);
     }
     [[fallthrough]];
   case stage::quota:
@@ -69,27 +70,31 @@ void write_pipeline::run(const write_ptr& x, stage from) {
       for (auto& charge : *charges)
         op.also.push_back({quota_type, charge.quota->key(), charge.quota->revision(), std::move(charge.charged)});
     }
-    persist(x);
+    run_task(x->op, persist(x));
   }
+}
+
+task<> write_pipeline::run_after(write_ptr x, task<> step, stage next) {
+  co_await step;
+  run(x, next);
 }
 
 void write_pipeline::write_object(const operation_ptr& op, const object_handle& current, api::json::object body) {
   run(std::make_shared<write>(op, current, std::move(body), view_, env_, permissions_of(*op)), stage::begin);
 }
 
-void write_pipeline::admit_posted(const operation_ptr& op, api::json::object body, const object_handle& pod,
-                                  std::function<void(api::json::object)> then) {
-  const auto x = std::make_shared<write>(op, object_handle{}, std::move(body), view_, env_, permissions_of(*op));
+task<api::json::object> write_pipeline::admit_posted(const operation_ptr& op, api::json::object body,
+                                                     const object_handle& pod) {
+  write x(op, object_handle(), std::move(body), view_, env_, permissions_of(*op));
   // No informer delivers pods to admission.
-  if (pod) x->found.add(policies::admission::types::pods, pod.pointer());
-  auto admit = [this, x, then = std::move(then)] {
-    if (auto ok = pipeline::admit(x->context, *x->body); !ok) return x->op->fail(ok.error());
-    if (admission_.admitters().empty()) return then(std::move(*x->body));
-    admission_.admit(x->op, {policies::admission::operation::create, api::object::make(*x->body), {}},
-                     [then](const object_handle& admitted) { then(admitted->body()); });
-  };
-  auto missing = missing_references(*x);
-  missing ? look_up(x, std::move(*missing), std::move(admit)) : admit();
+  if (pod) x.found.add(policies::admission::types::pods, pod.pointer());
+  auto missing = missing_references(x);
+  if (missing) co_await look_up(x, std::move(*missing));
+  value_or_throw(pipeline::admit(x.context, *x.body));
+  if (admission_.admitters().empty()) co_return std::move(*x.body);
+  admission_input input{policies::admission::operation::create, api::object::make(*x.body), {}};
+  co_await admission_.admit(op, input);
+  co_return input.object->body();
 }
 
 api::result<void> write_pipeline::check_delete(const operation_ptr& op, const object_handle& current) {
@@ -110,45 +115,92 @@ policies::admission::permission write_pipeline::permissions_of(const operation& 
   };
 }
 
-/// Users may grant only permissions that they have. A denial is checked again with the latest RBAC rules.
-void write_pipeline::check_escalation(const write_ptr& x, const callback& then) {
-  auto check = [this, x] {
-    const auto& c = *x->op->what;
-    const authorization::user who{c.who.name, c.who.uid, c.who.groups};
-    return authorization::check_escalation({who, x->op->type->storage.resource,
-                                            x->op->type->namespaced ? c.ns : std::string_view(), c.name, *x->body,
-                                            x->old_body()},
-                                           authorizer_.rules());
-  };
-  if (check()) return then();
-  authorizer_.await_current_rules([=](const caf::error& error) {
-    if (error) return x->op->fail(error);
-    const auto ok = check();
-    ok ? then() : x->op->fail(ok.error());
-  });
+std::optional<write_pipeline::references> write_pipeline::missing_references(const write& x) {
+  auto missing = pipeline::references_of(x.context, *x.body, x.old());
+  std::erase_if(missing, [&](auto& one) { return x.found.find(one.type, one.key) != nullptr; });
+  if (missing.empty() && pipeline::references_beyond(x.context, *x.body, x.old()).empty()) return {};
+  return missing;
+}
+
+/// Informers can lag, so this reads from the watch caches, which include every acknowledged write.
+task<> write_pipeline::look_up(write& x, references missing) {
+  // The ServiceAccount of a new namespace is created a moment after it, so a missing reference is read again.
+  constexpr caf::timespan retry_delay = std::chrono::milliseconds(50);
+  std::set<std::pair<api::group_resource, api::object_key>> seen;
+  bool retried = false;
+  for (;;) {
+    if (missing.empty()) {
+      // The objects that were found may refer to further objects.
+      missing = pipeline::references_beyond(x.context, *x.body, x.old());
+      std::erase_if(missing, [&](auto& one) {
+        return x.found.find(one.type, one.key) || !seen.emplace(one.type, one.key).second;
+      });
+      if (missing.empty()) co_return;
+    }
+    bool unanswered = false;
+    std::vector<task<>> reads;
+    reads.reserve(missing.size());
+    for (const auto& one : missing)
+      reads.push_back(read_reference(x, one, unanswered));
+    co_await when_all(std::move(reads));
+    // An optional reference counts as absent only if its cache has responded.
+    std::erase_if(missing,
+                  [&](auto& one) { return (!one.required && !unanswered) || x.found.find(one.type, one.key); });
+    if (missing.empty()) continue;
+    // A server that has just started must not say that something is missing only because it has not read it yet.
+    if (retried && unanswered)
+      throw status_error{
+          api::service_unavailable("the objects that the request refers to are not loaded yet; retry in a moment")};
+    if (std::exchange(retried, true)) co_return;
+    co_await env_.sleep(retry_delay);
+  }
+}
+
+/// Sets `unanswered` if the cache does not respond. Throws if the object is unreadable.
+task<> write_pipeline::read_reference(write& x, const policies::admission::reference& wanted, bool& unanswered) {
+  co_await caches_.start(wanted.type);
+  const auto& cache = caches_[wanted.type.text()];
+  if (!cache) {
+    unanswered = true;
+    co_return;
+  }
+  const auto found = co_await caches_.get(cache, wanted.key.ns, wanted.key.name).or_error();
+  if (!found) {
+    if (code_of(found.error()) == errc::storage_failed) throw request_error(found.error());
+    unanswered = true;
+  } else if (*found) {
+    x.found.add(wanted.type, found->pointer());
+    if (admission_view::follows(wanted.type)) view_.put(wanted.type, found->pointer());
+  }
+}
+
+/// Users may grant only permissions that they have.
+api::result<void> write_pipeline::check_escalation(const write& x) const {
+  const auto& c = *x.op->what;
+  const authorization::user who{c.who.name, c.who.uid, c.who.groups};
+  const auto ns = x.op->type->namespaced ? c.ns : std::string_view();
+  return authorization::check_escalation({who, x.op->type->storage.resource, ns, c.name, *x.body, x.old_body()},
+                                         authorizer_.rules());
+}
+
+/// A denial is checked again with the latest RBAC rules.
+task<> write_pipeline::recheck_escalation(const write& x) {
+  co_await authorizer_.await_current_rules();
+  value_or_throw(check_escalation(x));
 }
 
 /// Warns about the pods of a namespace that violate its new Pod Security level.
-void write_pipeline::warn_of_existing_pods(const write_ptr& x, const callback& then) {
-  namespace security = policies::pod_security;
-  if (!x->current) return then();
-  const auto enforced = security::newly_enforced(x->current->labels(), api::object_view(*x->body).labels().document());
-  if (!enforced) return then();
-  auto skip = [x, then] {
-    x->op->notes.warnings.emplace_back("failed to list pods while checking new PodSecurity enforce level");
-    then();
-  };
-  const auto& cache = caches_["pods"];
-  if (!cache) return skip();
-  caches_.list(cache, {{std::string(x->current->name()), ""}})
-      .then(
-          [=](const shared<watch_cache::list_result>& found) {
-            const std::vector<api::object_ptr> pods(found->items.begin(), found->items.end());
-            for (auto& text : security::warn_of_existing(x->current->name(), *enforced, pods))
-              x->op->notes.warnings.push_back(std::move(text));
-            then();
-          },
-          [=](caf::error&) { skip(); });
+task<> write_pipeline::warn_of_existing_pods(const write& x) {
+  const auto enforced =
+      policies::pod_security::newly_enforced(x.current->labels(), api::object_view(*x.body).labels().document());
+  if (!enforced) co_return;
+  const watch_cache::list_query in_namespace{{std::string(x.current->name()), ""}};
+  const auto found = co_await caches_.try_list(policies::admission::types::pods, in_namespace);
+  auto& warnings = x.op->notes.warnings;
+  if (!found) co_return warnings.push_back("failed to list pods while checking new PodSecurity enforce level");
+  const std::vector<api::object_ptr> pods(found->items.begin(), found->items.end());
+  for (auto& text : policies::pod_security::warn_of_existing(x.current->name(), *enforced, pods))
+    warnings.push_back(std::move(text));
 }
 
 bool write_pipeline::is_charged(const write& x) const {
@@ -177,20 +229,17 @@ api::json::object write_pipeline::describe_quota_queues() const {
   });
 }
 
-void write_pipeline::persist(const write_ptr& x) {
-  auto& op = x->op;
-  const int code = x->current ? 200 : 201;
-  auto respond = [x, code](std::int64_t revision) {
-    x->op->finish(succeeded(served(*x->op->type, api::object::make(std::move(*x->body), revision)), code));
-  };
-  if (op->dry_run) return respond(0);
+task<> write_pipeline::persist(write_ptr x) {
+  const auto& op = x->op;
   write_intent intent;
   intent.key = x->current ? x->current->key() : api::object_key{op->ns(), x->context.name};
   intent.expected_revision = x->current ? x->current->revision() : 0;
   if (x->outcome != pipeline::update_outcome::remove) intent.body = x->body;
   intent.before = x->current;
   intent.namespace_revision = x->current ? 0 : op->namespace_revision;
-  commits_.commit(op, std::move(intent), respond);
+  const auto revision = co_await commits_.commit(op, intent);
+  if (!revision) co_return;
+  op->finish(succeeded(served(*op->type, api::object::make(std::move(*x->body), *revision)), x->current ? 200 : 201));
 }
 
 } // namespace troupe::actors::apiserver

@@ -15,8 +15,7 @@ public:
   /// Creates an object, or replaces `current`, and ends the operation.
   void write_object(const operation_ptr& op, const object_handle& current, api::json::object body);
   /// Admits a body that is posted to a subresource. `pod` is the Pod that it refers to, if any.
-  void admit_posted(const operation_ptr& op, api::json::object body, const object_handle& pod,
-                    std::function<void(api::json::object)> then);
+  task<api::json::object> admit_posted(const operation_ptr& op, api::json::object body, const object_handle& pod);
   /// Runs the built-in admission plugins on a deletion.
   [[nodiscard]] api::result<void> check_delete(const operation_ptr& op, const object_handle& current);
   [[nodiscard]] api::json::object describe_quota_queues() const;
@@ -24,23 +23,22 @@ public:
 private:
   enum class stage : std::uint8_t { begin, mutate, prepare, validate, finish, quota };
   using references = std::vector<policies::admission::reference>;
-  struct search;
 
   /// Runs the stages, starting at `from`. A step that waits for another actor resumes it at the next stage.
   void run(const write_ptr& x, stage from);
+  task<> run_after(write_ptr x, task<> step, stage next);
   [[nodiscard]] policies::admission::permission permissions_of(const operation& op) const;
-  void check_escalation(const write_ptr& x, const callback& then);
-  void warn_of_existing_pods(const write_ptr& x, const callback& then);
+  [[nodiscard]] api::result<void> check_escalation(const write& x) const;
+  task<> recheck_escalation(const write& x);
+  task<> warn_of_existing_pods(const write& x);
   [[nodiscard]] bool is_charged(const write& x) const;
   void await_quota_turn(const write_ptr& x);
-  void persist(const write_ptr& x);
+  task<> persist(write_ptr x);
 
   /// Returns nothing if the informers have every object that admission needs.
   static std::optional<references> missing_references(const write& x);
-  void look_up(const write_ptr& x, references missing, callback then);
-  void read_references(const std::shared_ptr<search>& s);
-  void on_reference_read(const std::shared_ptr<search>& s);
-  void follow_references(const std::shared_ptr<search>& s);
+  task<> look_up(write& x, references missing);
+  task<> read_reference(write& x, const policies::admission::reference& wanted, bool& unanswered);
 
   worker_env& env_;
   cache_client& caches_;

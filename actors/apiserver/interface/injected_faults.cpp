@@ -1,7 +1,6 @@
 #include "actors/apiserver/interface/injected_faults.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/send.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::apiserver {
 
@@ -12,8 +11,8 @@ std::shared_ptr<const injected_faults::fault> injected_faults::inject(kind type,
   std::erase_if(faults_, [](const auto& each) { return each.expired(); });
   faults_.push_back(added);
   if (type != kind::drop_watches) return added;
-  for (const auto& [user, address] : watches_)
-    if (const auto session = caf::actor_cast<caf::actor>(address); session && user == added->target) {
+  for (const auto& [user, watch] : watches_)
+    if (const auto session = watch.lock(); session && user == added->target) {
       actors::notify(session, stop_atom::value);
       ++added->hits;
     }
@@ -56,11 +55,11 @@ std::chrono::milliseconds injected_faults::delay_of(std::string_view webhook) {
   return delay;
 }
 
-void injected_faults::add_watch(std::string user, caf::actor_addr session) {
+void injected_faults::add_watch(std::string user, const caf::actor& session) {
   const std::scoped_lock lock(mutex_);
-  watches_.emplace_back(std::move(user), std::move(session));
+  watches_.emplace_back(std::move(user), session);
   if (watches_.size() < prune_at_) return;
-  std::erase_if(watches_, [](const auto& each) { return !caf::actor_cast<caf::actor>(each.second); });
+  std::erase_if(watches_, [](const auto& each) { return !each.second.lock(); });
   prune_at_ = 2 * watches_.size();
 }
 

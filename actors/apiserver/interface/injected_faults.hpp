@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "policies/api/status.hpp"
 #include <atomic>
-#include <caf/actor_addr.hpp>
 #include <chrono>
 #include <memory>
 #include <mutex>
@@ -29,14 +29,14 @@ public:
   [[nodiscard]] std::optional<api::status> rejection_of(const call& request, std::uint64_t random);
   [[nodiscard]] std::chrono::milliseconds delay_of(std::string_view webhook);
   /// The session gets a `stop_atom` when its user's watches are dropped.
-  void add_watch(std::string user, caf::actor_addr session);
+  void add_watch(std::string user, const caf::actor& session);
 
 private:
   std::vector<std::shared_ptr<fault>> active();
 
   std::mutex mutex_;
   std::vector<std::weak_ptr<fault>> faults_;
-  std::vector<std::pair<std::string, caf::actor_addr>> watches_;
+  std::vector<std::pair<std::string, weak_handle<>>> watches_;
   std::size_t prune_at_ = 0;
 };
 

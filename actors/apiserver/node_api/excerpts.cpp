@@ -6,12 +6,10 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/framework/informer/provider.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <set>
 #include <spdlog/spdlog.h>
 
@@ -82,7 +80,7 @@ struct excerpts_state {
   void remake_gateways();
   void publish(std::vector<informer::change> changes);
   void greet(const caf::actor& subscriber) const;
-  void read(std::size_t source, const response_promise<std::int64_t>& answer);
+  task<std::int64_t> read();
   [[nodiscard]] bool synced() const { return greeted; }
 
   self_pointer self;
@@ -103,9 +101,9 @@ struct excerpts_state {
 };
 
 void excerpts_state::follow(const api::group_resource& type) {
-  dependencies(self, directory).follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
+  dependencies(self, directory).follow(type.text(), {}, [this, type](const informer::dated_informer_actor& provider) {
     for (std::size_t i = 0; i < informers.size(); ++i)
-      if (how->sources[i] == type) informers[i] = informer::from_provider(provider);
+      if (how->sources[i] == type) informers[i] = provider;
   });
 }
 
@@ -173,7 +171,7 @@ task<> excerpts_state::confirm_deletion(api::object_key key) {
   try {
     if (secret_cache) {
       const auto found =
-          co_await self->request(secret_cache, interval, read_atom::value, key.ns, key.name, any_revision);
+          co_await watch_cache::client(self->core(), secret_cache, interval).get(key.ns, key.name, any_revision);
       deleted = !found;
     }
   } catch (const request_error& error) {
@@ -227,18 +225,15 @@ void excerpts_state::greet(const caf::actor& subscriber) const {
   actors::notify(subscriber, changed_atom::value, share(std::move(first)));
 }
 
-/// Answers when every source has told what was committed before the question.
-void excerpts_state::read(std::size_t source, const response_promise<std::int64_t>& answer) {
-  if (source == informers.size()) {
-    remake_gateways();
-    answer.deliver(revision);
-  } else if (!synced() || !informers[source]) {
-    answer.deliver(make_error(errc::unavailable, how->type.text()));
-  } else {
-    self->request(informers[source], caf::timespan{std::chrono::seconds(4)}, read_atom::value, std::int64_t{-1})
-        .then([=, this](std::int64_t) { read(source + 1, answer); },
-              [=](caf::error& e) mutable { answer.deliver(std::move(e)); });
+/// Returns the revision after every source has delivered the changes that were committed before the request.
+task<std::int64_t> excerpts_state::read() {
+  const caf::timespan timeout = std::chrono::seconds(4);
+  for (const auto& source : informers) { // Its size is fixed at the start.
+    if (!synced() || !source) throw request_error(make_error(errc::unavailable, how->type.text()));
+    co_await informer::client(self->core(), source, timeout).wait_for_revision(-1);
   }
+  remake_gateways();
+  co_return revision;
 }
 
 caf::behavior excerpts(excerpts_state::self_pointer self, const directory::directory_actor& directory,
@@ -248,8 +243,8 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
   s.directory = directory;
   if (type == policies::ingress::served_type) {
     s.gateways.emplace();
-    dependencies(self, directory).bind("watch_cache/secrets", s.secret_cache);
-    dependencies(self, directory).subscribe(types::types_role);
+    dependencies(self, directory).bind(roles::watch_cache_of("secrets"), s.secret_cache);
+    dependencies(self, directory).subscribe(roles::resource_types);
   }
   s.from.resize(s.how->sources.size());
   s.informers.resize(s.how->sources.size());
@@ -258,7 +253,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
   });
   for (auto& source : s.how->sources)
     s.follow(source);
-  self->send(directory, offer_atom::value, "informer/" + type.text(), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::informer_of(type.text()), self);
   tell_state(self, [self] {
     auto& state = self->state;
     return api::json::object{{"type", state.how->type.text()},
@@ -272,11 +267,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
         self->state.subscribers.push_back(subscriber);
         if (self->state.synced()) self->state.greet(subscriber);
       },
-      [self](read_atom, std::int64_t) -> caf::result<std::int64_t> {
-        auto answer = self->make_promise<std::int64_t>();
-        self->state.read(0, answer);
-        return answer;
-      },
+      [self](read_atom, std::int64_t) { return self->respond_with(self->state.read()); },
       [self](changed_atom, const shared<informer::update>& u) {
         u->type == api::group_resource{"", "secrets"} ? self->state.secrets_changed(*u) : self->state.changed(*u);
       },

@@ -1,6 +1,5 @@
 #include "actors/apiserver/node_api/filtered_cache.hpp"
 #include "actors/apiserver/node_api/excerpts.hpp"
-#include "actors/apiserver/node_api/references.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -12,7 +11,6 @@
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <utility>
 
 /// The side of the sources, and the table of events.
@@ -21,23 +19,17 @@ namespace troupe::actors::node_api {
 using watch_cache::cached_event;
 using watch_cache::event_type;
 
-std::string filtered_cache_state::source_role() const {
-  return config.sees == sight::by_reference ? "references" : "informer/" + config.type.text();
-}
-
 caf::error filtered_cache_state::unavailable() const { return make_error(errc::unavailable, config.type.text()); }
 
-void filtered_cache_state::source_changed(const caf::strong_actor_ptr& player) {
-  source = player;
+void filtered_cache_state::source_changed() {
   synced = false;
   // Watches go on when the next source has brought everything; meanwhile nothing is told.
-  if (!player) return expire_all();
-  auto me = caf::actor_cast<caf::actor>(self);
+  if (!has_source()) return expire_all();
+  const auto me = self->core().subscriber();
   if (config.sees == sight::by_reference)
-    self->send(caf::actor_cast<references_actor>(player), watch_atom::value, config.type.resource, me, config.node);
+    self->send(reference_source, watch_atom::value, config.type.resource, me, config.node);
   else
-    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me,
-               config.sees == sight::own_pods ? config.node : std::string{});
+    self->send(informer_source, watch_atom::value, me, config.sees == sight::own_pods ? config.node : std::string{});
 }
 
 void filtered_cache_state::changed(const informer::update& u) {
@@ -136,11 +128,9 @@ void filtered_cache_state::when_reached(std::int64_t at_least, std::function<voi
   constexpr auto committed = std::int64_t{-1};
   auto timeout = config.limits.read_timeout;
   if (config.sees == sight::by_reference)
-    self->request(caf::actor_cast<references_actor>(source), timeout, read_atom::value, config.type.resource, committed)
-        .then(reached, failed);
+    self->request(reference_source, timeout, read_atom::value, config.type.resource, committed).then(reached, failed);
   else
-    self->request(caf::actor_cast<informer::dated_informer_actor>(source), timeout, read_atom::value, committed)
-        .then(reached, failed);
+    informer::client(self->core(), informer_source, timeout).wait_for_revision(committed).then(reached, failed);
 }
 
 namespace {
@@ -150,7 +140,7 @@ api::json::object describe(const filtered_cache_state& s) {
   return {{"node", s.config.node},
           {"type", s.config.type.text()},
           {"sees", sights[static_cast<std::size_t>(s.config.sees)]},
-          {"source", bool(s.source)},
+          {"source", s.has_source()},
           {"watchCache", s.cache_is_there},
           {"synced", s.synced},
           {"revision", s.newest},
@@ -174,11 +164,14 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
   s.cache_is_there = is_excerpt(s.config.type); // These have none that could go away.
   const dependencies needs(self, directory);
   if (!s.cache_is_there)
-    needs.watch("watch_cache/" + s.config.type.text(), [&s](const caf::strong_actor_ptr& cache) {
+    needs.watch(roles::watch_cache_of(s.config.type.text()), [&s](const watch_cache::watch_cache_actor& cache) {
       s.cache_is_there = static_cast<bool>(cache);
       if (!cache) s.expire_all();
     });
-  needs.watch(s.source_role(), [&s](const caf::strong_actor_ptr& source) { s.source_changed(source); });
+  if (s.config.sees == sight::by_reference)
+    needs.bind(roles::node_references, s.reference_source, [&s] { s.source_changed(); });
+  else
+    needs.bind(roles::informer_of(s.config.type.text()), s.informer_source, [&s] { s.source_changed(); });
   s.send_checksums();
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/node_api/node_api.hpp"
+#include "actors/apiserver/node_api/references.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
@@ -35,7 +36,7 @@ struct filtered_cache_state {
   using self_pointer = stateful<filtered_cache_state, filtered_cache_actor::base>*;
   explicit filtered_cache_state(self_pointer s) : self(s) {}
 
-  void source_changed(const caf::strong_actor_ptr& player);
+  void source_changed();
   void changed(const informer::update& u);
   caf::result<object_handle> read(const api::object_key& key, std::int64_t at_least);
   caf::result<shared<watch_cache::list_result>> list(const watch_cache::list_query& query);
@@ -53,9 +54,9 @@ struct filtered_cache_state {
   };
   using on_failure = std::function<void(caf::error)>;
 
-  [[nodiscard]] bool available() const { return synced && source && cache_is_there; }
+  [[nodiscard]] bool available() const { return synced && has_source() && cache_is_there; }
   [[nodiscard]] caf::error unavailable() const;
-  [[nodiscard]] std::string source_role() const;
+  [[nodiscard]] bool has_source() const { return informer_source || reference_source; }
   void record(const informer::change& c);
   void send_events(subscription& s);
   void bookmark(std::uint64_t id, const caf::actor& subscriber);
@@ -70,7 +71,8 @@ struct filtered_cache_state {
 
   self_pointer self;
   filtered_cache_config config;
-  caf::strong_actor_ptr source; ///< the informer, or the references
+  informer::dated_informer_actor informer_source; ///< Null with `sight::by_reference`.
+  references_actor reference_source;              ///< Null with any other sight.
   bool cache_is_there = false;  ///< the watch cache that the source follows
   bool started = false;         ///< a source has brought everything once
   bool synced = false;          ///< the source of now has

@@ -6,7 +6,6 @@
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/store/interface/quorum_problem.hpp"
 #include "policies/framework/grants.hpp"
-#include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 #include <map>
@@ -47,11 +46,11 @@ struct node_api_state {
   void offer_types();
   void offer_presences();
   void nodes_changed(const informer::update& update);
-  void offer_kubelet(const std::string& role, const caf::strong_actor_ptr& target);
-  void relay(const std::string& role);
-  void end_relay(const std::string& role);
+  void follow_kubelet(const std::string& target);
+  void forget_kubelet(const std::string& target);
+  void offer_kubelet(const std::string& target);
   /// Replaces the actor that is offered under the role. A null actor withdraws the offer.
-  void replace(const std::string& role, const caf::actor& actor);
+  void replace(const std::string& role, const any_actor& provider);
 
   self_pointer self;
   directory::directory_actor directory;
@@ -64,9 +63,10 @@ struct node_api_state {
   std::shared_ptr<std::atomic<component_set>> granted = std::make_shared<std::atomic<component_set>>();
   std::uint64_t changes = 0; ///< Identifies the timer of the last assignment
   std::map<std::string, caf::actor> offered;
-  std::set<std::string> cache_roles, relayed_roles;
-  std::map<std::string, caf::strong_actor_ptr> kubelets; ///< The provider of each relayed kubelet role, or null
-  bool knows_types = false;                              ///< `types` includes the custom resources.
+  std::set<std::string> cache_roles;
+  std::set<std::uint64_t> presences;                      ///< The nodes whose presence is relayed
+  std::map<std::string, kubelet::kubelet_actor> kubelets; ///< The relayed kubelet of each node, or null
+  bool knows_types = false;                               ///< `types` includes the custom resources.
   bool follows_types = false, follows_nodes = false, follows_members = false;
   bool withdrawn = false; ///< This host has lost the quorum, and offers neither the API nor caches.
 };
@@ -80,28 +80,27 @@ void node_api_state::assign(component_set components) {
 
 void node_api_state::grant(component_set components) {
   const auto before = granted->exchange(components);
-  if (!withdrawn && !offered.contains("apiserver"))
-    replace("apiserver",
-            caf::actor_cast<caf::actor>(self->spawn(api_proxy, node, granted_components(granted), config, directory)));
+  if (!withdrawn && !offered.contains(roles::api_server.name()))
+    replace(roles::api_server.name(), self->spawn(api_proxy, node, granted_components(granted), config, directory));
   offer_caches();
   offer_presences();
   if (components.has(component::controller_manager) != before.has(component::controller_manager)) offer_types();
   if (components.has_any(kubelet_clients) != before.has_any(kubelet_clients))
-    for (const auto& [role, target] : kubelets)
-      offer_kubelet(role, target);
+    for (const auto& [target, provider] : kubelets)
+      offer_kubelet(target);
   const dependencies needs(self, directory);
   if (components.has(component::controller_manager) && !std::exchange(follows_types, true))
-    needs.subscribe(actors::types::types_role);
+    needs.subscribe(roles::resource_types);
   // These subscriptions stay, so that the relays can return with the components.
   if (components.has_any(kubelet_clients) && !std::exchange(follows_nodes, true)) needs.follow("nodes");
-  if (components.has_any(elected) && !std::exchange(follows_members, true)) needs.subscribe("membership");
+  if (components.has_any(elected) && !std::exchange(follows_members, true)) needs.subscribe(roles::membership);
 }
 
 /// A proxy stops if it or its cache throws. Without a new one, the node would keep its last state until it reconnects.
 void node_api_state::on_down(const caf::actor_addr& actor) {
   const auto found = std::ranges::find_if(offered, [&](const auto& each) { return each.second.address() == actor; });
   if (found == offered.end()) return;
-  replace(std::string(found->first), nullptr);
+  replace(std::string(found->first), {});
   self->delayed_send(self, restart_delay, restart_atom::value);
 }
 
@@ -109,9 +108,9 @@ void node_api_state::on_down(const caf::actor_addr& actor) {
 void node_api_state::restart() {
   withdrawn = store::has_lost_quorum(self->system());
   if (!withdrawn) return grant(granted->load());
-  replace("apiserver", nullptr);
+  replace(roles::api_server.name(), {});
   for (const auto& role : std::exchange(cache_roles, {}))
-    replace(role, nullptr);
+    replace(role, {});
   self->delayed_send(self, restart_delay, restart_atom::value);
 }
 
@@ -132,15 +131,15 @@ void node_api_state::offer_caches() {
     obsolete.erase(role);
     if (offered.contains(role)) continue;
     const filtered_cache_config cache{api::parse_group_resource(each.type), sight_of(each), node, config};
-    replace(role, caf::actor_cast<caf::actor>(self->spawn(cache_proxy, cache, directory)));
+    replace(role, self->spawn(cache_proxy, cache, directory));
   }
   for (const auto& role : obsolete)
-    replace(role, nullptr);
+    replace(role, {});
 }
 
 void node_api_state::offer_types() {
   const bool wanted = granted->load().has(component::controller_manager) && knows_types;
-  replace(std::string(type_set_role), wanted ? spawn_type_snapshot(*self, {types}) : nullptr);
+  replace(roles::type_set_source.name(), wanted ? spawn_type_snapshot(*self, {types}) : nullptr);
 }
 
 /// Hosts outside the control plane have no links to each other. Candidates for a Lease watch each other's processes,
@@ -150,52 +149,55 @@ void node_api_state::offer_presences() {
   const bool has_controllers = granted->load().has(component::controller_manager);
   const auto watched = has_controllers ? elected | policies::cluster::worker_components : elected;
   for (const auto& member : *members) {
-    const auto role = "node/" + std::to_string(member.id);
-    if (member.removed || member.control_plane)
-      end_relay(role);
-    else if (member.name != node && member.components().has_any(watched))
-      relay(role);
+    const auto role = roles::presence(member.id);
+    if (member.removed || member.control_plane) {
+      if (presences.erase(member.id) == 0) continue;
+      dependencies(self, directory).forget(role);
+      replace(role.name(), {});
+    } else if (member.name != node && member.components().has_any(watched) && presences.insert(member.id).second) {
+      dependencies(self, directory).watch(role, [this, role](const caf::actor& target) {
+        replace(role.name(), target ? spawn_presence_relay(*self) : nullptr);
+      });
+    }
   }
 }
 
 void node_api_state::nodes_changed(const informer::update& update) {
-  constexpr std::string_view prefix = "kubelet/";
   if (update.replace && update.all)
-    for (const auto& role : std::set<std::string>(relayed_roles))
-      if (role.starts_with(prefix) && !update.all->find({"", role.substr(prefix.size())})) end_relay(role);
+    for (const auto& [target, provider] : std::map(kubelets))
+      if (!update.all->find({"", target})) forget_kubelet(target);
   for (const auto& change : update.changes) {
     if (!change.after)
-      end_relay("kubelet/" + std::string(change.before->name()));
+      forget_kubelet(std::string(change.before->name()));
     else if (!change.before && change.after->name() != node)
-      relay("kubelet/" + std::string(change.after->name()));
+      follow_kubelet(std::string(change.after->name()));
   }
 }
 
-void node_api_state::offer_kubelet(const std::string& role, const caf::strong_actor_ptr& target) {
-  if (!target || !granted->load().has_any(kubelet_clients)) return replace(role, nullptr);
-  replace(role, spawn_kubelet_relay(*self, caf::actor_cast<kubelet::kubelet_actor>(target), granted, config));
-}
-
-void node_api_state::relay(const std::string& role) {
-  if (!relayed_roles.insert(role).second) return;
-  dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& target) {
-    if (role.starts_with("node/")) return replace(role, target ? spawn_presence_relay(*self) : nullptr);
-    kubelets[role] = target;
-    offer_kubelet(role, target);
+void node_api_state::follow_kubelet(const std::string& target) {
+  if (kubelets.contains(target)) return;
+  dependencies(self, directory).bind(roles::kubelet_of(target), kubelets[target], [this, target] {
+    offer_kubelet(target);
   });
 }
 
-void node_api_state::end_relay(const std::string& role) {
-  if (relayed_roles.erase(role) == 0) return;
-  dependencies(self, directory).forget(role);
-  kubelets.erase(role);
-  replace(role, nullptr);
+void node_api_state::forget_kubelet(const std::string& target) {
+  if (kubelets.erase(target) == 0) return;
+  dependencies(self, directory).forget(roles::kubelet_of(target));
+  replace(roles::kubelet_of(target).name(), {});
 }
 
-void node_api_state::replace(const std::string& role, const caf::actor& actor) {
+void node_api_state::offer_kubelet(const std::string& target) {
+  const auto& provider = kubelets.at(target);
+  const bool wanted = provider && granted->load().has_any(kubelet_clients);
+  replace(roles::kubelet_of(target).name(), wanted ? spawn_kubelet_relay(*self, provider, granted, config) : nullptr);
+}
+
+void node_api_state::replace(const std::string& role, const any_actor& provider) {
+  const auto& actor = provider.handle();
   const auto before = offered.extract(role);
   if (actor) offered.emplace(role, actor);
-  if (actor && (role == "apiserver" || cache_roles.contains(role))) self->monitor(actor);
+  if (actor && (role == roles::api_server.name() || cache_roles.contains(role))) self->monitor(actor);
   if (actor || before) offer(role, caf::actor_cast<caf::strong_actor_ptr>(actor));
   if (before) caf::anon_send_exit(before.mapped(), caf::exit_reason::user_shutdown);
 }

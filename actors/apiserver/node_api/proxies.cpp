@@ -5,11 +5,11 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/store/interface/quorum_problem.hpp"
 #include "policies/framework/grants.hpp"
 #include "policies/framework/tunable.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::node_api {
 
@@ -56,15 +56,6 @@ shared<reply> fit_for_link(const call& request, const shared<reply>& response) {
 
 caf::error refused(const char* what) { return make_error(errc::invalid_argument, what); }
 
-/// Asks the filtered cache and passes the answer on, so that the asking node learns of no actor but the proxy.
-template <class Answer, class... Ts> caf::result<Answer> ask(cache_proxy_state::self_pointer self, const Ts&... xs) {
-  auto promise = self->template make_promise<Answer>();
-  self->request(self->state.behind, self->state.timeout, xs...)
-      .then([=](const Answer& a) mutable { promise.deliver(a); },
-            [=](caf::error& e) mutable { promise.deliver(std::move(e)); });
-  return promise;
-}
-
 } // namespace
 
 caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
@@ -80,7 +71,7 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
   c.who = identity_of(node, components, given->who);
   auto promise = self->make_promise<shared<reply>>();
   auto ours = share(std::move(c));
-  api ? forward(ours, promise) : find_api(ours, promise);
+  api ? forward(ours, promise) : start_task(find_api(ours, promise));
   return promise;
 }
 
@@ -91,24 +82,22 @@ void api_proxy_state::finish(answer& promise, shared<reply> r) {
   if (is_cut_off) self->quit(); // The node API then withdraws its offers.
 }
 
-void api_proxy_state::find_api(const shared<call>& c, answer promise) {
-  self->request(directory, lookup_timeout, lookup_atom::value, std::string("apiserver"))
-      .then(
-          [=, this](const caf::strong_actor_ptr& player) mutable {
-            if (!api && player) {
-              api = caf::actor_cast<apiserver::apiserver_actor>(player);
-              self->monitor(api);
-            }
-            if (api) return forward(c, promise);
-            finish(promise, failed(api::service_unavailable("the API server is starting")));
-          },
-          [=, this](caf::error&) mutable {
-            finish(promise, failed(api::service_unavailable("the API server is starting")));
-          });
+task<> api_proxy_state::find_api(shared<call> c, answer promise) {
+  try {
+    const auto found = co_await directory::client(self->core(), directory, lookup_timeout).find(roles::api_server);
+    if (!api && found) {
+      api = found;
+      self->monitor(api);
+    }
+  } catch (const request_error&) {
+    co_return finish(promise, failed(api::service_unavailable("the API server is starting")));
+  }
+  forward(c, promise);
 }
 
 void api_proxy_state::forward(const shared<call>& c, answer promise) {
-  self->request(api, limits.call_timeout, call_atom::value, c)
+  apiserver::client(self->core(), api, limits.call_timeout)
+      .execute(c)
       .then([=, this](const shared<reply>& r) mutable { finish(promise, fit_for_link(*c, r)); },
             [=, this](caf::error& e) mutable {
               bool late = e == caf::sec::request_timeout;
@@ -143,7 +132,8 @@ caf::result<shared<watch_cache::list_result>> cache_proxy_state::list_page(std::
     return page_at(position);
   }
   const auto promise = self->make_promise<shared<watch_cache::list_result>>();
-  self->request(behind, timeout, list_atom::value, share(watch_cache::list_query{}))
+  cache()
+      .list(share(watch_cache::list_query{}))
       .then(
           [this, promise](const shared<watch_cache::list_result>& all) {
             paged = all;
@@ -176,25 +166,23 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
   else
     self->state.behind = self->spawn<caf::linked>(filtered_cache, std::move(config), directory);
   return {
-      [=](read_atom a, const std::string& ns, const std::string& name, std::int64_t at_least) {
-        return ask<object_handle>(self, a, ns, name, at_least);
+      [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
+        return relay_response(self->core(), self->state.cache().get(ns, name, at_least));
       },
-      [=](list_atom a, const shared<list_query>& query) -> caf::result<shared<list_result>> {
+      [=](list_atom, const shared<list_query>& query) -> caf::result<shared<list_result>> {
         if (!query) return refused("the query is missing");
-        return ask<shared<list_result>>(self, a, query);
+        return relay_response(self->core(), self->state.cache().list(query));
       },
-      [=](watch_atom a, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
+      [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
         if (!query) return refused("the query is missing");
         if (!self->state.belongs_to_sender(subscriber)) return refused("the subscriber belongs to another node");
-        return ask<std::int64_t>(self, a, query, subscriber);
+        return relay_response(self->core(), self->state.cache().watch_for(subscriber, query));
       },
       [=](cancel_atom a, std::uint64_t id, const caf::actor& subscriber) {
-        if (self->state.belongs_to_sender(subscriber))
-          actors::notify(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber);
+        if (self->state.belongs_to_sender(subscriber)) actors::notify(self->state.behind, a, id, subscriber);
       },
       [=](credit_atom a, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
-        if (self->state.belongs_to_sender(subscriber))
-          actors::notify(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber, batches);
+        if (self->state.belongs_to_sender(subscriber)) actors::notify(self->state.behind, a, id, subscriber, batches);
       },
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/node_api/filtered_cache.hpp"
+#include "actors/apiserver/node_api/relays.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
@@ -15,6 +16,7 @@ struct cache_proxy_state {
   static inline const char* name = "cache_proxy";
   using self_pointer = stateful<cache_proxy_state, watch_cache::paged_cache_actor::base>*;
   explicit cache_proxy_state(self_pointer s) : self(s) {}
+  [[nodiscard]] relayed_cache_client cache() const { return {self->core(), behind, timeout}; }
   /// Whether the subscriber lives where the message comes from.
   [[nodiscard]] bool belongs_to_sender(const caf::actor& subscriber) const;
   caf::result<shared<watch_cache::list_result>> list_page(std::uint64_t position);
@@ -38,7 +40,7 @@ struct api_proxy_state {
   using answer = response_promise<shared<apiserver::reply>>;
   explicit api_proxy_state(self_pointer s) : self(s) {}
   caf::result<shared<apiserver::reply>> pass(const shared<apiserver::call>& given);
-  void find_api(const shared<apiserver::call>& c, answer promise);
+  task<> find_api(shared<apiserver::call> c, answer promise);
   void forward(const shared<apiserver::call>& c, answer promise);
   void finish(answer& promise, shared<apiserver::reply> r);
 

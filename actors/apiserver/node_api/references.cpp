@@ -8,7 +8,6 @@
 #include "actors/framework/informer/dated.hpp"
 #include "actors/framework/informer/difference.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -127,22 +126,12 @@ void references_state::subscribe(const std::string& type, const caf::actor& subs
   if (ready(type)) send_first(type, subscriber, node);
 }
 
-caf::result<std::int64_t> references_state::read(const std::string& type, std::int64_t at_least) {
-  auto unavailable = [&] { return make_error(errc::unavailable, "references of " + type); };
-  auto objects = caf::actor_cast<informer::dated_informer_actor>(sources[type]),
-       bound = caf::actor_cast<informer::dated_informer_actor>(sources[std::string(pods)]);
-  if (!ready(type) || !objects || !bound) return unavailable();
-  auto promise = self->make_promise<std::int64_t>();
-  auto fail = [=](caf::error& e) mutable { promise.deliver(std::move(e)); };
-  // Informers send their updates before they answer, so all that is asked for has been passed on by then.
-  self->request(bound, read_timeout, read_atom::value, at_least)
-      .then(
-          [=, this](std::int64_t) {
-            self->request(objects, read_timeout, read_atom::value, at_least)
-                .then([=](std::int64_t revision) mutable { promise.deliver(revision); }, fail);
-          },
-          fail);
-  return promise;
+task<std::int64_t> references_state::read(std::string type, std::int64_t at_least) {
+  const auto objects = sources[type], bound = sources[std::string(pods)];
+  if (!ready(type) || !objects || !bound) throw request_error(make_error(errc::unavailable, "references of " + type));
+  // Informers send their updates before they respond, so subscribers get those updates before this response.
+  co_await informer::client(self->core(), bound, read_timeout).wait_for_revision(at_least);
+  co_return co_await informer::client(self->core(), objects, read_timeout).wait_for_revision(at_least);
 }
 
 void references_state::down(const caf::actor_addr& who) {
@@ -175,20 +164,22 @@ api::json::object describe(const references_state& s) {
 references_actor::behavior_type references(references_state::self_pointer self, directory::directory_actor directory) {
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   auto follow = [&](const std::string& type) {
-    dependencies(self, directory).follow(type, {}, [self, type](const caf::strong_actor_ptr& provider) {
+    dependencies(self, directory).follow(type, {}, [self, type](const informer::dated_informer_actor& provider) {
       self->state.sources[type] = provider;
     });
   };
   follow(std::string(pods));
   for (auto& [type, entry] : self->state.types)
     follow(type);
-  self->send(directory, offer_atom::value, std::string("references"), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::node_references, self);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](watch_atom, const std::string& type, const caf::actor& subscriber, const std::string& node) {
         self->state.subscribe(type, subscriber, node);
       },
-      [=](read_atom, const std::string& type, std::int64_t at_least) { return self->state.read(type, at_least); },
+      [=](read_atom, const std::string& type, std::int64_t at_least) {
+        return self->respond_with(self->state.read(type, at_least));
+      },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
   };
 }

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/role.hpp"
+#include "actors/framework/informer/dated.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/apiserver/authorization/node_graph.hpp"
@@ -13,7 +15,7 @@
 namespace troupe::actors::node_api {
 
 /// One per control-plane process: knows which objects the pods of which node use, and passes on the changes of these
-/// objects only to those who stand for that node. Directory role "references".
+/// objects only to those who stand for that node.
 using references_actor = caf::typed_actor<
     /// Subscribes the actor, until it dies, to objects of a type ("secrets") that the pods of a node use. It gets
     /// `(changed_atom, shared<informer::update>)` as from an informer; an object that comes into use is an addition.
@@ -31,7 +33,7 @@ struct references_state {
 
   void changed(const informer::update& u);
   void subscribe(const std::string& type, const caf::actor& subscriber, const std::string& node);
-  caf::result<std::int64_t> read(const std::string& type, std::int64_t at_least);
+  task<std::int64_t> read(std::string type, std::int64_t at_least);
   void down(const caf::actor_addr& who);
 
   using graph_change = policies::authorization::node_graph::change;
@@ -54,7 +56,7 @@ struct references_state {
   };
   self_pointer self;
   policies::authorization::node_graph graph;
-  std::map<std::string, caf::strong_actor_ptr> sources; ///< informers, by type
+  std::map<std::string, informer::dated_informer_actor> sources; ///< informers, by type
   std::map<std::string, type_entry, std::less<>> types; ///< fixed at start
   std::set<std::string> synced;                         ///< types of the graph whose first update is in
 };
@@ -63,3 +65,7 @@ struct references_state {
 references_actor::behavior_type references(references_state::self_pointer self, directory::directory_actor directory);
 
 } // namespace troupe::actors::node_api
+
+namespace troupe::actors::roles {
+inline const typed_role<node_api::references_actor> node_references{"references"};
+} // namespace troupe::actors::roles

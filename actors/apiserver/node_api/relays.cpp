@@ -18,23 +18,19 @@ caf::error forbidden() { return make_error(errc::invalid_argument, "no component
 
 caf::behavior kubelet_relay(relay_pointer self, const kubelet::kubelet_actor& target, const granted_components& granted,
                             caf::timespan timeout) {
-  const auto change_volume = [=](const auto&... request) -> caf::result<void> {
-    if (!granted->load().has(component::controller_manager)) return forbidden();
-    const auto promise = self->make_promise<void>();
-    self->request(target, timeout, request...)
-        .then([promise] { promise.deliver(); }, [promise](caf::error& e) { promise.deliver(std::move(e)); });
-    return promise;
-  };
+  const kubelet::kubelet_client client(self->core(), target, timeout);
   return {
-      [=](make_atom make, const std::string& volume, std::int64_t bytes) { return change_volume(make, volume, bytes); },
-      [=](remove_atom remove, const std::string& volume) { return change_volume(remove, volume); },
+      [=](make_atom, const std::string& volume, std::int64_t bytes) -> caf::result<void> {
+        if (!granted->load().has(component::controller_manager)) return forbidden();
+        return relay_response(self->core(), client.create_volume(volume, bytes));
+      },
+      [=](remove_atom, const std::string& volume) -> caf::result<void> {
+        if (!granted->load().has(component::controller_manager)) return forbidden();
+        return relay_response(self->core(), client.remove_volume(volume));
+      },
       [=](stats_atom) -> caf::result<std::string> {
         if (!granted->load().has(component::metrics)) return forbidden();
-        const auto promise = self->make_promise<std::string>();
-        self->request(target, timeout, stats_atom::value)
-            .then([promise](const std::string& usage) { promise.deliver(usage); },
-                  [promise](caf::error& e) { promise.deliver(std::move(e)); });
-        return promise;
+        return relay_response(self->core(), client.usage());
       },
   };
 }

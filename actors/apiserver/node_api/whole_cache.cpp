@@ -1,4 +1,5 @@
 #include "actors/apiserver/node_api/whole_cache.hpp"
+#include "actors/apiserver/node_api/relays.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -26,11 +27,12 @@ struct whole_cache_state {
     bool operator==(const subscription&) const = default;
   };
 
-  /// Sends a request to the cache, and passes its response to `then` or its error to `promise`.
-  template <class Response, class... Ts>
-  void ask(const untyped_promise& promise, std::function<void(const Response&)> then, const Ts&... request);
-  template <class Response, class... Ts> caf::result<Response> forward(const Ts&... request);
-  caf::result<std::int64_t> watch(watch_cache::watch_query query, const caf::actor& subscriber);
+  /// Sends a request to the cache, within the node's limit of waiting requests.
+  template <class T> task<T> limited(std::function<response_of<T>(const relayed_cache_client&)> send);
+  task<object_handle> read(const std::string& ns, const std::string& object, std::int64_t at_least) {
+    return limited<object_handle>([=](const auto& client) { return client.get(ns, object, at_least); });
+  }
+  task<std::int64_t> watch(watch_cache::watch_query query, caf::actor subscriber);
   void expire(const subscription& ended) const;
   void expire_all();
 
@@ -41,47 +43,30 @@ struct whole_cache_state {
   std::vector<subscription> subscriptions;
 };
 
-template <class Response, class... Ts>
-void whole_cache_state::ask(const untyped_promise& promise, std::function<void(const Response&)> then,
-                            const Ts&... request) {
-  if (!cache) return promise.deliver(make_error(errc::unavailable, config.type.text()));
+template <class T> task<T> whole_cache_state::limited(std::function<response_of<T>(const relayed_cache_client&)> send) {
+  if (!cache) throw request_error(make_error(errc::unavailable, config.type.text()));
   if (waiting >= tunable("node_api.waiting_reads", config.limits.reads_max, 2))
-    return promise.deliver(make_error(errc::overloaded, config.type.text()));
+    throw request_error(make_error(errc::overloaded, config.type.text()));
+  const relayed_cache_client client(self->core(), cache, config.limits.read_timeout);
   ++waiting;
-  self->request(cache, config.limits.read_timeout, request...)
-      .then(
-          [this, then = std::move(then)](const Response& response) {
-            --waiting;
-            then(response);
-          },
-          [this, promise](caf::error& e) {
-            --waiting;
-            promise.deliver(std::move(e));
-          });
+  const auto response = co_await send(client).or_error();
+  --waiting;
+  if (!response) throw request_error(response.error());
+  co_return *response;
 }
 
-template <class Response, class... Ts> caf::result<Response> whole_cache_state::forward(const Ts&... request) {
-  const auto promise = self->make_untyped_promise();
-  ask<Response>(promise, [promise](const Response& response) { promise.deliver(response); }, request...);
-  return promise;
-}
-
-caf::result<std::int64_t> whole_cache_state::watch(watch_cache::watch_query query, const caf::actor& subscriber) {
+task<std::int64_t> whole_cache_state::watch(watch_cache::watch_query query, caf::actor subscriber) {
   query.credit = std::min(query.credit, config.limits.credit_max);
-  const auto promise = self->make_untyped_promise();
-  const auto subscribe = [this, promise, query, subscriber](const object_handle&) {
-    if (subscriptions.size() >= config.limits.watches_max) {
-      expire(subscriptions.front());
-      subscriptions.erase(subscriptions.begin());
-    }
-    subscriptions.push_back({query.id, subscriber});
-    ask<std::int64_t>(
-        promise, [promise](const std::int64_t& oldest) { promise.deliver(oldest); }, watch_atom::value, share(query),
-        subscriber);
-  };
   // The cache would accept a revision that the store has never reached. This read fails for one.
-  ask<object_handle>(promise, subscribe, read_atom::value, std::string("-"), std::string("-"), query.after);
-  return promise;
+  const std::string no_name = "-";
+  co_await read(no_name, no_name, query.after);
+  if (subscriptions.size() >= config.limits.watches_max) {
+    expire(subscriptions.front());
+    subscriptions.erase(subscriptions.begin());
+  }
+  subscriptions.push_back({query.id, subscriber});
+  auto started = limited<std::int64_t>([&](const auto& client) { return client.watch_for(subscriber, share(query)); });
+  co_return co_await started;
 }
 
 void whole_cache_state::expire(const subscription& ended) const {
@@ -101,9 +86,9 @@ watch_cache_actor::behavior_type whole_cache(whole_cache_state::self_pointer sel
                                              const directory::directory_actor& directory) {
   auto& s = self->state;
   s.config = config;
-  dependencies(self, directory).watch("watch_cache/" + config.type.text(), [&s](const caf::strong_actor_ptr& cache) {
+  dependencies(self, directory).watch(roles::watch_cache_of(config.type.text()), [&s](const watch_cache_actor& cache) {
     s.expire_all();
-    s.cache = caf::actor_cast<watch_cache_actor>(cache);
+    s.cache = cache;
   });
   tell_state(self, [&s] {
     return api::json::object{{"node", s.config.node},
@@ -113,16 +98,17 @@ watch_cache_actor::behavior_type whole_cache(whole_cache_state::self_pointer sel
                              {"watches", s.subscriptions.size()}};
   });
   return {
-      [&s](read_atom read, const std::string& ns, const std::string& name, std::int64_t at_least) {
-        return s.forward<object_handle>(read, ns, name, at_least);
+      [&s](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
+        return s.self->respond_with(s.read(ns, name, at_least));
       },
-      [&s](list_atom list, const shared<watch_cache::list_query>& query) {
+      [&s](list_atom, const shared<watch_cache::list_query>& query) {
         auto own = *query;
         own.for_informer = true;
-        return s.forward<shared<watch_cache::list_result>>(list, share(std::move(own)));
+        return s.self->respond_with(
+            s.limited<shared<watch_cache::list_result>>([own](const auto& client) { return client.list(share(own)); }));
       },
       [&s](watch_atom, const shared<watch_cache::watch_query>& query, const caf::actor& subscriber) {
-        return s.watch(*query, subscriber);
+        return s.self->respond_with(s.watch(*query, subscriber));
       },
       [&s](cancel_atom cancel, std::uint64_t id, const caf::actor& subscriber) {
         if (std::erase(s.subscriptions, whole_cache_state::subscription{id, subscriber}) > 0)

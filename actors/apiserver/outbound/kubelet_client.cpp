@@ -91,8 +91,6 @@ net::http::client_request kubelet_request_for(const streams::request& session) {
   return out;
 }
 
-void run_in(const caf::actor_addr& actor, std::function<void()> action) {
-  actors::notify(caf::actor_cast<caf::actor>(actor), io_task{std::move(action)});
-}
+void run_in(const weak_handle<>& actor, std::function<void()> action) { actor.notify(io_task{std::move(action)}); }
 
 } // namespace troupe::actors::outbound

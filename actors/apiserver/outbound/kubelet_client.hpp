@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/streams/interface.hpp"
 #include "net/http/client.hpp"
@@ -39,6 +40,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::io_task)
 namespace troupe::actors::outbound {
 
 /// Runs `action` in an actor that handles `io_task`, unless that actor has stopped.
-void run_in(const caf::actor_addr& actor, std::function<void()> action);
+void run_in(const weak_handle<>& actor, std::function<void()> action);
 
 } // namespace troupe::actors::outbound

@@ -22,7 +22,7 @@ void kubelet_stream_state::open(const kubelet_connection& to, untyped_promise pr
   opened_ = std::move(promise);
   if (http_) return;
   http_ = to.client(wanted.pod.empty() ? wanted.port : std::uint16_t{0});
-  http_->upgrade(kubelet_request_for(wanted), [this, to, me = self->address()](const auto& result) {
+  http_->upgrade(kubelet_request_for(wanted), [this, to, me = weak_handle<>(self)](const auto& result) {
     run_in(me, [this, to, result] { connected(to, result); });
   });
 }
@@ -34,7 +34,7 @@ void kubelet_stream_state::connected(const kubelet_connection& to,
     return self->quit();
   }
   link_ = result->stream;
-  link_->on_drained([this, me = self->address()] {
+  link_->on_drained([this, me = weak_handle<>(self)] {
     run_in(me, [this] {
       if (owed_ > 0 && link_->pending() == 0) self->send(peer, credit_atom::value, std::exchange(owed_, 0));
     });
@@ -48,7 +48,7 @@ void kubelet_stream_state::connected(const kubelet_connection& to,
 
 void kubelet_stream_state::start_spdy() {
   using streams::channel;
-  const auto me = self->address();
+  const auto me = weak_handle<>(self);
   const auto ended = [this, me](net::spdy::stream_id id) { run_in(me, [this, id] { stream_ended(id); }); };
   spdy_ = net::spdy::session::open(link_, net::spdy::role::client);
   spdy_->start({.on_data =
@@ -86,7 +86,7 @@ void kubelet_stream_state::start_spdy() {
 void kubelet_stream_state::start_plain(const net::http::headers& response) {
   using net::http::h1::framing;
   body_ = {response.has_token("transfer-encoding", "chunked") ? framing::chunked : framing::until_close, 0};
-  const auto me = self->address();
+  const auto me = weak_handle<>(self);
   link_->start(
       [this, me, link = std::weak_ptr(link_)](std::string_view bytes) {
         pause_link(link);

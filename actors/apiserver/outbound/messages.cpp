@@ -1,4 +1,5 @@
 #include "actors/apiserver/outbound/messages.hpp"
+#include "actors/framework/base/error.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 
@@ -21,6 +22,15 @@ tl::expected<std::string, std::string> answer::success() const {
   if (status / 100 == 2) return body;
   return tl::unexpected(
       fmt::format("the server responded with status {}: {}", status, text::first_bytes(body, shown_max)));
+}
+
+task<answer> client::send_through(client via, call request) {
+  if (!via.target_) co_return answer{0, "the server is starting"};
+  const caf::timespan timeout = request.request.timeout + std::chrono::seconds(1);
+  auto response =
+      co_await send_request(*via.caller_, via.target_, timeout, call_atom::value, std::move(request)).or_error();
+  if (!response) co_return answer{0, text_of(response.error())};
+  co_return std::move(*response);
 }
 
 } // namespace troupe::actors::outbound

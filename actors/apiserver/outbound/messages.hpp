@@ -1,5 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/response.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "net/http/client.hpp"
 #include "net/http/responder.hpp"
 #include "policies/apiserver/routing/destination.hpp"
@@ -26,7 +28,7 @@ struct answer {
   [[nodiscard]] tl::expected<std::string, std::string> success() const;
 };
 
-/// Sends the requests of this process to other servers. Directory role: "outbound".
+/// Sends the requests of this process to other servers.
 using outbound_actor = caf::typed_actor<
     /// Always answered, at the latest after the request's timeout.
     caf::replies_to<call_atom, call>::with<answer>,
@@ -34,13 +36,26 @@ using outbound_actor = caf::typed_actor<
     /// if the server agrees.
     caf::reacts_to<http_atom, call, net::http::responder>>;
 
-inline constexpr std::string_view outbound_role = "outbound";
+/// Each call has its own timeout, so this is not a `basic_client`.
+class client {
+public:
+  client(actor_core& caller, outbound_actor target) : caller_(&caller), target_(std::move(target)) {}
+  /// Does not throw. Any failure is an `answer` with status 0.
+  task<answer> send(call request) const { return send_through(*this, std::move(request)); }
 
-/// How long to wait for the answer to a call.
-[[nodiscard]] inline caf::timespan patience_for(const call& c) { return c.request.timeout + std::chrono::seconds(1); }
+private:
+  static task<answer> send_through(client via, call request);
+
+  actor_core* caller_;
+  outbound_actor target_;
+};
 
 } // namespace troupe::actors::outbound
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::call)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::answer)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::http::responder)
+
+namespace troupe::actors::roles {
+inline const typed_role<outbound::outbound_actor> outbound_calls{"outbound"};
+} // namespace troupe::actors::roles

@@ -22,11 +22,6 @@ constexpr std::size_t connections_max = 4096;
 constexpr std::size_t contexts_max = 256;
 constexpr auto unused_for = std::chrono::minutes(1);
 
-/// Tells the actor that a request is over, if it still lives.
-void report_end(const caf::actor_addr& whom, std::uint64_t id, answer with) {
-  if (auto strong = caf::actor_cast<caf::actor>(whom)) actors::notify(strong, exited_atom::value, id, std::move(with));
-}
-
 http::headers end_to_end(http::headers fields) {
   for (auto name : {"connection", "keep-alive", "transfer-encoding", "content-length", "date"})
     fields.remove(name);
@@ -79,10 +74,10 @@ void outbound_state::collect(call what, untyped_promise promise) {
   j.back.on_data = [got](std::string_view bytes) {
     if (got->body.size() <= answer_bytes_max) got->body += bytes;
   };
-  j.back.on_end = [got, id, me = self->address()](std::optional<http::client_error> error) {
+  j.back.on_end = [got, id, me = weak_handle<>(self)](std::optional<http::client_error> error) {
     if (got->body.size() > answer_bytes_max) *got = {0, "the response is too large"};
     if (error) *got = {0, error->code == http::client_errc::timed_out ? "context deadline exceeded" : error->message};
-    report_end(me, id, std::move(*got));
+    me.notify(exited_atom::value, id, std::move(*got));
   };
   self->delayed_send(self, timeout, cancel_atom::value, id);
   start(id);
@@ -97,7 +92,7 @@ void outbound_state::pass_on(call what, const http::responder& to) {
                    api::service_unavailable(fmt::format("error trying to reach service: {}", why)).document()) +
                    '\n');
   };
-  auto gone = [id, me = self->address()] { report_end(me, id, {}); };
+  auto gone = [id, me = weak_handle<>(self)] { me.notify(exited_atom::value, id, answer()); };
   auto& j = jobs.at(id);
   j.refuse = [=](auto& why) {
     unavailable(why.message);
@@ -233,7 +228,7 @@ caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env,
   s.env = std::move(env);
   s.directory = directory;
   s.config = std::move(config);
-  self->send(directory, offer_atom::value, std::string(outbound_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::outbound_calls, self);
   tell_state(self, [self] {
     return api::json::object{
         {"requests", listed(self->state.jobs, [](auto& each) { return api::json::value(each.second.text); })},

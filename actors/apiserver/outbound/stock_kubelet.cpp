@@ -26,7 +26,7 @@ untyped_promise stock_kubelet_state::get(const kubelet_connection& to, std::stri
     const auto waiting = promises.extract(id);
     response ? then(waiting.mapped(), *response) : waiting.mapped().deliver(to.failure(response.error()));
   };
-  http->send({.target = std::move(target)}, [me = self->address(), finish = std::move(finish)](auto response) {
+  http->send({.target = std::move(target)}, [me = weak_handle<>(self), finish = std::move(finish)](auto response) {
     run_in(me, [finish, response = std::move(response)] { finish(response); });
   });
   return promise;

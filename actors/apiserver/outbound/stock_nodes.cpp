@@ -4,6 +4,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/node/kubelet.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/loop.hpp"
 #include "policies/framework/stock_node.hpp"
@@ -76,7 +77,7 @@ void stock_nodes_state::reconcile(const std::string& node) {
   const kubelet_connection to{*wanted, io, wanted->verify ? contexts->verifying : contexts->insecure};
   const auto handle = caf::actor(self->spawn<caf::monitored>(stock_kubelet, to));
   adapters.emplace(node, adapter{*wanted, handle});
-  self->send(directory, offer_atom::value, "kubelet/" + node, caf::actor_cast<caf::strong_actor_ptr>(handle));
+  directory::offer(directory, roles::kubelet_of(node), handle);
 }
 
 void stock_nodes_state::reconcile_all() {
@@ -96,7 +97,7 @@ caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory:
   s.config = std::move(config);
   const dependencies needs(self, directory);
   needs.follow("nodes");
-  needs.subscribe("membership");
+  needs.subscribe(roles::membership);
   self->set_down_handler([&s](caf::down_msg& down) {
     if (std::erase_if(s.adapters, [&](const auto& each) { return each.second.handle == down.source; }) > 0)
       s.reconcile_all();

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "net/http/h1_encode.hpp"
 #include "policies/text/encoding.hpp"
@@ -16,8 +17,9 @@ constexpr std::size_t client_backlog_max = 256 << 10;
 constexpr std::size_t tunnel_error_max = 4096;
 } // namespace
 
-void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
-  const auto& target = config.value();
+task<> tunnel_state::open(directory::directory_actor directory) {
+  auto& target = config.value(); // Only `finish` resets it, which also stops the actor and this task.
+  auto& request = target.request;
   streams::request wanted;
   wanted.what = streams::kind::port_forward;
   wanted.ns = target.ns;
@@ -25,24 +27,20 @@ void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
   wanted.uid = target.end.pod_uid;
   wanted.container = target.end.host;
   wanted.port = target.end.port;
-  self->request(caf::actor_cast<kubelet::kubelet_actor>(kubelet), target.request.timeout, open_atom::value,
-                share(std::move(wanted)), caf::actor_cast<caf::actor>(self))
-      .then(
-          [this](const caf::actor& opened) {
-            peer = opened;
-            self->monitor(peer);
-            auto& request = config->request;
-            const auto none = std::make_shared<const std::string>();
-            auto& text = *(request.body ? request.body : none);
-            request.fields.set("Connection", config->upgraded ? "Upgrade" : "close");
-            tls = std::make_unique<net::tls::carried>(config->tls, config->server_name);
-            if (!tls->send(h1::encode_request(request.method, request.target, config->server_name, request.fields,
-                                              {text.size()}) +
-                           text))
-              return finish(tls->error());
-            push();
-          },
-          [this](caf::error& e) { finish(text_of(e)); });
+  const auto role = roles::kubelet_of(target.end.node);
+  kubelet::kubelet_actor node;
+  try {
+    node = co_await directory::client(self->core(), directory, request.timeout).find(role);
+    peer = co_await kubelet::kubelet_client(self->core(), node, request.timeout).open_session(share(std::move(wanted)));
+  } catch (const request_error& error) {
+    co_return finish(node ? text_of(error.cause()) : "the kubelet of node " + target.end.node + " is not connected");
+  }
+  self->monitor(peer);
+  const auto text = request.body ? std::string_view(*request.body) : std::string_view();
+  request.fields.set("Connection", target.upgraded ? "Upgrade" : "close");
+  tls = std::make_unique<net::tls::carried>(target.tls, target.server_name);
+  auto bytes = h1::encode_request(request.method, request.target, target.server_name, request.fields, {text.size()});
+  from_client(bytes.append(text));
 }
 
 void tunnel_state::push() {
@@ -70,12 +68,10 @@ void tunnel_state::give_credit() {
 void tunnel_state::join_client(const net::http::headers& fields) {
   client = config.value().upgraded(fields);
   if (!client) return finish("the client disconnected");
-  auto tell = [me = self->address()](auto... message) {
-    if (auto alive = caf::actor_cast<caf::actor>(me)) actors::notify(alive, std::move(message)...);
-  };
-  client->on_drained([tell] { tell(tick_atom::value); });
-  client->start([tell](std::string_view bytes) { tell(write_atom::value, std::string(bytes)); },
-                [tell] { tell(exited_atom::value); });
+  const weak_handle<> me(self);
+  client->on_drained([me] { me.notify(tick_atom::value); });
+  client->start([me](std::string_view bytes) { me.notify(write_atom::value, std::string(bytes)); },
+                [me] { me.notify(exited_atom::value); });
 }
 
 void tunnel_state::from_client(const std::string& plain) {
@@ -121,12 +117,9 @@ void tunnel_state::finish(std::optional<std::string> failure) {
 caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
                      tunnel_config config) {
   const auto node = config.end.node;
-  const caf::timespan timeout = config.request.timeout;
   self->state.config.emplace(std::move(config));
   self->set_down_handler([=](caf::down_msg&) { self->state.finish("lost the connection to node " + node); });
-  self->request(directory, timeout, lookup_atom::value, "kubelet/" + node)
-      .then([=](const caf::strong_actor_ptr& kubelet) { self->state.open(kubelet); },
-            [=](caf::error&) { self->state.finish("the kubelet of node " + node + " is not connected"); });
+  start_task(self->state.open(directory));
   tell_state(self, [=] { return api::json::object{{"node", node}, {"answered", self->state.body.has_value()}}; });
   return {
       [=](data_atom, streams::channel from, const std::string& bytes) {

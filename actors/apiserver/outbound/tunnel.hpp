@@ -28,7 +28,7 @@ struct tunnel_state {
   using self_pointer = stateful<tunnel_state>*;
   explicit tunnel_state(self_pointer s) : self(s) {}
 
-  void open(const caf::strong_actor_ptr& kubelet);
+  task<> open(directory::directory_actor directory);
   void push();
   void received(const std::string& bytes);
   void read(std::string_view plain);

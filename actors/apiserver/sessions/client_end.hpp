@@ -1,8 +1,7 @@
 #pragma once
 #include "actors/apiserver/interface/render.hpp"
-#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "net/streams/remote_streams.hpp"
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <functional>
 #include <string_view>
@@ -13,17 +12,10 @@ namespace troupe::actors::apiserver {
 /// The error for a session whose kubelet end exited before it closed the `status` channel.
 inline constexpr std::string_view node_lost_message = "lost the connection to the node; the output may be incomplete";
 
-/// Sends to the actor if it still lives: callbacks of connections must not keep sessions alive.
-template <class... Ts> void tell(const caf::actor_addr& whom, Ts&&... xs) {
-  if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(whom))
-    actors::notify(caf::actor_cast<caf::actor>(strong), std::forward<Ts>(xs)...);
-}
-
-/// Ends the session when its client has gone.
-[[nodiscard]] inline std::function<void()> ending_of(const caf::actor_addr& session) {
+/// Ends the session when its client has gone. The callbacks of a connection must not keep its session alive.
+[[nodiscard]] inline std::function<void()> ending_of(const weak_handle<>& session) {
   return [session] {
-    if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(session))
-      caf::anon_send_exit(caf::actor_cast<caf::actor>(strong), caf::exit_reason::user_shutdown);
+    if (auto strong = session.lock()) caf::anon_send_exit(strong, caf::exit_reason::user_shutdown);
   };
 }
 

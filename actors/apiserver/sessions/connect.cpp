@@ -48,7 +48,7 @@ void session_factory::spawn_watch(http_call c, const http_exchange_ptr& x) {
   auto user_name = c.what.who.name;
   config.request = std::move(c);
   const auto session = env_.self()->spawn(watch_session, std::move(config));
-  if (const auto& faults = env_.config().faults) faults->add_watch(std::move(user_name), session.address());
+  if (const auto& faults = env_.config().faults) faults->add_watch(std::move(user_name), session);
 }
 
 void session_factory::connect(http_call&& c, const policies::schema::descriptor_ptr& type, const http_exchange_ptr& x) {
@@ -63,7 +63,7 @@ void session_factory::connect(http_call&& c, const policies::schema::descriptor_
     if (r.ok()) return spawn_stream(c, x);
     x->responder.respond(r.code, answer_headers("application/json"), *r.object->encoded() + '\n');
   };
-  registry_.admit_connect(op);
+  run_task(op, registry_.admit_connect(op));
 }
 
 void session_factory::spawn_stream(http_call c, const http_exchange_ptr& x) {

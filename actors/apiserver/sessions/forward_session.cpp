@@ -24,23 +24,20 @@ struct connection_state {
   std::uint32_t owed = 0;
   bool paused = false;
 
-  void open(std::uint16_t port) {
+  task<> open(std::uint16_t port) {
     streams::request wanted;
     wanted.what = streams::kind::port_forward;
     wanted.ns = config.request.what.ns;
     wanted.pod = config.request.what.name;
     wanted.port = port;
-    open_kubelet(
-      self, config, wanted,
-      [this](caf::actor node_end) {
-        peer = std::move(node_end);
-        self->monitor(peer);
-        send_input();
-      },
-      [this](api::status s) {
-        wire_end->fail(s.message);
-        self->quit();
-      });
+    const auto opened = co_await open_kubelet(self->core(), config, wanted);
+    if (!opened) {
+      wire_end->fail(opened.error().message);
+      co_return self->quit();
+    }
+    peer = *opened;
+    self->monitor(peer);
+    send_input();
   }
   void from_client(std::string bytes) {
     input.push(std::move(bytes));
@@ -97,13 +94,13 @@ caf::behavior connection(connection_state::self_pointer self, session_config con
                          wire::forwarded_connection_ptr end) {
   self->state.config = std::move(config);
   self->state.wire_end = std::move(end);
-  auto me = caf::actor_cast<caf::actor_addr>(self);
-  self->state.wire_end->on_drained([me] { tell(me, tick_atom::value); });
+  const weak_handle<> me(self);
+  self->state.wire_end->on_drained([me] { me.notify(tick_atom::value); });
   self->set_down_handler([=](caf::down_msg&) {
     if (self->state.failure.empty()) self->state.failure = node_lost_message;
     self->state.close();
   });
-  self->state.open(port);
+  start_task(self->state.open(port));
   tell_state(self, [self, port] { return describe(self->state, port); });
   return {
     [=](data_atom, streams::channel from, const std::string& bytes) { self->state.from_node(from, bytes); },
@@ -128,21 +125,21 @@ caf::behavior connection(connection_state::self_pointer self, session_config con
 } // namespace
 
 void forward_session_state::open() {
-  auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<> me(self);
   wire::forward_acceptor acceptor;
   // Runs on an I/O thread: the connection's actor is spawned there, so that its address is known to the callbacks.
   acceptor.on_connection = [me, config = config, system = &self->system()](std::uint16_t port,
                                                                            wire::forwarded_connection_ptr end) {
     auto actor = system->spawn(connection, config, port, std::move(end));
-    auto address = actor.address();
+    const weak_handle<> address(actor);
     // The last callback drops this handle; until then the actor must be there to take what comes.
     wire::forward_callbacks c;
     c.on_data = [actor](std::string_view bytes) { actors::notify(actor, write_atom::value, std::string(bytes)); };
-    c.on_end = [address] { tell(address, stop_atom::value); };
-    c.on_close = [address] { tell(address, exited_atom::value); };
+    c.on_end = [address] { address.notify(stop_atom::value); };
+    c.on_close = [address] { address.notify(exited_atom::value); };
     return c;
   };
-  acceptor.on_close = [me] { tell(me, exited_atom::value); };
+  acceptor.on_close = [me] { me.notify(exited_atom::value); };
   auto ok = wire::accept_port_forward(config.exchange->request, config.exchange->responder, std::move(acceptor));
   if (ok) return;
   respond_refusal(config.exchange->responder, ok.error());

@@ -14,9 +14,9 @@ void list_session_state::open(std::shared_ptr<list_response> wanted) {
   }
   // A part ends with a whole object, and only one part is pending, so the server's limit for streams is not needed.
   stream = exchange.responder.stream(200, std::move(response->fields), SIZE_MAX);
-  const auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<> me(self);
   stream.on_close(ending_of(me));
-  stream.on_drained([me] { tell(me, tick_atom::value); });
+  stream.on_drained([me] { me.notify(tick_atom::value); });
   self->send(self, tick_atom::value);
   self->delayed_send(self, stall_timeout, status_atom::value);
 }

@@ -9,34 +9,28 @@ namespace {
 constexpr std::size_t unsent_high = 128 * 1024;
 } // namespace
 
-void log_session_state::open() {
-  auto wanted = stream_request_of(config.request);
-  if (!wanted) {
-    respond_status(config.exchange->responder, wanted.error());
-    return self->quit();
+task<> log_session_state::open() {
+  auto& x = *config.exchange;
+  const auto reject = [this, &x](const api::status& error) {
+    respond_status(x.responder, error);
+    self->quit();
+  };
+  const auto wanted = stream_request_of(config.request);
+  if (!wanted) co_return reject(wanted.error());
+  const auto opened = co_await open_kubelet(self->core(), config, *wanted);
+  if (!opened) co_return reject(opened.error());
+  peer = *opened;
+  self->monitor(peer);
+  const weak_handle<> me(self);
+  auto begun = net::streams::long_answer::bytes(x.request, x.responder, answer_headers("text/plain"), ending_of(me));
+  if (!begun) {
+    respond_refusal(x.responder, begun.error());
+    co_return self->quit();
   }
-  open_kubelet(
-    self, config, std::move(*wanted),
-    [this](caf::actor node_end) {
-      peer = std::move(node_end);
-      self->monitor(peer);
-      auto me = caf::actor_cast<caf::actor_addr>(self);
-      auto& x = *config.exchange;
-      auto begun =
-          net::streams::long_answer::bytes(x.request, x.responder, answer_headers("text/plain"), ending_of(me));
-      if (!begun) {
-        respond_refusal(x.responder, begun.error());
-        return self->quit();
-      }
-      stream = std::move(*begun);
-      stream.on_drained([me] { tell(me, tick_atom::value); });
-      if (!early.empty()) data(std::exchange(early, {}));
-      if (ended) close();
-    },
-    [this](api::status s) {
-      respond_status(config.exchange->responder, s);
-      self->quit();
-    });
+  stream = std::move(*begun);
+  stream.on_drained([me] { me.notify(tick_atom::value); });
+  if (!early.empty()) data(std::exchange(early, {}));
+  if (ended) close();
 }
 
 void log_session_state::data(const std::string& bytes) {
@@ -82,7 +76,7 @@ caf::behavior log_session(log_session_state::self_pointer self, session_config c
     self->state.stream.abort();
     self->quit();
   });
-  self->state.open();
+  start_task(self->state.open());
   tell_state(self, [self] { return describe(self->state); });
   return {
     // As with the kubelet, an error on `status` follows the lines in the response body.

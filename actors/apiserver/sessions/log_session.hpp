@@ -11,7 +11,7 @@ struct log_session_state {
   using self_pointer = stateful<log_session_state>*;
   explicit log_session_state(self_pointer s) : self(s) {}
 
-  void open();
+  task<> open();
   void data(const std::string& bytes);
   void drained();
   void close();

@@ -1,9 +1,9 @@
 #include "actors/apiserver/sessions/node_link.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/text/strings.hpp"
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
@@ -27,7 +27,7 @@ std::vector<std::string> command_of(const call& c) {
   return {words.begin(), words.end()};
 }
 
-api::status status_of(const caf::error& e, std::string_view pod) {
+api::status session_error(const caf::error& e, std::string_view pod) {
   auto context = text_of(e);
   // The kubelet's text is the context behind the sentence of the code.
   if (code_of(e) != errc::none)
@@ -119,37 +119,32 @@ api::json::object describe(const session_config& config) {
           {"container", query(what, "container")}};
 }
 
-void ask_kubelet(caf::event_based_actor* self, const session_config& config, const std::string& node,
-                 streams::request wanted, on_opened then, on_refused otherwise) {
-  self->request(config.directory, open_timeout, lookup_atom::value, "kubelet/" + node)
-      .then(
-          [=](const caf::strong_actor_ptr& player) {
-            auto kubelet = caf::actor_cast<kubelet::kubelet_actor>(player);
-            self->request(kubelet, open_timeout, open_atom::value, share(streams::request(wanted)),
-                          caf::actor_cast<caf::actor>(self))
-                .then([=](const caf::actor& peer) { then(peer); },
-                      [=](caf::error& e) { otherwise(status_of(e, wanted.pod)); });
-          },
-          [=](caf::error&) {
-            otherwise(api::service_unavailable("the kubelet of node " + node + " is not connected"));
-          });
+task<api::result<caf::actor>> open_on_node(actor_core& self, const session_config& config, const std::string& node,
+                                           const streams::request& wanted) {
+  kubelet::kubelet_actor target;
+  caf::actor peer;
+  try {
+    target = co_await directory::client(self, config.directory, open_timeout).find(roles::kubelet_of(node));
+    peer = co_await kubelet::kubelet_client(self, target, open_timeout).open_session(share(wanted));
+  } catch (const request_error& error) {
+    if (target) co_return api::failure(session_error(error.cause(), wanted.pod));
+    co_return api::failure(api::service_unavailable("the kubelet of node " + node + " is not connected"));
+  }
+  co_return peer;
 }
 
-void open_kubelet(caf::event_based_actor* self, const session_config& config, streams::request wanted, on_opened then,
-                  on_refused otherwise) {
-  self->request(config.pods, config.context->read_timeout, read_atom::value, wanted.ns, wanted.pod, std::int64_t{-1})
-      .then(
-          [=](const object_handle& pod) {
-            if (!pod) return otherwise(api::not_found({"", "pods"}, wanted.pod));
-            auto ready = wanted;
-            if (auto ok = choose_container(*pod, ready); !ok) return otherwise(ok.error());
-            auto node = std::string(api::string_at(pod->spec(), {"nodeName"}));
-            if (node.empty())
-              return otherwise(api::bad_request(fmt::format("pod {} does not have a host assigned", wanted.pod)));
-            ready.uid = pod->uid();
-            ask_kubelet(self, config, node, std::move(ready), then, otherwise);
-          },
-          [=](caf::error& e) { otherwise(api::internal_error(text_of(e))); });
+task<api::result<caf::actor>> open_kubelet(actor_core& self, const session_config& config, streams::request wanted) {
+  const watch_cache::client pods(self, config.pods, config.context->read_timeout);
+  const auto found = co_await pods.get(wanted.ns, wanted.pod, -1).or_error();
+  if (!found) co_return api::failure(api::internal_error(text_of(found.error())));
+  const auto& pod = *found;
+  if (!pod) co_return api::failure(api::not_found({"", "pods"}, wanted.pod));
+  if (auto ok = choose_container(*pod, wanted); !ok) co_return api::failure(ok.error());
+  const auto node = std::string(api::string_at(pod->spec(), {"nodeName"}));
+  if (node.empty())
+    co_return api::failure(api::bad_request(fmt::format("pod {} does not have a host assigned", wanted.pod)));
+  wanted.uid = pod->uid();
+  co_return co_await open_on_node(self, config, node, wanted);
 }
 
 } // namespace troupe::actors::apiserver

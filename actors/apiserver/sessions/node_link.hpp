@@ -1,5 +1,7 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
+#include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/task.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/framework/streams/interface.hpp"
@@ -19,17 +21,13 @@ struct session_config {
   directory::directory_actor directory;
 };
 
-using on_opened = std::function<void(caf::actor)>;
-using on_refused = std::function<void(api::status)>;
-
-/// Reads the pod, finds its kubelet and opens a session with `self` as the client's end. `then` gets the node's end and
-/// the pod; `otherwise` the Status for the user. For sessions of one container, an empty container name is completed
-/// as Kubernetes does: the only one, or the one that the annotation kubectl.kubernetes.io/default-container names.
-void open_kubelet(caf::event_based_actor* self, const session_config& config, streams::request wanted, on_opened then,
-                  on_refused otherwise);
-/// The same where the node is known and the pod, if there is one, was looked at.
-void ask_kubelet(caf::event_based_actor* self, const session_config& config, const std::string& node,
-                 streams::request wanted, on_opened then, on_refused otherwise);
+/// Reads the pod, finds its kubelet and opens a session with `self` as the client's end. Returns the node's end, or the
+/// Status for the user. For sessions of one container, an empty container name is completed as Kubernetes does: the
+/// only one, or the one that the annotation kubectl.kubernetes.io/default-container names.
+task<api::result<caf::actor>> open_kubelet(actor_core& self, const session_config& config, streams::request wanted);
+/// Opens a session on a known node. The caller has checked the pod, if there is one.
+task<api::result<caf::actor>> open_on_node(actor_core& self, const session_config& config, const std::string& node,
+                                           const streams::request& wanted);
 
 /// For whom a session is, and what it reaches. Without the command: people write secrets there.
 [[nodiscard]] api::json::object describe(const session_config& config);

@@ -1,6 +1,7 @@
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/sessions/proxy_session.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/pipeline/route.hpp"
@@ -59,9 +60,7 @@ task<object_handle> proxy_session_state::read(const char* type, const std::strin
   if (!cache) throw status_error{api::service_unavailable(fmt::format("the cache of {} is not ready", type))};
   const auto& s = config.session;
   const auto ns = s.request.what.resource == "nodes" ? std::string() : s.request.what.ns;
-  const auto pending =
-      self->request(cache, s.context->read_timeout, read_atom::value, ns, object_name, std::int64_t{-1});
-  auto found = co_await pending;
+  auto found = co_await watch_cache::client(self->core(), cache, s.context->read_timeout).get(ns, object_name, -1);
   if (!found) throw status_error{api::not_found({"", type}, object_name)};
   co_return found;
 }
@@ -69,7 +68,8 @@ task<object_handle> proxy_session_state::read(const char* type, const std::strin
 task<> proxy_session_state::find_pod(const routing::proxy_name& asked) {
   const auto pod = co_await read("pods", asked.name);
   const auto to = routing::proxy_address_of_pod(*pod, asked);
-  to ? reach(*to) : fail(to.error());
+  if (!to) co_return fail(to.error());
+  co_await reach(*to);
 }
 
 task<> proxy_session_state::find_service(const routing::proxy_name& asked) {
@@ -84,11 +84,12 @@ task<> proxy_session_state::find_service(const routing::proxy_name& asked) {
   }
   const auto endpoints = co_await read("endpoints", asked.name);
   const auto addresses = routing::proxy_addresses_of(*endpoints, port_name, s.context->env->random()());
+  const watch_cache::client pods(self->core(), config.caches["pods"], s.context->read_timeout);
   for (const auto& to : addresses) {
-    const auto pending = self->request(config.caches["pods"], s.context->read_timeout, read_atom::value,
-                                       s.request.what.ns, to.pod, std::int64_t{0});
-    const auto pod = co_await pending;
-    if (pod && routing::has_address(*pod, to.ip)) co_return reach(to);
+    const auto pod = co_await pods.get(s.request.what.ns, to.pod, 0);
+    if (!pod || !routing::has_address(*pod, to.ip)) continue;
+    co_await reach(to);
+    co_return;
   }
   fail(api::service_unavailable(fmt::format("no endpoints available for service \"{}\"", s.request.what.name)));
 }
@@ -96,34 +97,35 @@ task<> proxy_session_state::find_service(const routing::proxy_name& asked) {
 task<> proxy_session_state::find_node(const routing::proxy_name& asked) {
   const auto node = co_await read("nodes", asked.name);
   const auto own = corev1::node(*node).status().daemon_endpoints().kubelet_endpoint().port();
-  if (asked.port.empty() || asked.port == kubelet_port || asked.port == std::to_string(own))
-    co_return answer_for_kubelet(node);
+  if (asked.port.empty() || asked.port == kubelet_port || asked.port == std::to_string(own)) {
+    co_await answer_for_kubelet(node);
+    co_return;
+  }
   auto to = routing::proxy_address_of_node(*node, asked);
   if (!to) co_return fail(to.error());
   to->pod = asked.name;
-  reach(*to, true);
+  co_await reach(*to, true);
 }
 
 /// What the kubelet itself answers takes the way of its messages: nobody needs a route to its port.
-void proxy_session_state::answer_for_kubelet(const object_handle& node) {
+task<> proxy_session_state::answer_for_kubelet(const object_handle& node) {
   auto& s = config.session;
-  if (s.exchange->request.method != "GET") return fail(policies::pipeline::method_refused());
+  if (s.exchange->request.method != "GET") co_return fail(policies::pipeline::method_refused());
   auto& query = s.exchange->request.query;
   auto page_target = (target.empty() ? "/" : target) + (query.empty() ? "" : "?" + query);
   constexpr auto find_timeout = caf::timespan{std::chrono::seconds(6)};
-  self->request(s.directory, find_timeout, lookup_atom::value, "kubelet/" + std::string(node->name()))
-      .then(
-          [=, this](const caf::strong_actor_ptr& player) {
-            self->request(caf::actor_cast<kubelet::kubelet_actor>(player), config.session.context->read_timeout,
-                          read_atom::value, page_target)
-                .then(
-                    [this](std::uint32_t code, const std::string& type, const std::string& text) {
-                      config.session.exchange->responder.respond(static_cast<int>(code), answer_headers(type), text);
-                      self->quit();
-                    },
-                    [this](caf::error& e) { fail_to_reach(text_of(e)); });
-          },
-          [this](caf::error&) { fail_to_reach("the kubelet of this node is not connected"); });
+  kubelet::kubelet_actor provider;
+  try {
+    provider =
+        co_await directory::client(self->core(), s.directory, find_timeout).find(roles::kubelet_of(node->name()));
+    const kubelet::kubelet_client pages(self->core(), provider, s.context->read_timeout);
+    const auto response = co_await pages.read_page(page_target);
+    const auto& [code, type, text] = response;
+    s.exchange->responder.respond(static_cast<int>(code), answer_headers(type), text);
+    self->quit();
+  } catch (const request_error& error) {
+    fail_to_reach(provider ? text_of(error.cause()) : "the kubelet of this node is not connected");
+  }
 }
 
 } // namespace troupe::actors::apiserver

@@ -28,7 +28,7 @@ bool reads_only(std::string_view method) { return method == "GET" || method == "
 
 } // namespace
 
-void proxy_session_state::reach(const policies::routing::proxy_address& to, bool on_node) {
+task<> proxy_session_state::reach(const policies::routing::proxy_address& to, bool on_node) {
   auto& x = *config.session.exchange;
   upgrade = x.request.fields.has_token("connection", "upgrade") && x.responder.can_upgrade();
   if (target.empty() && !upgrade && reads_only(x.request.method)) {
@@ -36,24 +36,26 @@ void proxy_session_state::reach(const policies::routing::proxy_address& to, bool
     auto fields = answer_headers("text/plain; charset=utf-8");
     fields.set("Location", prefix + "/" + (x.request.query.empty() ? "" : "?" + x.request.query));
     x.responder.respond(301, std::move(fields), std::string{});
-    return self->quit();
+    co_return self->quit();
   }
   links.emplace(prefix, text::join_host_port(to.ip, to.port), std::string(x.request.fields.find("host")));
-  x.responder.on_close(ending_of(caf::actor_cast<caf::actor_addr>(self)));
+  x.responder.on_close(ending_of(weak_handle<>(self)));
   streams::request wanted;
   wanted.what = streams::kind::port_forward;
   wanted.container = to.ip;
   wanted.port = to.port;
-  auto then = [this](caf::actor node_end) {
-    peer = std::move(node_end);
-    self->monitor(peer);
-    ask();
-  };
-  auto otherwise = [this](const api::status& s) { fail_to_reach(s.message); };
-  if (on_node) return ask_kubelet(self, config.session, to.pod, std::move(wanted), then, otherwise);
-  wanted.ns = config.session.request.what.ns;
-  wanted.pod = to.pod;
-  open_kubelet(self, config.session, std::move(wanted), then, otherwise);
+  api::result<caf::actor> opened;
+  if (on_node) {
+    opened = co_await open_on_node(self->core(), config.session, to.pod, wanted);
+  } else {
+    wanted.ns = config.session.request.what.ns;
+    wanted.pod = to.pod;
+    opened = co_await open_kubelet(self->core(), config.session, wanted);
+  }
+  if (!opened) co_return fail_to_reach(opened.error().message);
+  peer = *opened;
+  self->monitor(peer);
+  ask();
 }
 
 void proxy_session_state::ask() {
@@ -143,9 +145,9 @@ void proxy_session_state::begin_answer() {
   if (!head || !links) return self->quit();
   auto& x = *config.session.exchange;
   stream = x.responder.stream(head->status, answer_fields_before(head->fields, *links, false));
-  auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<> me(self);
   stream.on_close(ending_of(me));
-  stream.on_drained([me] { tell(me, tick_atom::value); });
+  stream.on_drained([me] { me.notify(tick_atom::value); });
   if (page) stream.write(std::move(*page));
   page.reset();
 }
@@ -169,13 +171,13 @@ void proxy_session_state::read_body(std::string_view& plain) {
 
 void proxy_session_state::join_client(std::string_view early) {
   if (!head || !links) return self->quit();
-  auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<> me(self);
   client = config.session.exchange->responder.upgrade(answer_fields_before(head->fields, *links, true));
   if (!client) return self->quit();
   if (!early.empty()) client->write(std::string(early));
-  client->on_drained([me] { tell(me, tick_atom::value); });
-  client->start([me](std::string_view bytes) { tell(me, write_atom::value, std::string(bytes)); },
-                [me] { tell(me, exited_atom::value); });
+  client->on_drained([me] { me.notify(tick_atom::value); });
+  client->start([me](std::string_view bytes) { me.notify(write_atom::value, std::string(bytes)); },
+                [me] { me.notify(exited_atom::value); });
 }
 
 void proxy_session_state::drained() {

@@ -34,10 +34,10 @@ struct proxy_session_state {
   task<> find_node(const policies::routing::proxy_name& asked);
   /// Throws `status_error` if the object does not exist.
   task<object_handle> read(const char* type, const std::string& object_name);
-  void answer_for_kubelet(const object_handle& node);
+  task<> answer_for_kubelet(const object_handle& node);
 
   // proxy_session.cpp: the exchange.
-  void reach(const policies::routing::proxy_address& to, bool on_node = false);
+  task<> reach(const policies::routing::proxy_address& to, bool on_node = false);
   void ask();
   void send(std::string_view plain);
   void push();

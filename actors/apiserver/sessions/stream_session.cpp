@@ -8,13 +8,13 @@ namespace {
 namespace wire = net::streams;
 
 /// What the client does becomes mail of the session.
-wire::remote_callbacks callbacks_of(const caf::actor_addr& me) {
+wire::remote_callbacks callbacks_of(const weak_handle<>& me) {
   wire::remote_callbacks c;
   c.on_data = [me](wire::channel from, std::string_view bytes) {
-    tell(me, write_atom::value, static_cast<streams::channel>(from), std::string(bytes));
+    me.notify(write_atom::value, static_cast<streams::channel>(from), std::string(bytes));
   };
-  c.on_end = [me](wire::channel from) { tell(me, stop_atom::value, static_cast<streams::channel>(from)); };
-  c.on_close = [me] { tell(me, exited_atom::value); };
+  c.on_end = [me](wire::channel from) { me.notify(stop_atom::value, static_cast<streams::channel>(from)); };
+  c.on_close = [me] { me.notify(exited_atom::value); };
   return c;
 }
 
@@ -31,29 +31,26 @@ void stream_session_state::refuse(const api::status& s) {
   self->quit();
 }
 
-void stream_session_state::open() {
+task<> stream_session_state::open() {
   auto parsed = stream_request_of(config.request);
-  if (!parsed) return refuse(parsed.error());
+  if (!parsed) co_return refuse(parsed.error());
   wanted = std::move(*parsed);
-  open_kubelet(
-    self, config, wanted,
-    [this](caf::actor node_end) {
-      peer = std::move(node_end);
-      self->monitor(peer);
-      upgrade();
-    },
-    [this](api::status s) { refuse(s); });
+  const auto opened = co_await open_kubelet(self->core(), config, wanted);
+  if (!opened) co_return refuse(opened.error());
+  peer = *opened;
+  self->monitor(peer);
+  upgrade();
 }
 
 void stream_session_state::upgrade() {
-  auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<> me(self);
   wire::remote_acceptor acceptor;
   acceptor.on_ready = [me](wire::remote_streams_ptr ready) {
-    ready->on_drained([me] { tell(me, tick_atom::value); });
-    tell(me, start_atom::value, std::move(ready));
+    ready->on_drained([me] { me.notify(tick_atom::value); });
+    me.notify(start_atom::value, std::move(ready));
     return callbacks_of(me);
   };
-  acceptor.on_failed = [me](std::string_view) { tell(me, exited_atom::value); };
+  acceptor.on_failed = [me](std::string_view) { me.notify(exited_atom::value); };
   auto ok = wire::accept_remote(config.exchange->request, config.exchange->responder,
                                 {wanted.in, wanted.out, wanted.err, wanted.tty}, std::move(acceptor));
   if (ok) return;
@@ -153,7 +150,7 @@ caf::behavior stream_session(stream_session_state::self_pointer self, session_co
     self->state.node_gone = true;
     if (!self->state.settling) report_lost_node(self->state);
   });
-  self->state.open();
+  start_task(self->state.open());
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](start_atom, const wire::remote_streams_ptr& ready) { self->state.start(ready); },

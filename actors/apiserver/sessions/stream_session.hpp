@@ -20,7 +20,7 @@ struct stream_session_state {
   using self_pointer = stateful<stream_session_state>*;
   explicit stream_session_state(self_pointer s) : self(s) {}
 
-  void open();
+  task<> open();
   void upgrade();
   void start(const net::streams::remote_streams_ptr& ready);
   void settled();

@@ -34,7 +34,7 @@ bool watch_session_state::binary() const noexcept {
 
 bool watch_session_state::open_stream() {
   if (over || stream) return !over;
-  auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<> me(self);
   auto& x = *config.exchange;
   auto fields = answer_headers(binary() ? "application/vnd.kubernetes.protobuf;stream=watch" : "application/json");
   auto begun = net::streams::long_answer::events(x.request, x.responder, std::move(fields), !binary(), ending_of(me));
@@ -46,33 +46,28 @@ bool watch_session_state::open_stream() {
   }
   stream = std::move(*begun);
   stream.on_drained([me, waits = waits] {
-    if (waits->exchange(false)) tell(me, write_atom::value);
+    if (waits->exchange(false)) me.notify(write_atom::value);
   });
   return true;
 }
 
-void watch_session_state::open() {
-  if (config.after > 0 && !config.send_initial.value_or(false)) return follow(config.after);
+task<> watch_session_state::open() {
+  if (config.after > 0 && !config.send_initial.value_or(false)) co_return follow(config.after);
   watch_cache::list_query query;
   query.where = {config.type->namespaced ? config.request.what.ns : "", config.request.what.name};
   query.at_least = config.after;
   const bool from_now = !config.send_initial.value_or(true);
   if (from_now) query.limit = 1; // Only the revision is wanted.
-  self->request(config.cache, config.context->read_timeout, list_atom::value, share(std::move(query)))
-      .then(
-          [=, this](const shared<watch_cache::list_result>& found) {
-            from_now ? follow(found->revision) : show_initial(found);
-          },
-          [this](caf::error& e) {
-            const bool unreadable = code_of(e) == errc::storage_failed;
-            respond_status(config.exchange->responder,
-                           unreadable ? api::internal_error(text_of(e)) : api::timeout(text_of(e), 1));
-            self->quit();
-          });
-}
-
-void watch_session_state::show_initial(const shared<watch_cache::list_result>& found) {
-  if (!open_stream()) return;
+  const auto response = co_await cache().list(share(std::move(query))).or_error();
+  if (!response) {
+    const auto cause = text_of(response.error());
+    const bool unreadable = code_of(response.error()) == errc::storage_failed;
+    respond_status(config.exchange->responder, unreadable ? api::internal_error(cause) : api::timeout(cause, 1));
+    co_return self->quit();
+  }
+  const auto& found = *response;
+  if (from_now) co_return follow(found->revision);
+  if (!open_stream()) co_return;
   initial = found;
   // At once, so that the cache keeps what happens while the client reads.
   follow(found->revision);
@@ -86,8 +81,8 @@ void watch_session_state::follow(std::int64_t after) {
   query.after = after;
   query.credit = batches_max;
   query.for_client = true;
-  self->request(config.cache, config.context->read_timeout, watch_atom::value, share(std::move(query)),
-                caf::actor_cast<caf::actor>(self))
+  cache()
+      .watch(share(std::move(query)))
       .then([this](std::int64_t) { open_stream(); },
             [this](caf::error& e) {
               if (!stream && code_of(e) == errc::unavailable) {
@@ -130,8 +125,7 @@ void watch_session_state::next_event() {
   told = 0;
   prepared = false;
   if (batch->events.empty()) return bookmark(batch->revision, false);
-  if (auto credit = used.taken())
-    self->send(config.cache, credit_atom::value, watch_number, caf::actor_cast<caf::actor>(self), credit);
+  if (auto credit = used.taken()) cache().grant(watch_number, credit);
 }
 
 void watch_session_state::write(std::shared_ptr<const std::string> next) {
@@ -157,7 +151,7 @@ bool watch_session_state::flush() {
 void watch_session_state::wait_for_client() {
   waits->store(true);
   // It may have taken the last byte just before that.
-  if (stream.pending() == 0 && waits->exchange(false)) tell(caf::actor_cast<caf::actor_addr>(self), write_atom::value);
+  if (stream.pending() == 0 && waits->exchange(false)) actors::notify(self, write_atom::value);
   if (std::exchange(looking, true)) return;
   idle = {};
   taken = written - stream.pending();
@@ -285,7 +279,7 @@ api::json::object describe(const watch_session_state& s) {
 caf::behavior watch_session(watch_session_state::self_pointer self, watch_config config) {
   auto& s = self->state;
   s.config = std::move(config);
-  s.open();
+  start_task(s.open());
   // A cache that is killed sends no last batch.
   self->monitor(s.config.cache);
   self->set_down_handler([&s](caf::down_msg&) {
@@ -303,9 +297,7 @@ caf::behavior watch_session(watch_session_state::self_pointer self, watch_config
       [=](write_atom) { self->state.go_on(); },
       [=](status_atom) { self->state.look_at_client(); },
       [=](tick_atom) {
-        auto& state = self->state;
-        self->send(state.config.cache, credit_atom::value, watch_number, caf::actor_cast<caf::actor>(self),
-                   std::uint32_t{0});
+        self->state.cache().grant(watch_number, 0);
         self->delayed_send(self, bookmark_interval, tick_atom::value);
       },
       [=](stop_atom) { self->state.close(); },
@@ -336,27 +328,25 @@ bool watch_session_state::prepare_next() {
       if (!config.filter.selects_everything()) objects.push_back(e->before);
     }
   if (!needs_webhook(type, objects)) return prepared = true;
+  converting = true;
+  start_task(convert(std::move(objects)));
+  return false;
+}
+
+task<> watch_session_state::convert(std::vector<object_handle> objects) {
   auto draw = config.context->env->random();
-  const auto review = std::make_shared<const policies::custom_resources::conversion_review>(
+  const policies::custom_resources::conversion_review review(
       config.type, std::vector<api::object_ptr>(objects.begin(), objects.end()),
       policies::strategy::random_uuid(std::ref(draw)));
-  auto take = [=, this](const outbound::answer& got) {
-    auto all = review->objects(got.success());
-    if (!all) return error(all.error());
-    for (std::size_t i = 0; i < objects.size(); ++i)
-      converted.emplace(objects[i].pointer().get(), (*all)[i]);
-    converting = false;
-    prepared = true;
-    go_on();
-  };
-  converting = true;
-  auto asked = outbound::review(review->destination(), review->request(), conversion_timeout);
-  if (config.outside)
-    self->request(config.outside, outbound::patience_for(asked), call_atom::value, asked)
-        .then(take, [take](caf::error& e) { take({0, text_of(e)}); });
-  else
-    take({0, "the server is starting"});
-  return false;
+  auto request = outbound::review(review.destination(), review.request(), conversion_timeout);
+  const auto response = co_await outbound::client(self->core(), config.outside).send(std::move(request));
+  const auto all = review.objects(response.success());
+  if (!all) co_return error(all.error());
+  for (std::size_t i = 0; i < objects.size(); ++i)
+    converted.emplace(objects[i].pointer().get(), (*all)[i]);
+  converting = false;
+  prepared = true;
+  go_on();
 }
 
 } // namespace troupe::actors::apiserver

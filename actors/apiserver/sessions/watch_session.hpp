@@ -38,13 +38,14 @@ struct watch_session_state {
   using self_pointer = stateful<watch_session_state>*;
   explicit watch_session_state(self_pointer s) : self(s) {}
 
-  void open();
-  void show_initial(const shared<watch_cache::list_result>& found);
+  [[nodiscard]] watch_cache::client cache() const { return {self->core(), config.cache, config.context->read_timeout}; }
+  task<> open();
   void follow(std::int64_t after);
   /// Tells what is there to be told until the client has enough of it.
   void go_on();
   /// Of a custom resource: whether what is told next can be shown now. If not, the watch goes on when it can, or ends.
   [[nodiscard]] bool prepare_next();
+  task<> convert(std::vector<object_handle> objects);
   /// As the client's version has it.
   [[nodiscard]] object_handle shown(const object_handle& stored) const;
   void next_initial();

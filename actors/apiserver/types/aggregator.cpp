@@ -59,7 +59,7 @@ void aggregator_state::changed(const informer::update& u) {
     }
     const std::string service(c.after->name());
     auto before = std::exchange(all[service].known.service, c.after);
-    if (!before || before->spec() != c.after->spec()) check(service);
+    if (!before || before->spec() != c.after->spec()) start_task(check(service));
   }
   publish();
 }
@@ -75,23 +75,20 @@ void aggregator_state::check_again(const std::string& service, caf::timespan del
   self->delayed_send(self, delay, tick_atom::value, service, all.at(service).round = ++rounds);
 }
 
-void aggregator_state::check(const std::string& service) {
+task<> aggregator_state::check(std::string service) {
   auto& e = all.at(service);
-  if (!api || !outside) return check_again(service, first_retry);
+  if (!api || !outside) co_return check_again(service, first_retry);
   const auto round = e.round = ++rounds;
   if (is_local(*e.known.service))
-    return write_status(*e.known.service, {"Available", "True", "Local", "Local APIServices are always available"});
+    co_return write_status(*e.known.service, {"Available", "True", "Local", "Local APIServices are always available"});
   outbound::call asked{policies::routing::destination_of(*e.known.service),
                        {.target = fmt::format("/apis/{}/{}", e.known.group(), e.known.version()),
                         .fields = {{"Accept", "application/json"},
                                    {"X-Remote-User", "system:kube-aggregator"},
                                    {"X-Remote-Group", "system:masters"}},
                         .timeout = 5s}};
-  auto take = [=, this](const outbound::answer& got) {
-    if (auto found = all.find(service); found != all.end() && found->second.round == round) checked(service, got);
-  };
-  self->request(outside, outbound::patience_for(asked), call_atom::value, asked)
-      .then(take, [take](caf::error& failure) { take({0, text_of(failure)}); });
+  const auto response = co_await outbound::client(self->core(), outside).send(std::move(asked));
+  if (auto found = all.find(service); found != all.end() && found->second.round == round) checked(service, response);
 }
 
 void aggregator_state::checked(const std::string& service, const outbound::answer& got) {
@@ -134,7 +131,7 @@ void aggregator_state::write_status(const api::object& service, const controller
 task<> aggregator_state::send_status(std::string service, shared<apiserver::call> update) {
   std::string failure;
   try {
-    const auto reply = co_await self->request(api, check_period, call_atom::value, update);
+    const auto reply = co_await apiserver::client(self->core(), api, check_period).execute(update);
     if (reply->ok()) co_return health::reporter(*self).clear(status_not_written, subject_of(service));
     failure = fmt::format("the API server responded with {}", reply->code);
   } catch (const request_error& error) {
@@ -153,8 +150,8 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
   self->state.env = std::move(env);
   self->state.types = std::move(types);
   const dependencies needs(self, std::move(directory));
-  needs.bind("apiserver", self->state.api);
-  needs.bind(outbound::outbound_role, self->state.outside);
+  needs.bind(roles::api_server, self->state.api);
+  needs.bind(roles::outbound_calls, self->state.outside);
   needs.follow("apiservices.apiregistration.k8s.io");
   tell_state(self, [self] {
     return api::json::object{{"services", listed(self->state.all, [](auto& each) {
@@ -165,7 +162,7 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](tick_atom, const std::string& service, std::uint64_t round) {
         auto found = self->state.all.find(service);
-        if (found != self->state.all.end() && found->second.round == round) self->state.check(service);
+        if (found != self->state.all.end() && found->second.round == round) start_task(self->state.check(service));
       },
   };
 }

@@ -28,7 +28,7 @@ struct aggregator_state {
   };
 
   void changed(const informer::update& u);
-  void check(const std::string& service);
+  task<> check(std::string service);
   void checked(const std::string& service, const outbound::answer& got);
   void write_status(const api::object& service, const policies::controllers::condition_change& available);
   task<> send_status(std::string service, shared<apiserver::call> update);

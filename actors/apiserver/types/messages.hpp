@@ -15,7 +15,7 @@ struct remote_set {
 using types_actor = caf::typed_actor<
     /// From the aggregator.
     caf::reacts_to<changed_atom, remote_set>,
-    /// Subscribes the actor to `types_role`.
+    /// Subscribes the actor to `roles::resource_types`.
     caf::reacts_to<watch_atom, caf::actor>>;
 
 } // namespace troupe::actors::types

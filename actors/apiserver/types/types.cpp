@@ -6,7 +6,6 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <utility>
 
 namespace troupe::actors::types {
@@ -35,14 +34,13 @@ void types_state::serve() {
 }
 
 caf::behavior types(types_state::self_pointer self, environment_ptr env, directory::directory_actor directory) {
-  const auto me = caf::actor_cast<caf::actor>(self);
   self->state.env = env;
   self->set_down_handler([=](caf::down_msg& down) {
     std::erase_if(self->state.subscribers, [&](auto& s) { return s.address() == down.source; });
   });
-  self->send(directory, offer_atom::value, std::string(types_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::resource_types, self);
   dependencies(self, directory).follow(policies::controllers::definitions_type.text());
-  self->spawn<caf::linked>(aggregator, std::move(env), directory, caf::actor_cast<types_actor>(me));
+  self->spawn<caf::linked>(aggregator, std::move(env), directory, caf::actor_cast<types_actor>(self));
   tell_state(self, [self] {
     auto& s = self->state;
     auto now = s.env->types();

@@ -2,7 +2,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/framework/tunable.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::watch_cache {
 
@@ -17,12 +16,7 @@ api::json::object describe(const watch_cache_state& s) {
           {"objects", s.data.size()},
           {"events", s.data.events()},
           {"readsWaiting", s.waiting.size() + s.unanchored.size()},
-          {"watches", listed(s.subscriptions, [](auto& w) {
-             return api::json::object{{"subscriber", w.subscriber.id()},
-                                      {"id", w.id},
-                                      {"sentUpTo", w.sent},
-                                      {"credit", w.credit}};
-           })}};
+          {"watches", s.watches.describe()}};
 }
 
 } // namespace
@@ -38,46 +32,46 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
       {"apiserver_storage_objects", "gauge",
        "[STABLE] Number of stored objects at the time of last check split by kind."},
       {{"resource", s.config.type.text()}});
-  self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
+  self->set_down_handler([=](caf::down_msg& down) { self->state.watches.remove_subscriber(down.source); });
   // Watchers must not wait for the events of a cache that has failed, or whose type was deleted.
   self->set_exception_handler([=](caf::scheduled_actor* failed, std::exception_ptr& thrown) {
-    self->state.expire_all();
+    self->state.watches.expire_all();
     return on_exception(failed, thrown);
   });
   self->set_exit_handler([=](caf::exit_msg& exit) {
     auto& state = self->state;
-    if (state.config.env && !state.config.env->types()->find_stored(state.config.type)) state.expire_all();
+    if (state.config.env && !state.config.env->types()->find_stored(state.config.type)) state.watches.expire_all();
     caf::scheduled_actor::default_exit_handler(self, exit);
   });
   s.placed = !s.config.sharded;
   s.members.bind(dependencies(self, directory), [&s](std::uint32_t shard) { s.member_changed(shard); });
   s.members.follow(shards::shard_map{});
   if (s.config.sharded)
-    dependencies(self, directory).subscribe(shards::shards_role, [&s](const caf::strong_actor_ptr& provider) {
-      s.shards = caf::actor_cast<shards::shards_actor>(provider);
+    dependencies(self, directory).subscribe(roles::shard_manager, [&s](const shards::shards_actor& provider) {
+      s.shards = provider;
     });
   s.forget_old();
   s.schedule_check();
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
-      return self->state.read({ns, name}, at_least);
-    },
-    [=](list_atom, const shared<list_query>& query) { return self->state.list(query); },
-    [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) {
-      return self->state.watch(*query, subscriber);
-    },
-    [=](cancel_atom, std::uint64_t id, const caf::actor& subscriber) { self->state.cancel(id, subscriber.address()); },
-    [=](credit_atom, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
-      self->state.credit(id, subscriber.address(), batches);
-    },
-    [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
-    [=](tick_atom) { self->state.tick(); },
-    [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
-    [=](retry_atom, std::uint64_t of) { self->state.retry(of); },
-    [=](run_atom) { start_task(self->state.check_consistency()); },
-    [=](status_atom) { self->state.probe_quorum(); },
-    [=](remove_atom) { self->state.forget_old(); },
+      [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
+        return self->state.read({ns, name}, at_least);
+      },
+      [=](list_atom, const shared<list_query>& query) { return self->state.list(query); },
+      [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) {
+        return self->state.watch(*query, subscriber);
+      },
+      [=](cancel_atom, std::uint64_t id, const caf::actor& subscriber) { self->state.watches.cancel(id, subscriber); },
+      [=](credit_atom, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
+        self->state.credit(id, subscriber, batches);
+      },
+      [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
+      [=](tick_atom) { self->state.tick(); },
+      [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
+      [=](retry_atom, std::uint64_t of) { self->state.retry(of); },
+      [=](run_atom) { start_task(self->state.check_consistency()); },
+      [=](status_atom) { self->state.probe_quorum(); },
+      [=](remove_atom) { self->state.forget_old(); },
   };
 }
 

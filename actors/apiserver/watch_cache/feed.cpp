@@ -1,24 +1,26 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
-/// The side of the store: load, follow, and start anew where the stream broke.
+/// The side of the store: loads and follows it, and reloads if the stream breaks or the cache differs from it.
 namespace troupe::actors::watch_cache {
 
 namespace {
 constexpr auto store_unreachable = "CacheStale", object_unreadable = "ObjectUnreadable";
+constexpr auto check_failing = "CacheCheckFailing";
 } // namespace
 
 void watch_cache_state::store_changed() {
   store = members.find(here.shard);
   if (store) return load();
   loaded = false;
-  expire_all();
+  watches.expire_all();
 }
 
 void watch_cache_state::lose_store() {
@@ -26,7 +28,7 @@ void watch_cache_state::lose_store() {
   if (store) self->send(store, cancel_atom::value, store_watch);
   ++store_watch;
   if (store) load();
-  expire_all();
+  watches.expire_all();
 }
 
 void watch_cache_state::load() {
@@ -38,15 +40,14 @@ void watch_cache_state::load() {
 /// Reads in pages, because all objects of a type may not fit into one frame of a link.
 task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_request& options,
                                                  const page_handler& handle) {
-  const auto member = store;
+  const auto member = member_client();
   const auto attempt = feed;
   auto range = options;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   range.skip_count = true;
   range.limit = tunable("watch_cache.page_keys", 1000);
   while (attempt == feed) {
-    const auto query = share(store::mvcc::range_request(range));
-    const auto page = co_await self->request(member, config.store_timeout, list_atom::value, query);
+    const auto page = co_await member.range(range);
     if (range.at == 0) range.at = page->header_revision;
     handle(*page);
     if (!page->more || page->kvs.empty()) break;
@@ -56,25 +57,23 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
 }
 
 task<> watch_cache_state::load_pages(std::uint64_t attempt) {
-  const auto all = std::make_shared<store::mvcc::range_response>();
+  store::mvcc::range_response all{};
   const store::mvcc::range_request newest{};
   const page_handler append = [&all](const store::mvcc::range_response& page) {
-    all->kvs.insert(all->kvs.end(), page.kvs.begin(), page.kvs.end());
+    all.kvs.insert(all.kvs.end(), page.kvs.begin(), page.kvs.end());
   };
   try {
     const auto revision = co_await read_pages(newest, append);
-    all->header_revision = revision;
+    all.header_revision = revision;
+    if (attempt == feed && config.sharded) {
+      // An old map may have named a shard that has forgotten the type since.
+      const auto place = co_await confirm_place();
+      if (!place.unchanged) co_return;
+    }
   } catch (const request_error& error) {
     co_return load_failed(attempt, error.cause());
   }
-  if (attempt != feed) co_return;
-  if (!config.sharded) co_return loaded_at(*all);
-  // An old map may have named a shard that has forgotten the type since.
-  confirm_place(
-      [this, attempt, all](bool same, std::int64_t) {
-        if (attempt == feed && same) loaded_at(*all);
-      },
-      [this, attempt](const caf::error& e) { load_failed(attempt, e); });
+  if (attempt == feed) loaded_at(all);
 }
 
 void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) {
@@ -109,39 +108,32 @@ void watch_cache_state::report_contents() {
 }
 
 void watch_cache_state::loaded_at(const store::mvcc::range_response& found) {
-  invariant(subscriptions.empty(), "no watch continues across a reload of its cache");
+  invariant(watches.empty(), "no watch continues across a reload of its cache");
   data.load(found.kvs, capped(found.header_revision));
   report_contents();
   ages.clear();
-  begin_watch();
+  start_task(begin_watch());
 }
 
-void watch_cache_state::begin_watch() {
+task<> watch_cache_state::begin_watch() {
   store::watch_request watch;
   watch.id = ++store_watch;
   watch.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   watch.from = data.revision() + 1;
   watch.credit = tunable("watch_cache.credit", watch.credit, 2);
   taken = credit_portions(watch.credit / 2);
-  auto asked = ++feed;
-  self->request(store, config.store_timeout, watch_atom::value, share(std::move(watch)),
-                caf::actor_cast<store::subscriber_actor>(self))
-    .then(
-      [=, this](std::int64_t) {
-        if (asked != feed) return;
-        loaded = true;
-        health.clear_all(store_unreachable);
-        serve_ready();
-        if (store && !waiting.empty()) self->send(store, credit_atom::value, store_watch, std::uint32_t{0});
-        follow_type();
-        if (std::exchange(offered, true)) return;
-        self->send(directory, offer_atom::value, "watch_cache/" + config.type.text(),
-                   caf::actor_cast<caf::strong_actor_ptr>(self));
-      },
-      [=, this](caf::error& e) {
-        spdlog::warn("watch_cache: watch_failed type={} error=\"{}\"", config.type.text(), text_of(e));
-        if (asked == feed) watch_refused(e);
-      });
+  const auto attempt = ++feed;
+  const auto opened = co_await member_client().watch(std::move(watch)).or_error();
+  if (!opened)
+    spdlog::warn("watch_cache: watch_failed type={} error=\"{}\"", config.type.text(), text_of(opened.error()));
+  if (attempt != feed) co_return;
+  if (!opened) co_return watch_refused(opened.error());
+  loaded = true;
+  health.clear_all(store_unreachable);
+  serve_ready();
+  if (!waiting.empty()) member_client().grant(store_watch, 0);
+  follow_type();
+  if (!std::exchange(offered, true)) directory::offer(directory, roles::watch_cache_of(config.type.text()), self);
 }
 
 /// A cache that switches to another shard or member keeps its data while that one is unreachable.
@@ -154,7 +146,8 @@ void watch_cache_state::watch_refused(const caf::error& e) {
 
 void watch_cache_state::retry(std::uint64_t of) {
   if (of != feed || !store) return;
-  if (loaded) begin_watch();
+  if (loaded)
+    start_task(begin_watch());
   else load();
 }
 
@@ -174,13 +167,62 @@ void watch_cache_state::events(const store::event_batch& batch) {
   if (batch.ended != store::event_batch::end::open) return lose_store();
   if (auto credit = taken.taken()) self->send(store, credit_atom::value, batch.watch, credit);
   serve_ready();
-  send_to_all();
+  watches.send_to_all();
   follow_type();
 }
 
-void watch_cache_state::expire_all() {
-  for (auto& s : subscriptions) end_watch(s, event_batch::end::expired);
-  subscriptions.clear();
+void watch_cache_state::schedule_check() {
+  self->delayed_send(self, policies::cache_check_delay(config.check_interval, config.type.text()), run_atom::value);
+}
+
+task<> watch_cache_state::check_consistency() {
+  try {
+    co_await compare_with_store();
+    health.clear_all(check_failing);
+  } catch (const request_error& error) {
+    // An election or a compaction can interrupt a check.
+    constexpr std::chrono::minutes grace{20};
+    health.raise({check_failing, config.type.text(),
+                  "the watch cache cannot be compared with the store: " + text_of(error.cause()),
+                  "Check the store with 'troupe store members'."},
+                 grace);
+  }
+  schedule_check();
+}
+
+/// Responds when the cache has every acknowledged write, and knows which shard has its type.
+response_of<object_handle> watch_cache_state::catch_up() {
+  return client(self->core(), self, config.store_timeout).get("", "", -1);
+}
+
+task<> watch_cache_state::compare_with_store() {
+  co_await catch_up(); // The last revision of a quiet type may be compacted.
+  if (!loaded || !store || here.fence) co_return;
+  const auto attempt = feed;
+  const auto place = here;
+  const auto cached = data.stored_checksum();
+  policies::cache_checksum stored;
+  store::mvcc::range_request range;
+  range.at = data.revision();
+  range.keys_only = true;
+  const page_handler add = [this, &stored](const store::mvcc::range_response& page) {
+    for (const auto& kv : page.kvs) {
+      const auto key = api::parse_storage_key(config.type, kv->key);
+      stored.add(key.ns, key.name, kv->mod_revision);
+    }
+  };
+  co_await read_pages(range, add);
+  if (attempt != feed) co_return;
+  if (stored.value() == cached) co_return watches.send_checksums();
+  co_await catch_up(); // A shard drops the keys of a type that has moved away.
+  if (attempt == feed && here == place && wanted == place)
+    rebuild(fmt::format("its objects differed from those in the store at revision {}", range.at));
+}
+
+void watch_cache_state::rebuild(const std::string& cause) {
+  health.record({"CacheInconsistent", config.type.text(), "the watch cache was rebuilt because " + cause,
+                 "Clients have listed the type again. Report this as a bug, with the node's log."});
+  lose_store();
 }
 
 } // namespace troupe::actors::watch_cache

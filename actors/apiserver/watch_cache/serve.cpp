@@ -1,9 +1,6 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
-#include "actors/framework/base/send.hpp"
 #include "policies/apiserver/interface/unreadable.hpp"
-#include "policies/framework/mutations.hpp"
-#include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 
@@ -11,11 +8,6 @@
 namespace troupe::actors::watch_cache {
 
 namespace {
-using policies::mutations::bug;
-/// Events of one batch: enough to amortize the message, small enough to spread the work.
-constexpr std::size_t batch_limit = 256;
-/// A batch for another host must fit into a frame of a link. Otherwise, each attempt to resume would close the link.
-constexpr std::size_t remote_batch_bytes = 4 << 20;
 constexpr auto tick_interval = caf::timespan{std::chrono::milliseconds(250)};
 } // namespace
 
@@ -109,7 +101,7 @@ void watch_cache_state::tick() {
 
 void watch_cache_state::forget_old() {
   constexpr std::size_t parts = 5; // Of the age, so that an event lives a fifth longer at the most.
-  send_to_all(); // Who has nothing to be told of is up to date, and stays.
+  watches.send_to_all();           // Who has nothing to be told of is up to date, and stays.
   ages.push_back(data.revision());
   if (ages.size() > parts) {
     data.forget(ages.front());
@@ -125,73 +117,42 @@ caf::result<std::int64_t> watch_cache_state::watch(const watch_query& query, con
   if (query.after < data.oldest())
     return make_error(errc::compacted, fmt::format("{} ({})", query.after, data.oldest()));
   self->monitor(subscriber);
-  auto sent = active(bug::late_resume) ? query.after + 1 : query.after;
-  subscriptions.push_back({subscriber, query.id, query.where, sent, query.credit, query.for_client});
   if (query.for_client) schedule_probe();
-  send_events(subscriptions.back());
+  watches.add(query, subscriber);
   return data.oldest();
 }
 
-void watch_cache_state::end_watch(subscription& s, event_batch::end reason) {
-  s.ended = true;
-  actors::notify(s.subscriber, event_atom::value, share(event_batch{s.id, s.sent, {}, reason}));
-}
-
-void watch_cache_state::remove_ended() {
-  std::erase_if(subscriptions, [](const subscription& s) { return s.ended; });
-}
-
-void watch_cache_state::send_to_all() {
-  for (auto& s : subscriptions) send_events(s);
-  remove_ended();
-}
-
-void watch_cache_state::send_events(subscription& s) {
-  if (s.sent < data.oldest() && !active(bug::skipped_events)) return end_watch(s, event_batch::end::expired);
-  while (s.credit > 0 && s.sent < data.revision()) {
-    event_batch batch;
-    batch.id = s.id;
-    auto sent = s.sent;
-    const auto bytes = s.subscriber.node() == self->node() ? 0 : tunable("watch_cache.batch_bytes", remote_batch_bytes);
-    batch.events = data.after(sent, s.where, tunable("watch_cache.batch_events", batch_limit), bytes);
-    s.sent = sent;
-    if (batch.events.empty()) return; // Nothing in scope: told with the next batch, or when it is asked for.
-    batch.revision = sent;
-    --s.credit;
-    actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
-  }
-}
-
-void watch_cache_state::credit(std::uint64_t id, const caf::actor_addr& subscriber, std::uint32_t batches) {
-  auto s = std::find_if(subscriptions.begin(), subscriptions.end(),
-                        [&](auto& x) { return x.id == id && x.subscriber.address() == subscriber; });
-  if (s == subscriptions.end()) return;
-  if (batches > 0) {
-    s->credit += batches;
-    send_events(*s);
-    if (s->ended) remove_ended();
-    return;
-  }
+void watch_cache_state::credit(std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
+  if (batches > 0) return watches.grant(id, subscriber, batches);
+  if (!watches.contains(id, subscriber)) return;
   // A bookmark must include all that the store has committed. Without a quorum there is none, and the subscriber asks
   // again later.
-  wait({-1, {}, [this, id, to = s->subscriber] { send_bookmark(id, to); }, [](const caf::error&) {}});
+  wait({-1, {}, [this, id, subscriber] { watches.send_bookmark(id, subscriber); }, [](const caf::error&) {}});
 }
 
-void watch_cache_state::send_bookmark(std::uint64_t id, const caf::actor& subscriber) {
-  const auto s = std::ranges::find_if(subscriptions, [&](auto& x) { return x.id == id && x.subscriber == subscriber; });
-  if (s == subscriptions.end()) return;
-  send_events(*s);
-  if (s->ended) return remove_ended();
-  if (s->sent < data.revision()) return; // Out of credit: events come first.
-  actors::notify(subscriber, event_atom::value, share(event_batch{id, s->sent, {}}));
+void watch_cache_state::schedule_probe() {
+  if (std::exchange(probe_scheduled, true)) return;
+  // All caches probe at the same time, so they share one wakeup and one round of Raft heartbeats.
+  constexpr caf::timespan interval = store::quorum_probe::interval;
+  self->delayed_send(self, interval - self->clock().now().time_since_epoch() % interval, status_atom::value);
 }
 
-void watch_cache_state::cancel(std::uint64_t id, const caf::actor_addr& subscriber) {
-  std::erase_if(subscriptions, [&](auto& s) { return s.id == id && s.subscriber.address() == subscriber; });
-}
-
-void watch_cache_state::down(const caf::actor_addr& who) {
-  std::erase_if(subscriptions, [&](auto& s) { return s.subscriber.address() == who; });
+/// Ends the watches of API clients while the host has no quorum, so that they can connect to another host. Informers
+/// keep their watches and their last state. Without a client's watch, no timer runs.
+void watch_cache_state::probe_quorum() {
+  constexpr auto reason = "WatchesUnavailable";
+  probe_scheduled = false;
+  if (quorum.confirmed()) {
+    health.clear_all(reason);
+    if (!watches.has_clients()) return;
+  }
+  quorum.tick(self->core(), store);
+  schedule_probe();
+  if (!quorum.lost()) return;
+  health.raise({reason, config.type.text(),
+                "this host ends and rejects watches because it cannot reach a quorum of the store",
+                "Run 'troupe store members', and start or reconnect the members that are down."});
+  watches.close_clients();
 }
 
 } // namespace troupe::actors::watch_cache

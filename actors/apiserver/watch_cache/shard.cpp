@@ -1,7 +1,7 @@
+#include "actors/apiserver/completion.hpp"
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
 /// Which shard is followed. When the type moves, the old shard is read up to its fence, and the new one from where its
@@ -16,7 +16,7 @@ void watch_cache_state::member_changed(std::uint32_t shard) {
   if (loaded) {
     // All members have the same history, so the watch resumes at the cache's revision.
     store = members.find(here.shard);
-    if (store) begin_watch();
+    if (store) start_task(begin_watch());
   } else {
     store_changed();
   }
@@ -62,7 +62,7 @@ void watch_cache_state::follow_type() {
   // Somebody may have been told of a later revision before the fence was known.
   if (!next || data.revision() > here.since) return lose_store();
   data.apply({}, here.since);
-  if (store) begin_watch();
+  if (store) start_task(begin_watch());
   serve_ready();
   ask_waiting();
 }
@@ -77,72 +77,55 @@ std::int64_t watch_cache_state::capped(std::int64_t revision) const {
   return here.fence ? std::min(revision, *here.fence) : revision;
 }
 
-void watch_cache_state::confirm_place(std::function<void(bool, std::int64_t)> then,
-                                      std::function<void(const caf::error&)> failed) {
-  if (!shards) return failed(make_error(errc::unavailable, "the shard map"));
-  self->request(shards, config.store_timeout, read_atom::value)
-      .then(
-          [=, this](const shared<shards::shard_map>& map, std::int64_t revision_0) {
-            auto before = here.moves;
-            map_changed(map);
-            then(before == wanted.moves, revision_0);
-          },
-          [=](caf::error& e) { failed(e); });
+task<watch_cache_state::confirmed_place> watch_cache_state::confirm_place() {
+  if (!shards) throw request_error(make_error(errc::unavailable, "the shard map"));
+  const auto response = co_await shards::client(self->core(), shards, config.store_timeout).current_map();
+  const auto before = here.moves;
+  map_changed(std::get<0>(response));
+  co_return confirmed_place{before == wanted.moves, std::get<1>(response)};
 }
 
 void watch_cache_state::ask_revision() {
   anchoring = static_cast<bool>(store);
   if (!store) return; // The reads wait for the next member.
   const auto round = ++anchor_round;
-  auto failed = [this, round](const caf::error& e) {
-    if (round == anchor_round) anchor_failed(e);
-  };
-  if (!config.sharded) {
-    self->request(store, config.store_timeout, read_atom::value)
-        .then(
-            [this, round](std::int64_t revision) {
-              if (round == anchor_round) anchored(revision);
-            },
-            failed);
-    return;
-  }
-  // The shard's revision counts only if the type was still there after the question.
-  struct question {
-    int open = 1;
-    std::int64_t revision = 0, moves = 0;
-    bool lost = false;
-  };
-  auto q = std::make_shared<question>();
-  q->moves = here.moves;
-  auto answered = [=, this] {
-    if (--q->open > 0 || q->lost || round != anchor_round) return;
-    if (wanted.moves == q->moves) return anchored(q->revision);
-    anchoring = false;
-    if (wanted.moves == here.moves) ask_waiting();
-  };
-  auto lost = [=](const caf::error& e) {
-    if (!std::exchange(q->lost, true)) failed(e);
-  };
-  bool other = here.shard != 0;
-  if (other) {
-    ++q->open;
-    self->request(store, config.store_timeout, read_atom::value)
-        .then(
-            [=](std::int64_t revision) {
-              q->revision = revision;
-              answered();
-            },
-            [=](caf::error& e) { lost(e); });
-  }
-  confirm_place(
-      [=](bool, std::int64_t revision_0) {
-        if (!other) q->revision = revision_0;
-        answered();
+  if (config.sharded) return start_task(read_shard_revision(round));
+  member_client().committed_revision().then(
+      [this, round](std::int64_t revision) {
+        if (round == anchor_round) anchored(revision);
       },
-      lost);
+      [this, round](const caf::error& error) { anchor_failed(round, error); });
 }
 
-void watch_cache_state::anchor_failed(const caf::error& e) {
+/// The shard's revision is valid only if the type is still there, so this reads the map at the same time. Unlike with
+/// `when_all`, the first error fails the waiting reads at once.
+task<> watch_cache_state::read_shard_revision(std::uint64_t round) {
+  const auto moves = here.moves;
+  const bool in_first_shard = here.shard == 0; // The map comes with the revision of that shard.
+  apiserver::completion<std::int64_t> own_revision;
+  if (!in_first_shard)
+    member_client().committed_revision().then([done = own_revision.callback()](std::int64_t found) { done(found); },
+                                              [this, round, done = own_revision.callback()](const caf::error& error) {
+                                                anchor_failed(round, error);
+                                                done(0);
+                                              });
+  confirmed_place place;
+  try {
+    place = co_await confirm_place();
+  } catch (const request_error& error) {
+    co_return anchor_failed(round, error.cause());
+  }
+  auto revision = place.first_shard_revision;
+  if (!in_first_shard) revision = co_await own_revision;
+  if (round != anchor_round) co_return;
+  if (wanted.moves == moves) co_return anchored(revision);
+  anchoring = false;
+  if (wanted.moves == here.moves) ask_waiting();
+}
+
+void watch_cache_state::anchor_failed(std::uint64_t round, const caf::error& e) {
+  if (round != anchor_round) return;
+  ++anchor_round; // The other response of this round must be ignored.
   anchoring = false;
   for (auto& r : std::exchange(waiting, {}))
     r.fail(make_error(errc::unavailable, text_of(e)));

@@ -1,11 +1,13 @@
 #pragma once
 #include "actors/apiserver/watch_cache/history.hpp"
+#include "actors/apiserver/watch_cache/watch_set.hpp"
 #include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
 #include "actors/store/interface/stores.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -46,7 +48,8 @@ using watch_cache_shell = watch_cache_actor::extend<
 struct watch_cache_state {
   static inline const char* name = "watch_cache";
   using self_pointer = stateful<watch_cache_state, watch_cache_shell::base>*;
-  explicit watch_cache_state(self_pointer s) : self(s), data({}, 0) {}
+  explicit watch_cache_state(self_pointer s) : self(s), data({}, 0), watches(data, s->node()) {}
+  [[nodiscard]] store::client member_client() const { return {self->core(), store, config.store_timeout}; }
 
   // From the store (feed.cpp).
   void store_changed();
@@ -57,7 +60,7 @@ struct watch_cache_state {
   task<> load_pages(std::uint64_t attempt);
   void loaded_at(const store::mvcc::range_response& found);
   void load_failed(std::uint64_t attempt, const caf::error& e);
-  void begin_watch();
+  task<> begin_watch();
   void watch_refused(const caf::error& e);
   void events(const store::event_batch& batch);
   void retry(std::uint64_t of);
@@ -65,15 +68,14 @@ struct watch_cache_state {
   void report_store_error(const caf::error& e) const;
   void report_contents();
 
-  // The periodic check (consistency.cpp).
+  // The periodic check (feed.cpp).
   void schedule_check();
   task<> check_consistency();
   task<> compare_with_store();
   response_of<object_handle> catch_up();
-  void send_checksums();
   void rebuild(const std::string& cause);
 
-  // Loss of the quorum (quorum.cpp).
+  // Loss of the quorum (serve.cpp).
   void schedule_probe();
   void probe_quorum();
 
@@ -84,19 +86,22 @@ struct watch_cache_state {
   void ask_waiting();
   /// The last revision that this cache may tell about while it follows that shard, if the shard is at `revision`.
   [[nodiscard]] std::int64_t capped(std::int64_t revision) const;
-  void confirm_place(std::function<void(bool same, std::int64_t revision_0)> then,
-                     std::function<void(const caf::error&)> failed);
+  struct confirmed_place {
+    bool unchanged = false;
+    std::int64_t first_shard_revision = 0;
+  };
+  /// Reads and applies the current shard map.
+  task<confirmed_place> confirm_place();
+  task<> read_shard_revision(std::uint64_t round);
   void anchored(std::int64_t revision);
-  void anchor_failed(const caf::error& e);
+  void anchor_failed(std::uint64_t round, const caf::error& e);
   void ask_for_unanchored();
 
   // For readers.
   caf::result<object_handle> read(const api::object_key& key, std::int64_t at_least);
   caf::result<shared<list_result>> list(const shared<list_query>& query);
   caf::result<std::int64_t> watch(const watch_query& query, const caf::actor& subscriber);
-  void cancel(std::uint64_t id, const caf::actor_addr& subscriber);
-  void credit(std::uint64_t id, const caf::actor_addr& subscriber, std::uint32_t batches);
-  void down(const caf::actor_addr& who);
+  void credit(std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches);
   void tick();
   void forget_old();
 
@@ -108,30 +113,14 @@ struct watch_cache_state {
     std::function<void(caf::error)> fail;
     bool anchored = false; ///< `at_least` is what the shard had when it was asked
   };
-  struct subscription {
-    caf::actor subscriber;
-    std::uint64_t id;
-    scope where;
-    std::int64_t sent; ///< revision up to which the subscriber has been served
-    std::uint32_t credit;
-    bool for_client = false;
-    bool ended = false; ///< It has received its last batch, and `remove_ended` follows.
-  };
 
   void wait(waiting_read r);
   void fail_late(std::vector<waiting_read>& reads);
   void ask_revision();
   void serve_ready();
-  /// Ends the watch if it has fallen behind the history.
-  void send_events(subscription& s);
-  void send_to_all();
-  void send_bookmark(std::uint64_t id, const caf::actor& subscriber);
-  static void end_watch(subscription& s, event_batch::end reason);
-  void remove_ended();
   /// These return no error unless the response would lack an unreadable object.
   [[nodiscard]] caf::error read_error(const api::object_key& key) const;
   [[nodiscard]] caf::error list_error(const list_query& query) const;
-  void expire_all();
   shared<list_result> result_of(const list_query& query) const;
 
   self_pointer self;
@@ -156,7 +145,7 @@ struct watch_cache_state {
   std::uint64_t anchor_round = 0; ///< Responses to earlier requests for the revision are dropped.
   bool ticking = false;
   std::deque<std::int64_t> ages; ///< revisions that were the newest at the latest calls of `forget_old`
-  std::vector<subscription> subscriptions;
+  watch_set watches;
   store::quorum_probe quorum;
   bool probe_scheduled = false;
   actors::health::reporter health;

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/role.hpp"
 #include "policies/api/json.hpp"
 #include <caf/typed_actor.hpp>
 #include <map>
@@ -9,9 +11,6 @@
 #include <vector>
 
 namespace troupe::actors::metrics {
-
-/// Directory role of the collector of a process.
-inline constexpr std::string_view metrics_role = "metrics";
 
 /// What one node said that it uses, as objects of metrics.k8s.io.
 struct node_figures {
@@ -28,4 +27,14 @@ using metrics_actor = caf::typed_actor<
     /// The figures of these nodes, at most a few seconds old. Always answered.
     caf::replies_to<read_atom, shared<std::vector<std::string>>>::with<shared<figures>>>;
 
+class client : public basic_client<metrics_actor> {
+public:
+  using basic_client::basic_client;
+  auto usage(const shared<std::vector<std::string>>& nodes) const { return request(read_atom::value, nodes); }
+};
+
 } // namespace troupe::actors::metrics
+
+namespace troupe::actors::roles {
+inline const typed_role<metrics::metrics_actor> metrics_collector{"metrics"};
+} // namespace troupe::actors::roles

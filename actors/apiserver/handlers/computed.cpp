@@ -1,5 +1,6 @@
-#include "actors/apiserver/registry.hpp"
+#include "actors/apiserver/handlers/computed.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/component_status.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
 #include <fmt/format.h>
 #include <set>
@@ -35,7 +36,7 @@ object_handle measured_object(const operation& op, const api::object& o, const m
 } // namespace
 
 /// Serves metrics.k8s.io. The cache selects the pods or nodes, and their kubelets supply the usage.
-task<> resource_registry::read_metrics(operation_ptr op) {
+task<> computed_resources::read_metrics(operation_ptr op) {
   const auto& c = *op->what;
   const auto filter = policies::pipeline::list_filter::parse(*op->type, c.query);
   if (!filter) co_return op->fail(filter.error());
@@ -57,8 +58,7 @@ task<> resource_registry::read_metrics(operation_ptr op) {
         "no host runs the metrics component; see 'troupe component list', or install metrics-server if the cluster "
         "runs with --disable metrics"));
   const auto names = share(std::vector<std::string>(nodes.begin(), nodes.end()));
-  const auto pending = env_.self()->request(metrics_, env_.config().read_timeout, read_atom::value, names);
-  const auto usage = co_await pending;
+  const auto usage = co_await metrics::client(env_.core(), metrics_, env_.config().read_timeout).usage(names);
   reply result;
   for (const auto& object : selected)
     if (auto item = measured_object(*op, *object, *usage)) result.items.push_back(std::move(item));
@@ -66,6 +66,26 @@ task<> resource_registry::read_metrics(operation_ptr op) {
   if (!result.items.empty()) co_return op->finish(succeeded(result.items.front()));
   if (of_nodes(*op)) co_return op->fail(api::not_found({c.group, "nodemetrics"}, c.name));
   op->fail(api::not_found({c.group, "podmetrics"}, c.ns + "/" + c.name));
+}
+
+task<> computed_resources::component_status(operation_ptr op) {
+  const api::group_resource leases{"coordination.k8s.io", "leases"};
+  const watch_cache::list_query in_kube_system{{"kube-system", ""}};
+  const auto held = co_await caches_.try_list(leases, in_kube_system);
+  auto filter = policies::pipeline::list_filter::parse(*op->type, op->what->query);
+  if (!filter) co_return op->fail(filter.error());
+  std::optional<api::object_table> read;
+  if (held) {
+    auto& table = read.emplace();
+    for (const auto& each : held->items)
+      table.put(each.pointer());
+  }
+  reply all;
+  for (auto& each : policies::cluster::component_statuses(read, env_.now())) {
+    if (each->name() == op->what->name) co_return op->finish(succeeded(each));
+    if (filter->matches(*op->type, *each)) all.items.emplace_back(each);
+  }
+  op->what->name.empty() ? op->finish(std::move(all)) : op->fail(api::not_found(op->type->resource, op->what->name));
 }
 
 } // namespace troupe::actors::apiserver

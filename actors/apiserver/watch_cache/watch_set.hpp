@@ -1,0 +1,54 @@
+#pragma once
+#include "actors/apiserver/watch_cache/history.hpp"
+#include <vector>
+
+namespace troupe::actors::watch_cache {
+
+/// The watches of one cache. Sends each the events of the history, as far as its credit allows.
+class watch_set {
+public:
+  watch_set(const history& data, caf::node_id local) : data_(data), local_(std::move(local)) {}
+
+  void add(const watch_query& query, const caf::actor& subscriber);
+  void grant(std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches);
+  void cancel(std::uint64_t id, const caf::actor& subscriber);
+  void remove_subscriber(const caf::actor_addr& subscriber);
+
+  void send_to_all();
+  void send_bookmark(std::uint64_t id, const caf::actor& subscriber);
+  /// Lets the informers compare their objects with the cache.
+  void send_checksums();
+  void expire_all();
+  /// Ends the watches of API clients, but not those of informers.
+  void close_clients();
+
+  [[nodiscard]] bool contains(std::uint64_t id, const caf::actor& subscriber) {
+    return find(id, subscriber) != nullptr;
+  }
+  [[nodiscard]] bool empty() const { return all_.empty(); }
+  [[nodiscard]] bool has_clients() const;
+  [[nodiscard]] api::json::value describe() const;
+
+private:
+  struct subscription {
+    caf::actor subscriber;
+    std::uint64_t id;
+    scope where;
+    std::int64_t sent; ///< revision up to which the subscriber has been served
+    std::uint32_t credit;
+    bool for_client = false;
+    bool ended = false; ///< It has received its last batch, and `remove_ended` follows.
+  };
+
+  subscription* find(std::uint64_t id, const caf::actor& subscriber);
+  /// Ends the watch if it has fallen behind the history.
+  void send_events(subscription& s);
+  static void end_watch(subscription& s, event_batch::end reason);
+  void remove_ended();
+
+  const history& data_;
+  caf::node_id local_;
+  std::vector<subscription> all_;
+};
+
+} // namespace troupe::actors::watch_cache
