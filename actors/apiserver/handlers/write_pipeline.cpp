@@ -12,7 +12,7 @@ namespace troupe::actors::apiserver {
 
 namespace pipeline = policies::pipeline;
 
-// This is not a task, because a write that does not wait must not pay for a coroutine frame.
+// This is not a task, because a stage that does not wait must not pay for a coroutine frame.
 void write_pipeline::run(const write_ptr& x, stage from) {
   using pipeline::update_outcome;
   auto& op = *x->op;

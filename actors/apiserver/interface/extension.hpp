@@ -10,7 +10,7 @@ namespace troupe::actors::apiserver {
 
 /// What the API server's port answers beside the Kubernetes API: joining and membership. Its player of the same process
 /// gets the requests, whoever sent them; it judges by itself what the user may.
-inline constexpr std::string_view extension_prefix = "/troupe/v1/", extension_role = "registrar";
+inline constexpr std::string_view extension_prefix = "/troupe/v1/";
 
 using extension_actor = caf::typed_actor<
   /// A request, and whom authentication found; answered through its responder.
