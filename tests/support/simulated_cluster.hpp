@@ -2,6 +2,7 @@
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/kubelet/settings.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::cluster {
@@ -21,9 +22,9 @@ struct simulated_cluster : actor_fixture {
     cluster_config config;
     config.node_name = "n0";
     config.node_ip = "192.0.2.1";
-    config.runtime = runtime_kind::hollow;
-    config.hollow_nodes = nodes_wanted - 1;
-    config.hollow_delay_ms = 500;
+    config.options.edit<runtime::runtime_options>().kind = runtime_kind::hollow;
+    config.options.edit<kubelet::kubelet_options>().hollow_nodes = nodes_wanted - 1;
+    config.options.edit<runtime::runtime_options>().hollow_delay_ms = 500;
     host_parts parts{.node = {env, dir, nullptr}};
     parts.store.files = *store::open_shard({});
     parts.ready = [this] { ready = true; };

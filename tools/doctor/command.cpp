@@ -37,7 +37,7 @@ rules::findings examine_local_node(const doctor_settings& s, const std::string& 
   actors::cluster::cluster_config node;
   node.data_dir = data_dir;
   node.node_name = host_name();
-  set_runtime(node, s.runtime);
+  node.options.edit<actors::runtime::runtime_options>().select(s.runtime);
   return examine_host(node, false);
 }
 

@@ -57,11 +57,13 @@ rules::findings examine_cgroups() {
 /// Runs the checks that a node runs when it starts.
 rules::findings examine_runtime(const cluster_config& node) {
   rules::findings out;
-  if (node.runtime == runtime_kind::cri) {
-    if (const auto error = actors::cri::complaint(node.runtime_endpoint); !error.empty())
-      out.push_back({"runtime", verdict::failed, "The runtime at " + node.runtime_endpoint + " is not ready",
+  if (node.container_runtime().kind == runtime_kind::cri) {
+    if (const auto error = actors::cri::complaint(node.container_runtime().endpoint); !error.empty())
+      out.push_back({"runtime", verdict::failed,
+                     "The runtime at " + node.container_runtime().endpoint + " is not ready",
                      "Start the runtime, enable its CRI plugin, and run the command as root.", error});
-    return rules::or_passed(std::move(out), "runtime", "The runtime at " + node.runtime_endpoint + " responds");
+    return rules::or_passed(std::move(out), "runtime",
+                            "The runtime at " + node.container_runtime().endpoint + " responds");
   }
   actors::runtime::embedded_config config;
   config.data_dir = node.data_dir;
@@ -165,7 +167,7 @@ rules::finding examine_node(const cluster_config& node, bool is_member, bool is_
 rules::findings examine_host(const cluster_config& node, bool is_member) {
   const bool is_running = is_member && running_in(node.data_dir).has_value();
   rules::findings out{examine_node(node, is_member, is_running)};
-  if (node.worker && node.runtime != runtime_kind::hollow) {
+  if (node.worker && node.container_runtime().kind != runtime_kind::hollow) {
     rules::append(out, rules::check_kernel(read_kernel()));
     rules::append(out, examine_cgroups());
     rules::append(out, examine_runtime(node));

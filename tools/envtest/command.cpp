@@ -1,3 +1,4 @@
+#include "actors/apiserver/context.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
@@ -7,8 +8,6 @@
 #include "tools/options/command_line.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/options/text_file.hpp"
-#include "tools/troupe/access_providers.hpp"
-#include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <filesystem>
@@ -53,8 +52,9 @@ CLI::App* declare_api_server(CLI::App& parent, api_server_settings& settings) {
       ->required();
   command->add_option("--client-ca-file", settings.client_ca_file, "CA bundle to verify client certificates")
       ->type_name("FILE");
-  config.api_address = "127.0.0.1";
-  add_with_default(*command, "--bind-address", config.api_address, "Address to listen on")->type_name("IP");
+  auto& address = config.options.edit<actors::apiserver::listener_options>().address;
+  address = "127.0.0.1";
+  add_with_default(*command, "--bind-address", address, "Address to listen on")->type_name("IP");
   add_with_default(*command, "--secure-port", config.api_port, "Port to listen on")->type_name("PORT");
   add_with_default(*command, "--service-cluster-ip-range", config.service_cidr, "CIDR for Services")
       ->type_name("CIDR")
@@ -62,14 +62,18 @@ CLI::App* declare_api_server(CLI::App& parent, api_server_settings& settings) {
         return policies::network::parse_subnets(list).empty() ? fmt::format("\"{}\" is not a CIDR", list) : "";
       });
   command
-      ->add_option("--disable-admission-plugins", config.access.disabled_admission_plugins,
+      ->add_option("--disable-admission-plugins",
+                   config.options.edit<actors::apiserver::server_context>().disabled_admission_plugins,
                    "Comma-separated admission plugins to disable")
       ->type_name("NAMES")
       ->delimiter(',')
       ->check([](const std::string& name) { return policies::admission::disabled_plugin_error(name); });
   declare_log_level(*command, settings.start.log_level);
-  declare_audit_log(*command, config);
-  declare_access_providers(*command, config.access);
+  using actors::settings::help_group;
+  actors::settings::table table(config);
+  actors::apiserver::declare_settings(table);
+  for (const auto group : {help_group::audit, help_group::admission, help_group::oidc, help_group::webhooks})
+    declare_flags(*command, table, group);
   return command;
 }
 

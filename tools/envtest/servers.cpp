@@ -1,4 +1,5 @@
 #include "tools/envtest/servers.hpp"
+#include "actors/cluster/backup/schedule.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"
@@ -44,7 +45,7 @@ cluster_config test_cluster(const api_server_settings& settings) {
   config.place({component::store, component::apiserver, component::controller_manager});
   config.disabled = policies::cluster::replaceable_components;
   config.minimal_controllers = true;
-  config.backups.interval_s = 0;
+  config.options.edit<actors::backup::schedule_config>().interval = {};
   config.sync = false;
   return config;
 }

@@ -1,12 +1,14 @@
 #include "tools/troupe/actor_queries.hpp"
-#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/cluster/assembly/node.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/probe.hpp"
-#include "actors/store/interface/interface.hpp"
-#include "actors/store/interface/stores.hpp"
+#include "actors/framework/node/kubelet.hpp"
+#include "actors/runtime/component.hpp"
+#include "actors/store/interface/client.hpp"
+#include "actors/store/interface/shards.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/awaited.hpp"
 #include <algorithm>
@@ -39,12 +41,13 @@ public:
     return out;
   }
 
-  caf::actor look_up(const std::string& role) {
-    const auto found = request<caf::strong_actor_ptr>(directory_, actors::lookup_atom::value, role);
-    return found ? caf::actor_cast<caf::actor>(*found) : caf::actor();
+  /// A thread cannot await `directory::client::find`, so this is its blocking counterpart.
+  template <class Handle> Handle look_up(const actors::typed_role<Handle>& role) {
+    const auto found = request<caf::strong_actor_ptr>(directory_, actors::lookup_atom::value, role.name());
+    return caf::actor_cast<Handle>(found.value_or(nullptr));
   }
 
-  std::optional<actors::store::store_status> status_of(const caf::actor& member) {
+  std::optional<actors::store::store_status> status_of(const actors::store::replica_actor& member) {
     return request<actors::store::store_status>(member, actors::status_atom::value);
   }
 
@@ -57,7 +60,7 @@ private:
 };
 
 void hand_over_shard(caf::actor_system& system, blocking_client& client, std::uint32_t shard) {
-  const auto member = client.look_up(actors::shards::store_role(shard));
+  const auto member = client.look_up(actors::roles::store_shard(shard));
   if (!member || member.node() != system.node()) return;
   const auto status = client.status_of(member);
   if (!status || !status->leading) return;
@@ -71,7 +74,7 @@ void hand_over_shard(caf::actor_system& system, blocking_client& client, std::ui
 /// copy. A member that is still joining has no data to check.
 bool store_awaits_leader(blocking_client& client, const actors::cluster::cluster_config& config) {
   if (!config.runs(actors::cluster::component::store)) return false;
-  const auto member = client.look_up(actors::shards::store_role(0));
+  const auto member = client.look_up(actors::roles::store_shard(0));
   const auto status = client.status_of(member);
   if (!status || status->self != config.node_id) return true;
   const auto is_own_vote = [&](const auto& each) { return each.voter && each.id == status->self; };
@@ -105,10 +108,10 @@ node_readiness check_node_readiness(caf::actor_system& system, const actors::dir
   blocking_client client(system, directory, std::chrono::seconds(2));
   if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
   if (!config.worker) return {};
-  if (auto problem = actors::cluster::runtime_problem(config); !problem.empty()) return {std::move(problem)};
+  if (auto problem = actors::cluster::node_problem(config); !problem.empty()) return {std::move(problem)};
   // After a restart the Node still has the status of the previous process, so the object alone proves nothing.
-  if (!client.look_up("kubelet/" + config.node_name)) return {"the kubelet has not started", true};
-  const auto server = caf::actor_cast<apiserver::apiserver_actor>(client.look_up("apiserver"));
+  if (!client.look_up(actors::roles::kubelet_of(config.node_name))) return {"the kubelet has not started", true};
+  const auto server = client.look_up(actors::roles::api_server);
   apiserver::call call =
       *apiserver::get(apiserver::node(config.node_name), {"", "v1", "nodes"}, {"", config.node_name});
   call.query["resourceVersion"] = "0";
@@ -118,7 +121,7 @@ node_readiness check_node_readiness(caf::actor_system& system, const actors::dir
   const auto& reply = *response;
   if (reply->ok() && reply->object) {
     // The user can install a pod network only after this command has returned.
-    if (auto hint = actors::cluster::missing_network_hint(config); !hint.empty()) return {{}, false, {std::move(hint)}};
+    if (auto hint = actors::runtime::missing_network_hint(config); !hint.empty()) return {{}, false, {std::move(hint)}};
     return readiness_from_status(reply->object->status());
   }
   return {reply->code == 404 ? std::string("the node is not registered") : std::string(reply->message()), true};
@@ -132,7 +135,7 @@ std::string awaited_by(caf::actor_system& system, const actors::directory::direc
   std::vector<std::uint64_t> voters;
   if (config.control_plane) {
     // Readiness depends on shard 0. A local member does not respond while it loads its data.
-    const auto status = client.status_of(client.look_up(actors::shards::store_role(0)));
+    const auto status = client.status_of(client.look_up(actors::roles::store_shard(0)));
     if (!status && config.runs(component::store)) return {};
     const auto members = status ? status->members : std::vector<actors::store::store_member>();
     for (const auto& member : members)
@@ -152,7 +155,7 @@ void hand_over(caf::actor_system& system, const actors::directory::directory_act
   blocking_client client(system, directory, std::chrono::milliseconds(1'200));
   hand_over_shard(system, client, 0);
   const auto all = client.request<actors::shared<actors::shards::shards_status>>(
-      client.look_up(std::string(actors::shards::shards_role)), actors::status_atom::value);
+      client.look_up(actors::roles::shard_manager), actors::status_atom::value);
   if (!all || !*all) return;
   for (const auto& [shard, status] : (*all)->members)
     if (shard != 0 && status.leading) hand_over_shard(system, client, shard);

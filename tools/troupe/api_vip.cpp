@@ -1,4 +1,5 @@
 #include "tools/troupe/api_vip.hpp"
+#include "actors/cloud_controller/component.hpp"
 #include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/netlink/address.hpp"
@@ -18,7 +19,7 @@ namespace {
 namespace services = policies::services;
 
 bool announces_vip(const actors::cluster::cluster_config& c) {
-  return !c.api_vip.empty() && c.runs(actors::cluster::component::apiserver);
+  return !c.api_listener().vip.empty() && c.runs(actors::cluster::component::apiserver);
 }
 
 /// Releasing an address that the host got elsewhere would harm the host. The lease of a process that has just crashed
@@ -47,15 +48,15 @@ std::string reserved_role(const text::ip_address& vip) {
 }
 
 std::string vip_conflict(const actors::cluster::cluster_config& c) {
-  const auto vip = services::parse_address(c.api_vip).value_or(text::ip_address());
-  const auto mapped = services::parse_any_ip(c.api_vip).value_or(services::any_ip{});
-  if (c.api_vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
+  const auto vip = services::parse_address(c.api_listener().vip).value_or(text::ip_address());
+  const auto mapped = services::parse_any_ip(c.api_listener().vip).value_or(services::any_ip{});
+  if (c.api_listener().vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
   if (auto role = reserved_role(vip); !role.empty()) return role;
   if (vip.v6 && !c.uses_ipv6()) return "is an IPv6 address, but the cluster uses only IPv4";
   for (const auto& cidr : policies::network::parse_subnets(c.cluster_cidr + "," + c.service_cidr))
     if (cidr.contains(vip)) return "is in the cluster's network " + to_text(cidr);
-  for (const auto& span :
-       policies::load_balancer::parse_pool(c.cloud.pool).value_or(std::vector<services::address_span>{}))
+  for (const auto& span : policies::load_balancer::parse_pool(c.options.get<actors::cloud::cloud_options>().pool)
+                              .value_or(std::vector<services::address_span>{}))
     if (span.contains(mapped)) return "is in --load-balancer-pool";
   return {};
 }
@@ -65,23 +66,25 @@ std::string vip_conflict(const actors::cluster::cluster_config& c) {
 std::string api_vip_error(const actors::cluster::cluster_config& c) {
   if (!announces_vip(c)) return {};
   if (::geteuid() != 0) return "--api-vip needs root: use sudo";
-  if (c.api_address != "0.0.0.0" && c.api_address != "::")
+  if (c.api_listener().address != "0.0.0.0" && c.api_listener().address != "::")
     return "--api-vip needs an API server that listens on all addresses: remove --api-address";
   const auto conflict = vip_conflict(c);
   if (conflict.empty()) return {};
-  return fmt::format("--api-vip: {} {}; choose an unused address in the subnet of the nodes", c.api_vip, conflict);
+  return fmt::format("--api-vip: {} {}; choose an unused address in the subnet of the nodes", c.api_listener().vip,
+                     conflict);
 }
 
 caf::actor announce_api_vip(caf::actor_system& system, const actors::environment_ptr& env,
                             const actors::directory::directory_actor& directory,
                             const actors::cluster::cluster_config& c) {
   if (!announces_vip(c)) return {};
-  const auto vip = services::parse_any_ip(c.api_vip).value_or(services::any_ip{});
+  const auto vip = services::parse_any_ip(c.api_listener().vip).value_or(services::any_ip{});
   const auto open = [vip, c](net::lan::presence::listener heard) -> decltype(net::lan::open_presence({}, {})) {
     const auto interfaces = net::lan::ethernet_interfaces();
     // Without the subnet, the presence would fall back to the node's interface, where no client asks for the address.
     if (net::lan::interface_for(interfaces, vip, {}) == nullptr)
-      return tl::unexpected(fmt::format("no Ethernet interface is in the subnet of --api-vip {}", c.api_vip));
+      return tl::unexpected(
+          fmt::format("no Ethernet interface is in the subnet of --api-vip {}", c.api_listener().vip));
     return net::lan::open_presence({}, std::move(heard), net::lan::ipv4_mode::assigned);
   };
   return actors::load_balancer::spawn_vip_speaker(system, env, directory, {c.cluster_id, c.node_name, vip, open});

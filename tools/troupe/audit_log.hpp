@@ -1,14 +1,10 @@
 #pragma once
 #include "actors/apiserver/audit/writer.hpp"
-#include "actors/cluster/assembly/config.hpp"
+#include "actors/apiserver/settings.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>
-
-namespace CLI {
-class App;
-}
 
 namespace troupe::tools {
 
@@ -17,10 +13,8 @@ struct audit_log {
   actors::audit::journal_ptr journal;
   std::shared_ptr<actors::audit::log_file> file;
 };
-/// The flags of `troupe up` and `troupe node` for it, with the names of kube-apiserver.
-void declare_audit_log(CLI::App& app, actors::cluster::cluster_config& config);
 /// Reads the policy and opens the log. The error names the file and what is wrong in it.
-[[nodiscard]] tl::expected<audit_log, std::string> open_audit_log(const actors::cluster::cluster_config& config,
+[[nodiscard]] tl::expected<audit_log, std::string> open_audit_log(const actors::apiserver::audit_options& options,
                                                                   const actors::environment_ptr& env);
 /// Its part of `/metrics`.
 [[nodiscard]] std::string metrics_of(const audit_log& log);

@@ -1,9 +1,6 @@
 #include "tools/troupe/backup_settings.hpp"
-#include "policies/cluster/join/token.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/data_directory.hpp"
-#include "tools/troupe/flag_group.hpp"
-#include <filesystem>
 #include <fmt/format.h>
 
 namespace troupe::tools {
@@ -28,40 +25,14 @@ outcome<std::unique_ptr<remote_archive>> open_bucket(const backup_options& optio
 
 } // namespace
 
-void declare_scheduled_backups(CLI::App& app, backup_options& options) {
-  using policies::joining::parse_ttl;
-  const flag_group group(app, "Scheduled backups (on hosts with an API server)");
-  const auto absolute = [](const std::string& path) {
-    return path.empty() ? path : std::filesystem::absolute(path).lexically_normal().string();
-  };
-  const auto set_interval = [&options](const std::string& text) { options.interval_s = parse_ttl(text).value_or(0); };
-  group
-      .add_function<std::string>("--backup-interval", "DURATION", set_interval, "Time between backups; 0 disables them")
-      ->check(
-          [](const std::string& text) { return parse_ttl(text) ? "" : text + " is not a duration such as 6h or 1d"; })
-      ->default_str("12h");
-  group.add_with_default("--backup-retention", "COUNT", options.retention,
-                         "Number of this host's backups to keep in the directory and in the bucket",
-                         CLI::Range(1, 500));
-  group.add("--backup-dir", "DIR", options.directory, "Directory for backups (default: <data-dir>/scheduled-backups)")
-      ->transform(absolute);
-  group.add("--backup-s3-url", "URL", options.s3_url, "S3 bucket to copy backups to, as https://HOST/BUCKET/FOLDER");
-  group.add("--backup-s3-credentials-file", "FILE", options.s3_credentials_file, "AWS credentials file for the bucket")
-      ->transform(absolute);
-  group.add_with_default("--backup-s3-region", "REGION", options.s3_region, "Region of the bucket");
-  group
-      .add("--backup-s3-ca-file", "FILE", options.s3_ca_file,
-           "CA bundle to verify the server (default: the system CAs)")
-      ->transform(absolute);
-}
-
 tl::expected<actors::backup::schedule_config, std::string>
 backup_schedule_of(const actors::cluster::cluster_config& config, const pki& keys) {
-  const auto& options = config.backups;
+  const auto& options = config.options.get<backup_options>();
   if (options.s3_url.empty() != options.s3_credentials_file.empty())
     return tl::unexpected<std::string>("--backup-s3-url and --backup-s3-credentials-file must be used together");
-  actors::backup::schedule_config out{config.cluster_id, config.node_name, std::chrono::seconds(options.interval_s),
-                                      options.retention};
+  auto out = config.options.get<actors::backup::schedule_config>();
+  out.cluster_id = config.cluster_id;
+  out.node_name = config.node_name;
   out.session.about = policies::joining::encode(identity_of(config, keys));
   out.local = actors::backup::directory_archive(
       options.directory.empty() ? fmt::format("{}/{}", config.data_dir, scheduled_backups_name) : options.directory);

@@ -3,13 +3,7 @@
 #include "actors/cluster/backup/schedule.hpp"
 #include "tools/troupe/pki.hpp"
 
-namespace CLI {
-class App;
-}
-
 namespace troupe::tools {
-
-void declare_scheduled_backups(CLI::App& app, actors::cluster::backup_options& options);
 
 /// Fails if the flags do not fit together, or name a file that cannot be used.
 [[nodiscard]] tl::expected<actors::backup::schedule_config, std::string>

@@ -1,9 +1,9 @@
-#include "actors/cluster/assembly/runtime.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/proxy/ingress/driver.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/network_policy/kernel.hpp"
 #include "actors/proxy/services/kernel.hpp"
+#include "actors/runtime/component.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/documents/words.hpp"
@@ -45,7 +45,7 @@ struct down_settings {
 };
 
 bool touches_kernel(const cluster_config& config) {
-  return config.runtime != actors::cluster::runtime_kind::hollow && geteuid() == 0;
+  return config.container_runtime().kind != actors::cluster::runtime_kind::hollow && geteuid() == 0;
 }
 
 /// Asks before data that cannot be recreated is deleted. Scripts are never asked.
@@ -68,7 +68,7 @@ bool deletion_confirmed(const down_settings& s, const std::string& folder, bool 
 
 /// Stops the pods of a node whose process has exited. Returns what could not be removed.
 std::vector<std::string> tear_down(const cluster_config& config, const down_settings& s) {
-  if (!s.force && touches_kernel(config) && config.worker) actors::cluster::end_containers(config);
+  if (!s.force && touches_kernel(config) && config.worker) actors::runtime::end_containers(config);
   auto left = clear_machine(config, s.deletes == deletion::everything);
   if (s.deletes != deletion::nothing)
     for (auto& failure : actors::runtime::host_logs(config.data_dir).remove_all()) left.push_back(std::move(failure));
@@ -206,7 +206,7 @@ void declare_stop_flags(CLI::App& command, down_settings& settings) {
 std::vector<std::string> clear_machine(const cluster_config& config, bool purge) {
   if (!touches_kernel(config)) return {};
   auto left = actors::ingress::purge(config.run_dir);
-  for (auto& more : actors::cluster::purge_runtime(config, purge)) left.push_back(std::move(more));
+  for (auto& more : actors::runtime::purge_runtime(config, purge)) left.push_back(std::move(more));
   if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
   // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
   // pods. What drivers have mounted for the node lies below the other.

@@ -25,11 +25,6 @@ public:
   CLI::Option* add(const std::string& flag, const std::string& value, T& to, const std::string& help) const {
     return finish(command_.add_option(flag, to, help))->type_name(value);
   }
-  template <class T>
-  CLI::Option* add_with_default(const std::string& flag, const std::string& value, T& to, const std::string& help,
-                                const std::optional<CLI::Validator>& check = std::nullopt) const {
-    return finish(tools::add_with_default(command_, flag, to, help, check))->type_name(value);
-  }
   template <class T = std::string>
   CLI::Option* add_function(const std::string& flag, const std::string& value,
                             const std::function<void(const T&)>& store, const std::string& help) const {
@@ -50,13 +45,5 @@ private:
   CLI::App& command_;
   std::string heading_;
 };
-
-/// Turns a parser that returns tl::expected into a check for CLI::Option::check.
-template <class Parser> auto accepted_by(Parser parse) {
-  return [parse](const std::string& text) {
-    const auto parsed = parse(text);
-    return parsed ? std::string() : parsed.error();
-  };
-}
 
 } // namespace troupe::tools

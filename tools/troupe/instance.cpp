@@ -30,8 +30,6 @@ namespace fs = std::filesystem;
 namespace json = api::json;
 namespace network = policies::network;
 using actors::cluster::cluster_config;
-using actors::cluster::runtime_kind;
-using actors::cluster::runtime_scheme;
 
 /// Where the instances of this machine leave word of the ranges that they use.
 const fs::path registry = "/run/troupe";
@@ -117,28 +115,15 @@ tl::expected<void, std::string> choose_cluster_network(cluster_config& c) {
   auto used = host_networks();
   for (auto& other : cidrs_of_other_clusters(c.instance)) used.push_back(std::move(other));
   const auto cidrs =
-      network::choose_cidrs(c.requested.cluster_cidr, c.requested.service_cidr, used, c.node_ips());
+      network::choose_cidrs(c.requested().cluster_cidr, c.requested().service_cidr, used, c.node_ips());
   if (!cidrs) return tl::make_unexpected(cidrs.error());
   apply_cidrs(c, *cidrs);
-  if (!c.requested.domain.empty()) c.domain = c.requested.domain;
-  if (!c.requested.network.empty()) c.network = c.requested.network;
+  if (!c.requested().domain.empty()) c.domain = c.requested().domain;
+  if (!c.requested().network.empty()) c.network = c.requested().network;
   return {};
 }
 
 } // namespace
-
-std::string runtime_text(const cluster_config& c) {
-  if (c.runtime == runtime_kind::cri) return c.runtime_endpoint;
-  return c.runtime == runtime_kind::embedded ? "embedded" : "hollow";
-}
-
-void set_runtime(cluster_config& c, std::string_view text) {
-  c.runtime_endpoint.clear();
-  c.runtime = text == "hollow" ? runtime_kind::hollow : runtime_kind::embedded;
-  if (!text.starts_with(runtime_scheme)) return;
-  c.runtime = runtime_kind::cri;
-  c.runtime_endpoint = text;
-}
 
 json::object describe(const cluster_config& c) {
   json::array roles;
@@ -153,7 +138,7 @@ json::object describe(const cluster_config& c) {
                    {"founder", c.founder},
                    {"nodeName", c.node_name},
                    {"roles", std::move(roles)},
-                   {"runtime", runtime_text(c)},
+                   {"runtime", c.container_runtime().selected()},
                    {"apiPort", c.api_port},
                    {"linkPort", c.link_port},
                    {"clusterCIDR", c.cluster_cidr},
@@ -162,7 +147,7 @@ json::object describe(const cluster_config& c) {
                    {"dnsAddress", c.dns_address},
                    {"domain", c.domain}};
   if (c.uses_wireguard()) out["network"] = c.network;
-  if (auto options = encode_options(c.options); !options.empty()) out["options"] = std::move(options);
+  if (auto options = encode_options(c); !options.empty()) out["options"] = std::move(options);
   out["components"] = policies::joining::component_names(c.components());
   out["generation"] = c.generation;
   out["disabled"] = policies::joining::component_names(c.disabled);
@@ -185,7 +170,7 @@ void read_ranges(const json::object& document, cluster_config& c) {
   c.founder = api::bool_at(document, {"founder"}, c.node_id == 1);
   c.api_port = static_cast<std::uint16_t>(api::int_at(document, {"apiPort"}));
   c.link_port = static_cast<std::uint16_t>(api::int_at(document, {"linkPort"}));
-  if (auto* options = api::object_at(document, {"options"})) c.options = decode_options(*options);
+  if (auto* options = api::object_at(document, {"options"})) decode_options(*options, c);
   c.control_plane = c.worker = false;
   if (auto* roles = api::array_at(document, {"roles"}))
     for (auto& role : *roles) {
@@ -198,53 +183,13 @@ void read_ranges(const json::object& document, cluster_config& c) {
   c.disabled_in_cluster = policies::joining::components_at(document, "disabledInCluster");
 }
 
-/// What is said at each start, and not kept.
-void take_wishes(cluster_config& c, const cluster_config& wanted) {
-  c.api_address = wanted.api_address;
-  // A port that was chosen once is taken again while it is free: others know it.
-  if (wanted.api_port != 0 || !port_is_free(c.api_address, c.api_port)) c.api_port = wanted.api_port;
-  c.runtime = wanted.runtime;
-  c.runtime_endpoint = wanted.runtime_endpoint;
-  c.runtime_handlers = wanted.runtime_handlers;
-  c.backups = wanted.backups;
-  c.api_vip = wanted.api_vip;
-  c.unsafe_sysctls = wanted.unsafe_sysctls;
-  c.ingress_http_port = wanted.ingress_http_port;
-  c.ingress_https_port = wanted.ingress_https_port;
-  c.offline_autonomy = wanted.offline_autonomy;
-  c.limited_swap = wanted.limited_swap;
-  c.pod_manifest_path = wanted.pod_manifest_path;
-  c.cni_conf_dir = wanted.cni_conf_dir;
-  c.cni_bin_dir = wanted.cni_bin_dir;
-  c.eviction_hard = wanted.eviction_hard;
-  c.shutdown_grace_ms = wanted.shutdown_grace_ms;
-  c.shutdown_grace_critical_ms = wanted.shutdown_grace_critical_ms;
-  c.image_gc_high = wanted.image_gc_high;
-  c.image_gc_low = wanted.image_gc_low;
-  c.image_pulls_max = wanted.image_pulls_max;
-  c.credential_providers_file = wanted.credential_providers_file;
-  c.credential_providers_dir = wanted.credential_providers_dir;
-  c.hollow_nodes = wanted.hollow_nodes;
-  c.hollow_delay_ms = wanted.hollow_delay_ms;
-  c.workers = wanted.workers;
-  c.link_silence_ms = wanted.link_silence_ms;
-  c.node_loss = wanted.node_loss;
-  c.cloud = wanted.cloud;
-  c.access = wanted.access;
-  c.etcd_listen = wanted.etcd_listen;
-  c.audit_policy_file = wanted.audit_policy_file;
-  c.audit_log_path = wanted.audit_log_path;
-  c.audit_log_maxsize = wanted.audit_log_maxsize;
-  c.audit_log_maxage = wanted.audit_log_maxage;
-  c.audit_log_maxbackup = wanted.audit_log_maxbackup;
-}
-
 /// Applies the flags of this start to a node that already exists.
 tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const cluster_config& wanted) {
   if (auto updated = update_options(c, wanted); !updated) return updated;
   if (!wanted.node_name.empty() && wanted.node_name != c.node_name)
     fmt::print(stderr, "troupe: warning: --node-name is ignored, because this node is already named {}\n", c.node_name);
-  take_wishes(c, wanted);
+  // Other nodes know the saved port, so port 0 keeps it while it is free.
+  if (wanted.api_port != 0 || !port_is_free(c.api_listener().address, c.api_port)) c.api_port = wanted.api_port;
   return choose_node_addresses(c, wanted);
 }
 
@@ -275,7 +220,7 @@ tl::expected<cluster_config, std::string> load_instance(const std::string& data_
   c.instance = api::string_at(*document, {"instance"});
   c.node_name = api::string_at(*document, {"nodeName"});
   c.run_dir = "/run/troupe-" + c.instance;
-  set_runtime(c, api::string_at(*document, {"runtime"}));
+  c.options.edit<actors::runtime::runtime_options>().select(api::string_at(*document, {"runtime"}));
   if (version == 1) { // A cluster of one node, from before there were others.
     apply_cidrs(c, {network::default_cidrs(static_cast<int>(api::int_at(*document, {"number"})))});
     c.api_port = c.link_port = 0;
@@ -301,7 +246,8 @@ tl::expected<void, std::string> save_instance(const cluster_config& c) {
   return {};
 }
 
-tl::expected<cluster_config, std::string> complete(cluster_config c, std::optional<std::uint16_t> link_port) {
+tl::expected<cluster_config, std::string> complete(cluster_config c) {
+  const auto link_port = c.link_listener().port;
   if (auto made = make_data_dir(c); !made) return tl::make_unexpected(made.error());
   if (fs::exists(fs::path(c.data_dir) / "cluster.json")) {
     auto there = load_instance(c.data_dir);

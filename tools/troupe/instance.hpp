@@ -14,9 +14,9 @@ namespace troupe::tools {
 /// what the cluster said of a node that joined it, is kept in `<data-dir>/cluster.json`.
 
 /// Completes what the user of `troupe up` left open: instance, node name, addresses, ports and ranges. The error is a
-/// sentence. `link_port` is what was asked for, if anything.
+/// sentence.
 [[nodiscard]] tl::expected<actors::cluster::cluster_config, std::string>
-complete(actors::cluster::cluster_config wanted, std::optional<std::uint16_t> link_port = {});
+complete(actors::cluster::cluster_config wanted);
 
 /// The same for a node that joined: `known` is what `load_instance` gave or the cluster said when the node joined.
 [[nodiscard]] tl::expected<actors::cluster::cluster_config, std::string>
@@ -51,15 +51,13 @@ private:
 /// The document of `cluster.json`.
 [[nodiscard]] api::json::object describe(const actors::cluster::cluster_config& config);
 
-/// Takes over the runtime as users and files write it: "embedded", "hollow", or an endpoint.
-void set_runtime(actors::cluster::cluster_config& config, std::string_view text);
+/// Encodes the settings that cluster.json keeps between starts. Unset ones are omitted.
+[[nodiscard]] api::json::object encode_options(actors::cluster::cluster_config config);
+/// Fills those of these settings that are unset in `config`.
+void decode_options(const api::json::object& document, actors::cluster::cluster_config& config);
 
-/// Encodes the node options that cluster.json keeps between starts. Unset options are omitted.
-[[nodiscard]] api::json::object encode_options(const actors::cluster::node_options& options);
-[[nodiscard]] actors::cluster::node_options decode_options(const api::json::object& document);
-
-/// Overrides the saved options of an existing node with those in `given`. Fails if `given` changes the cluster's
-/// network or the node's taints, which a restart cannot apply.
+/// Gives an existing node the options in `given`, and keeps its saved values for those that are unset. Fails if `given`
+/// changes the cluster's network or the node's taints, which a restart cannot apply.
 [[nodiscard]] tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
                                                              const actors::cluster::cluster_config& given);
 

@@ -109,7 +109,7 @@ std::vector<std::string> cidr_overlaps(const actors::cluster::cluster_config& co
 
 void warn_about_overlaps(const actors::cluster::cluster_config& config) {
   // With another runtime, a CNI plugin may have created the routes to pods.
-  if (!config.worker || config.runtime != actors::cluster::runtime_kind::embedded) return;
+  if (!config.worker || config.container_runtime().kind != actors::cluster::runtime_kind::embedded) return;
   if (config.disables(actors::cluster::component::network)) return;
   for (const auto& overlap : cidr_overlaps(config))
     fmt::print(stderr, "troupe: warning: the cluster's CIDR {}; addresses in both may be unreachable\n", overlap);

@@ -1,6 +1,7 @@
 #include "tools/troupe/maintenance.hpp"
 #include "actors/cluster/backup/backup.hpp"
 #include "actors/cluster/manifests/applier.hpp"
+#include "actors/kubelet/settings.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/backup_settings.hpp"
 #include <filesystem>
@@ -23,9 +24,11 @@ bool holds_static_pods(const std::string& directory, const std::string& pod_mani
 maintenance_maker prepare_maintenance(const actors::cluster::cluster_config& config, const pki& keys) {
   const actors::backup::backup_config on_demand{identity_of(config, keys), {}};
   std::optional<actors::backup::schedule_config> backups;
-  if (config.backups.interval_s > 0) backups = unwrap(backup_schedule_of(config, keys));
+  if (config.options.get<actors::backup::schedule_config>().interval.count() > 0)
+    backups = unwrap(backup_schedule_of(config, keys));
   actors::cluster::applier_config manifests{config.node_name, nullptr};
-  if (const auto path = config.data_dir + "/manifests"; !holds_static_pods(path, config.pod_manifest_path))
+  const auto& static_pods = config.options.get<actors::kubelet::kubelet_options>().pod_manifest_path;
+  if (const auto path = config.data_dir + "/manifests"; !holds_static_pods(path, static_pods))
     manifests.source = actors::cluster::manifest_directory(path);
 
   return [=](const actors::environment_ptr& env, const actors::directory::directory_actor& directory) {

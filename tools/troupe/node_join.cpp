@@ -189,9 +189,9 @@ tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const j
   require_disk_space(c);
   // Another node on this machine may have the usual ports.
   if (!o.link_port && !port_is_free(c.link_address, c.link_port)) c.link_port = 0;
-  if (serves_api && o.api_port_may_differ && !port_is_free(c.api_address, c.api_port)) c.api_port = 0;
+  if (serves_api && o.api_port_may_differ && !port_is_free(c.api_listener().address, c.api_port)) c.api_port = 0;
   c.link_port = settle_port(c, c.link_address, o.link_port.value_or(c.link_port), "--link-port");
-  if (serves_api) c.api_port = settle_port(c, c.api_address, c.api_port, "--api-port");
+  if (serves_api) c.api_port = settle_port(c, c.api_listener().address, c.api_port, "--api-port");
   const auto key = own_key(fs::path(c.data_dir) / "pki/node.key");
   joining::join_request r;
   r.token_id = token.id;

@@ -52,7 +52,7 @@ tl::expected<void, std::string> choose_node_addresses(cluster_config& config, co
   config.node_ip = address_in(families.at(0), given);
   config.secondary_node_ip = families.size() > 1 ? address_in(families[1], config.node_ip) : "";
   if (config.secondary_node_ip == no_address || config.secondary_node_ip == "::1") config.secondary_node_ip.clear();
-  for (auto* listener : {&config.api_address, &config.link_address})
+  for (auto* listener : {&config.options.edit<actors::apiserver::listener_options>().address, &config.link_address})
     if (config.uses_ipv6() && *listener == "0.0.0.0") *listener = "::";
   return {};
 }

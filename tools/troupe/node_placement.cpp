@@ -1,7 +1,7 @@
 #include "tools/troupe/node_placement.hpp"
 #include "actors/cluster/assembly/host.hpp"
-#include "actors/cluster/assembly/runtime.hpp"
 #include "actors/cluster/link/transport.hpp"
+#include "actors/runtime/component.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/instance.hpp"
@@ -36,7 +36,7 @@ std::string prepare_placement(const cluster_config& current) {
 }
 
 void remove_kubelet_state(const cluster_config& before) {
-  if (actors::cluster::runs_containers(before) && ::geteuid() == 0) actors::cluster::end_containers(before);
+  if (actors::runtime::runs_containers(before) && ::geteuid() == 0) actors::runtime::end_containers(before);
   for (const auto& item : clear_machine(before, false))
     spdlog::warn("troupe: could not remove {}", item);
 }
@@ -59,7 +59,7 @@ cluster_config assigned_placement(const cluster_config& config) {
 }
 
 bool needs_root(const cluster_config& config) {
-  return config.runtime != actors::cluster::runtime_kind::hollow &&
+  return config.container_runtime().kind != actors::cluster::runtime_kind::hollow &&
          config.running().has_any(policies::cluster::worker_components);
 }
 

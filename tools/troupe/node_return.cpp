@@ -35,7 +35,8 @@ constexpr std::string_view join_again = "run 'troupe token create' on a control-
 /// API servers of others; with `own` that of this process first.
 std::vector<joining::address> servers(const cluster_config& c, bool own) {
   std::vector<joining::address> out;
-  if (own && c.components().has(component::apiserver)) out.push_back({local_address(c.api_address), c.api_port});
+  if (own && c.components().has(component::apiserver))
+    out.push_back({local_address(c.api_listener().address), c.api_port});
   for (const auto& n : saved_roster(c.data_dir))
     if (n.id != c.node_id && n.has(component::apiserver) && n.api_port != 0) out.push_back({n.address, n.api_port});
   return out;

@@ -1,5 +1,5 @@
 #include "tools/troupe/pki.hpp"
-#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/runtime/component.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/trust_anchors.hpp"
@@ -35,7 +35,7 @@ std::vector<std::string> server_names(const cluster_config& c) {
   std::vector<std::string> out{
       "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + c.domain,
       c.node_name};
-  for (auto name : policies::node::list_items(c.options.tls_sans.value_or(""))) {
+  for (auto name : policies::node::list_items(c.api_listener().tls_sans.value_or(""))) {
     name = text::lower(name);
     if (!policies::validation::parse_ip(name) && std::ranges::find(out, name) == out.end()) out.push_back(name);
   }
@@ -48,9 +48,10 @@ std::vector<std::string> server_addresses(const cluster_config& c) {
   if (!c.secondary_node_ip.empty()) out.push_back(c.secondary_node_ip);
   for (const auto& cidr : policies::network::parse_subnets(c.service_cidr))
     out.push_back(cidr.first_host().to_string());
-  if (!c.api_vip.empty()) out.push_back(c.api_vip);
-  if (c.api_address != "0.0.0.0" && c.api_address != "::") out.push_back(c.api_address);
-  for (auto& name : policies::node::list_items(c.options.tls_sans.value_or("")))
+  if (!c.api_listener().vip.empty()) out.push_back(c.api_listener().vip);
+  if (c.api_listener().address != "0.0.0.0" && c.api_listener().address != "::")
+    out.push_back(c.api_listener().address);
+  for (auto& name : policies::node::list_items(c.api_listener().tls_sans.value_or("")))
     if (auto address = policies::validation::canonical_ip(name); !address.empty()) out.push_back(std::move(address));
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
@@ -138,7 +139,7 @@ certificates::certificate_request server_request(const cluster_config& config) {
 
 std::vector<std::string> kubelet_addresses(const cluster_config& config) {
   const auto address = text::parse_strict_ip(config.node_ip);
-  if (!actors::cluster::runs_containers(config) || !address || address->loopback()) return {};
+  if (!actors::runtime::runs_containers(config) || !address || address->loopback()) return {};
   return {address->to_string()};
 }
 
@@ -208,7 +209,7 @@ policies::joining::cluster_settings settings_of(const cluster_config& c) {
 }
 
 policies::joining::cluster_settings requested_settings(const cluster_config& c) {
-  return {{}, c.requested.cluster_cidr, c.requested.service_cidr, {}, c.requested.domain, c.requested.network};
+  return {{}, c.requested().cluster_cidr, c.requested().service_cidr, {}, c.requested().domain, c.requested().network};
 }
 
 policies::joining::cluster_identity identity_of(const cluster_config& config, const pki& keys) {

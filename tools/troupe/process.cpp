@@ -1,8 +1,6 @@
 #include "tools/troupe/process.hpp"
 #include "actors/apiserver/auth/service_tokens.hpp"
 #include "actors/cluster/assembly/host.hpp"
-#include "actors/cluster/assembly/runtime.hpp"
-#include "actors/cluster/assembly/traffic.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/join/renewal.hpp"
@@ -10,7 +8,7 @@
 #include "actors/cluster/link/middleman.hpp"
 #include "actors/controller_manager/certificates.hpp"
 #include "actors/diagnostics/chaos/chaos.hpp"
-#include "actors/diagnostics/inspector/inspector.hpp"
+#include "actors/diagnostics/component.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/scheduling.hpp"
@@ -19,6 +17,7 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/metrics/process.hpp"
 #include "actors/metrics/load.hpp"
+#include "actors/runtime/component.hpp"
 #include "actors/store/interface/stores.hpp"
 #include "net/certificates/random.hpp"
 #include "tools/options/command_error.hpp"
@@ -97,13 +96,12 @@ struct cluster_process::impl {
   void open_door(const pki& keys);
   [[nodiscard]] policies::cluster::node_identity identity() const;
   void spawn_links();
-  std::function<caf::actor(caf::event_based_actor*)> registrar(const pki& keys);
+  std::function<actors::any_actor(caf::event_based_actor*)> registrar(const pki& keys);
   void note_certificate(const std::string& name, const std::string& pem) const;
   void spawn_renewal(const pki& keys);
   void spawn_server_renewal(const pki& keys);
   void listen(const pki& keys);
   apiserver::context_ptr make_context(const pki& keys);
-  actors::supervisor::child_spec chaos();
   actors::cluster::api_server_parts api_parts(const pki& keys);
   void spawn(const pki& keys, std::function<void()> ready);
 };
@@ -120,49 +118,37 @@ void cluster_process::impl::open_store() {
   if (seams) files->log = storage::log::ailing(std::move(files->log), seams->disk);
 }
 
-/// It blocks on the kernel, and stands still with the process that it pauses.
-actors::supervisor::child_spec cluster_process::impl::chaos() {
-  actors::chaos::chaos_config c{config.node_ip, seams,
-                                actors::chaos::real_means(config.instance, {"/proc/self/exe", "chaos"})};
-  return {.name = "chaos", .make = [this, c](caf::event_based_actor* parent) {
-            return caf::actor_cast<caf::actor>(
-              actors::spawn_blocking(*parent, *env, actors::chaos::chaos, env, directory, c));
-          }};
-}
-
 void cluster_process::impl::listen(const pki& keys) {
   server = unwrap(serve_api(config, keys, entry));
   config.api_port = server->port();
-  if (!config.etcd_listen.empty() && files) etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
+  if (!config.options.get<actors::store::etcd_options>().listen.empty() && files)
+    etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
 }
 
 apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
   constexpr std::uint32_t seats_of_a_server = 600; // As many as kube-apiserver has.
   auto issuer = "https://kubernetes.default.svc." + config.domain;
-  auto tokens = std::make_shared<apiserver::service_tokens>(
+  const auto& listener = config.api_listener();
+  auto context = std::make_shared<apiserver::server_context>(config.options.get<apiserver::server_context>());
+  context->env = env;
+  context->description = std::make_shared<policies::schema::description>(
+      text::join_host_port(listener.vip.empty() ? config.node_ip : listener.vip, config.api_port));
+  if (auto network = policies::strategy::service_network::parse(config.service_cidr)) context->services = *network;
+  context->tokens = std::make_shared<apiserver::service_tokens>(
       issuer, keys.service_account, keys.other_service_account_keys, net::certificates::system_random());
-  auto network = policies::strategy::service_network::parse(config.service_cidr);
-  return std::make_shared<const apiserver::server_context>(apiserver::server_context{
-    .env = env,
-    .description = std::make_shared<policies::schema::description>(
-      text::join_host_port(config.api_vip.empty() ? config.node_ip : config.api_vip, config.api_port)),
-    .services = network ? *network : policies::strategy::service_network{},
-    .tokens = std::move(tokens),
-    .version_document = version_document(),
-    .metrics =
-        [this] {
-          return build_info() + metrics_text(*server) + sync_metrics(syncs->all()) + metrics_of(audit) +
-                 actors::metrics::instruments::instance().page() + actors::metrics::process_page();
-        },
-    .removed = removed,
-    .audit = audit.journal,
-    .cipher = keys.cipher,
-    .seats = static_cast<int>(seats_of_a_server / std::clamp(config.workers, 1U, seats_of_a_server)),
-    .providers = providers,
-    .admission_plugins = config.access.admission_plugins,
-    .workers = static_cast<int>(std::max(config.workers, 1U)),
-    .faults = seams ? seams->api : nullptr,
-    .disabled_admission_plugins = config.access.disabled_admission_plugins});
+  context->version_document = version_document();
+  context->metrics = [this] {
+    return build_info() + metrics_text(*server) + sync_metrics(syncs->all()) + metrics_of(audit) +
+           actors::metrics::instruments::instance().page() + actors::metrics::process_page();
+  };
+  context->removed = removed;
+  context->audit = audit.journal;
+  context->cipher = keys.cipher;
+  context->seats = static_cast<int>(seats_of_a_server / std::clamp(listener.workers, 1U, seats_of_a_server));
+  context->providers = providers;
+  context->workers = static_cast<int>(std::max(listener.workers, 1U));
+  context->faults = seams ? seams->api : nullptr;
+  return context;
 }
 
 policies::cluster::node_identity cluster_process::impl::identity() const {
@@ -173,7 +159,7 @@ void cluster_process::impl::open_door(const pki& keys) {
   net::link::endpoint_config e;
   e.address = config.link_address;
   e.port = config.link_port;
-  e.silence = std::chrono::milliseconds(config.link_silence_ms);
+  e.silence = std::chrono::milliseconds(config.link_listener().silence_ms);
   e.own = {keys.node.certificate_pem, keys.node.key.private_pem(), keys.authority_pem};
   window = std::make_shared<actors::inspector::window>(identity());
   auto on_visitor = [to = window](const net::link::connection_ptr& visitor) { to->receive(visitor); };
@@ -196,7 +182,7 @@ void cluster_process::impl::spawn_links() {
   links = system->spawn(actors::link::links, env, directory, outside, std::move(c));
 }
 
-std::function<caf::actor(caf::event_based_actor*)> cluster_process::impl::registrar(const pki& keys) {
+std::function<actors::any_actor(caf::event_based_actor*)> cluster_process::impl::registrar(const pki& keys) {
   actors::join::registrar_config c;
   c.node_id = config.node_id;
   c.authority = keys.authority;
@@ -210,8 +196,7 @@ std::function<caf::actor(caf::event_based_actor*)> cluster_process::impl::regist
   c.cipher = keys.cipher;
   c.removed = removed;
   return [this, c](caf::event_based_actor* parent) {
-    return caf::actor_cast<caf::actor>(
-      parent->spawn(actors::join::registrar, env, directory, c, net::certificates::system_random()));
+    return parent->spawn(actors::join::registrar, env, directory, c, net::certificates::system_random());
   };
 }
 
@@ -277,21 +262,15 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
   actors::supervisor::supervisor_config top{"cluster", actors::cluster::assemble(config, std::move(parts))};
   // In front, so that it ends last.
   if (audit.journal) top.children.insert(top.children.begin(), audit_writer(audit, env));
-  top.children.push_back({.name = "inspector", .make = [this, recorder](caf::event_based_actor* parent) {
-                            actors::inspector::inspector_config c{config.node_id, config.node_name,
-                                                                  config.control_plane};
-                            c.recorder = recorder;
-                            c.direct = window;
-                            c.syncs = syncs;
-                            c.env = env;
-                            c.read_load = actors::metrics::read_load;
-                            c.upgrade = upgrade::handle_request;
-                            return caf::actor_cast<caf::actor>(
-                              parent->spawn(actors::inspector::inspector, directory, c));
-                          }});
+  auto inspection = config.options.get<actors::inspector::inspector_config>();
+  inspection.recorder = recorder;
+  inspection.direct = window;
+  inspection.syncs = syncs;
+  inspection.read_load = actors::metrics::read_load;
+  inspection.upgrade = upgrade::handle_request;
+  actors::add_children(top.children, actors::diagnostics::make_children(config, env, directory, inspection, seams));
   if (kubelet_server) top.children.push_back(kubelet_port(config, env, directory, kubelet_entrance));
   if (maintenance) std::ranges::move(maintenance(env, directory), std::back_inserter(top.children));
-  if (seams) top.children.push_back(chaos());
   if (etcd) top.children.push_back(etcd_pool(config, env, directory, etcd_entrance));
   if (server && discovery)
     top.children.push_back(beacon_of(config, env, directory, *discovery, keys.authority_pem));
@@ -311,8 +290,8 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   if (i->seams) i->env = actors::chaos::with_wrong_clock(i->env, i->seams);
   const bool has_api_server = i->config.runs(component::apiserver);
   if (has_api_server) {
-    i->audit = unwrap(open_audit_log(i->config, i->env));
-    i->providers = unwrap(read_access_providers(i->config.access));
+    i->audit = unwrap(open_audit_log(i->config.options.get<apiserver::audit_options>(), i->env));
+    i->providers = unwrap(read_access_providers(i->config.options.get<apiserver::access_options>()));
     if (auto error = api_vip_error(i->config); !error.empty()) return tl::make_unexpected(error);
     i->maintenance = prepare_maintenance(i->config, keys);
   }
@@ -324,7 +303,7 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);
   i->system = std::make_unique<caf::actor_system>(i->system_settings);
   i->problems = actors::health::reporter(*i->main_thread.emplace(*i->system, /*hide=*/true));
-  if (!i->kubelet_server && actors::cluster::runs_containers(i->config))
+  if (!i->kubelet_server && actors::runtime::runs_containers(i->config))
     i->problems.raise({"KubeletPortClosed", "nodes/" + i->config.node_name, "cannot open the kubelet's HTTPS port",
                        "Search this node's log for kubelet_port_closed, remove the cause, and restart the node."});
   i->directory = i->system->spawn(actors::directory::directory);

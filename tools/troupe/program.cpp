@@ -4,9 +4,6 @@
 #include "tools/options/command_line.hpp"
 #include "tools/options/commands.hpp"
 #include "tools/options/output.hpp"
-#include "tools/troupe/access_providers.hpp"
-#include "tools/troupe/audit_log.hpp"
-#include "tools/troupe/backup_settings.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/machine.hpp"
@@ -66,9 +63,6 @@ struct start_command {
   start_command(CLI::App& app, const char* name, const char* what, void (*declare)(CLI::App&, start_settings&))
       : command(app.add_subcommand(name, what)) {
     declare(*command, settings);
-    declare_scheduled_backups(*command, settings.cluster.backups);
-    declare_audit_log(*command, settings.cluster);
-    declare_access_providers(*command, settings.cluster.access);
   }
   [[nodiscard]] bool chosen() const { return *command && command->get_subcommands().empty(); }
   void read_file() {

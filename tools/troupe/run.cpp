@@ -1,7 +1,11 @@
 #include "tools/troupe/run.hpp"
-#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/diagnostics/component.hpp"
+#include "actors/kubelet/context.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/kubelet/settings.hpp"
 #include "actors/kubelet/standard_directory.hpp"
+#include "actors/runtime/component.hpp"
+#include "actors/store/component.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
@@ -51,7 +55,7 @@ bool host_is_stopping() {
 }
 
 std::string local_api_url(const cluster_config& c) {
-  return "https://" + text::join_host_port(local_address(c.api_address), c.api_port);
+  return "https://" + text::join_host_port(local_address(c.api_listener().address), c.api_port);
 }
 
 /// Catches shell syntax that would otherwise create a directory with an odd name. Existing paths are always accepted.
@@ -84,10 +88,10 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
 tl::expected<merged_context, std::string> publish_admin_access(const cluster_config& c, const start_settings& s,
                                                                const pki& keys) {
   if (!serves_api(c)) return merged_context{};
-  return write_kubeconfigs(c.data_dir, s.kubeconfig,
-                           {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem,
-                            keys.admin.key.private_pem(),
-                            c.api_vip.empty() ? "" : "https://" + text::join_host_port(c.api_vip, c.api_port)});
+  return write_kubeconfigs(
+      c.data_dir, s.kubeconfig,
+      {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem, keys.admin.key.private_pem(),
+       c.api_listener().vip.empty() ? "" : "https://" + text::join_host_port(c.api_listener().vip, c.api_port)});
 }
 
 /// Call this after the first kubeconfigs are written, so that they cannot overwrite renewed ones.
@@ -131,7 +135,7 @@ int stop_on_signal(cluster_process& cluster) {
   const auto config = cluster.config();
   cluster.stop();
   // Otherwise systemd would wait 90 seconds for containers that ignore their stop signal.
-  if (with_host && actors::cluster::runs_containers(config)) actors::cluster::end_containers(config);
+  if (with_host && actors::runtime::runs_containers(config)) actors::runtime::end_containers(config);
   return 0;
 }
 
@@ -168,7 +172,7 @@ struct restart_triggers {
 int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& signals,
           storage::engine::disk_reserve& reserve) {
   constexpr int seconds_to_rest = 10; // After the start: components have what they need by then.
-  constexpr int seconds_between_releases = 60, releases_between_sweeps = 5;
+  constexpr int seconds_between_releases = 60;
   auto disk = storage::engine::disk_level::ample;
   for (int second = 0;; ++second) {
     if (const auto level = reserve.refresh(); level != std::exchange(disk, level))
@@ -177,9 +181,7 @@ int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& 
     timespec limit{1, 0};
     int s = sigtimedwait(&signals, nullptr, &limit);
     if (is_stop_signal(s)) return stop_on_signal(cluster);
-    // What a burst of work has touched of the program goes again, too.
-    if (second % (seconds_between_releases * releases_between_sweeps) == seconds_to_rest) release_start_memory();
-    else if (second % seconds_between_releases == 0) release_free_memory();
+    if (second == seconds_to_rest || second % seconds_between_releases == 0) release_free_memory();
     if (cluster.failed())
       return complain(failure_text(cluster, "an essential component failed repeatedly; see the log above"));
     if (cluster.removed()) return leave(cluster);
@@ -286,7 +288,8 @@ tl::expected<cluster_config, int> check_in_and_adopt(const start_settings& s, cl
   if (!config) return tl::make_unexpected(fail(s, config.error()));
   // The flag was valid before a component moved away, and must not keep the others from starting.
   const bool can_serve_etcd = config->components().has_all(policies::cluster::trusted_components);
-  if (config->generation > 1 && !can_serve_etcd && !std::exchange(config->etcd_listen, {}).empty())
+  auto& etcd_address = config->options.edit<actors::store::etcd_options>().listen;
+  if (config->generation > 1 && !can_serve_etcd && !std::exchange(etcd_address, {}).empty())
     spdlog::warn("troupe: --etcd-listen is ignored, because it needs both store and apiserver on this host");
   if (auto why = etcd_refusal(*config); !why.empty()) return tl::make_unexpected(fail(s, why));
   return std::move(*config);
@@ -306,7 +309,8 @@ int fail(const start_settings& s, const std::string& why) {
 
 std::string start_error(const start_settings& s) {
   const auto& c = s.cluster;
-  if (!c.credential_providers_dir.empty() && c.credential_providers_file.empty())
+  const auto& registries = c.options.get<actors::kubelet::kubelet_config>().pulls.registries;
+  if (!registries.providers_dir.empty() && registries.providers_file.empty())
     return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
   if (auto error = path_flag_error(s); !error.empty()) return error;
   if (actors::kubelet::standard_directory(c.data_dir).has_pods_of_another_node())
@@ -315,13 +319,13 @@ std::string start_error(const start_settings& s) {
   if (geteuid() != 0 && c.worker)
     return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";
   if (geteuid() != 0) return "the dns, proxy and ingress components need root: use sudo";
-  const auto reserved = policies::node::parse_reserved(c.options.all_reserved());
-  if (!reserved || *reserved == policies::node::reserved_resources{}) return {};
+  const auto reserved = c.options.get<actors::kubelet::kubelet_options>().reserved();
+  if (reserved == policies::node::reserved_resources{}) return {};
   const auto machine = actors::kubelet::machine_facts(c.data_dir);
-  if (reserved->milli_cpu < machine.milli_cpu && reserved->memory_bytes < machine.memory_bytes) return {};
+  if (reserved.milli_cpu < machine.milli_cpu && reserved.memory_bytes < machine.memory_bytes) return {};
   return fmt::format("--system-reserved and --kube-reserved leave nothing for pods: they reserve {}m CPU and {} MiB of "
                      "memory, and this machine has {}m and {} MiB",
-                     reserved->milli_cpu, reserved->memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20);
+                     reserved.milli_cpu, reserved.memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20);
 }
 
 std::string placement_lines(const cluster_config& c) {
@@ -352,7 +356,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   if (!secret) return fail(s, secret.error());
   forget_discovery_secret();
   const auto import_errors =
-      actors::cluster::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
+      actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
   auto signals = block_signals();
   auto manager = service_manager::of_this_process();
   storage::engine::disk_reserve reserve(config.data_dir + "/store");
@@ -363,7 +367,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   if (!keys) return fail(s, keys.error());
   std::atomic<bool> ready{false};
   auto main_thread = pthread_self();
-  auto seams = s.allow_chaos ? std::make_shared<actors::chaos::seams>() : nullptr;
+  const bool allow_chaos = config.options.get<actors::diagnostics::diagnostics_options>().allow_chaos;
+  auto seams = allow_chaos ? std::make_shared<actors::chaos::seams>() : nullptr;
   auto cluster = cluster_process::start(config, *keys, [&ready, main_thread] {
     ready = true;
     pthread_kill(main_thread, SIGUSR1);

@@ -1,3 +1,4 @@
+#include "actors/kubelet/settings.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include "policies/kubelet/node/node_options.hpp"
@@ -9,38 +10,21 @@ namespace troupe::tools {
 
 namespace {
 
-using actors::cluster::node_options;
+using actors::cluster::cluster_config;
 
-constexpr std::pair<std::string_view, std::optional<std::string> node_options::*> saved_lists[] = {
-    {"tlsSANs", &node_options::tls_sans},
-    {"labels", &node_options::labels},
-    {"taints", &node_options::taints},
-    {"systemReserved", &node_options::system_reserved},
-    {"kubeReserved", &node_options::kube_reserved},
-    {"externalIP", &node_options::external_ip}};
+actors::settings::table table_for(cluster_config& config) {
+  actors::settings::table table(config);
+  actors::cluster::declare_settings(table);
+  return table;
+}
 
 } // namespace
 
-api::json::object encode_options(const node_options& options) {
-  api::json::object out;
-  for (const auto& [key, member] : saved_lists)
-    if (const auto& list = options.*member; list && !list->empty()) out[key] = *list;
-  // An empty value is saved too, because the address must be removed from the Node even if this start fails.
-  if (options.external_ip) out["externalIP"] = *options.external_ip;
-  if (options.max_pods) out["maxPods"] = *options.max_pods;
-  return out;
-}
+api::json::object encode_options(cluster_config config) { return table_for(config).saved_values(); }
 
-node_options decode_options(const api::json::object& document) {
-  node_options out;
-  for (const auto& [key, member] : saved_lists)
-    if (document.contains(key)) out.*member = std::string(api::string_at(document, {key}));
-  if (document.contains("maxPods")) out.max_pods = api::int_at(document, {"maxPods"});
-  return out;
-}
+void decode_options(const api::json::object& document, cluster_config& config) { table_for(config).restore(document); }
 
-tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
-                                               const actors::cluster::cluster_config& given) {
+tl::expected<void, std::string> update_options(cluster_config& saved, const cluster_config& given) {
   using policies::node::parse_node_taints;
   const auto requested = requested_settings(given);
   tl::expected<policies::joining::cluster_settings, std::string> expected = settings_of(saved);
@@ -50,14 +34,15 @@ tl::expected<void, std::string> update_options(actors::cluster::cluster_config& 
   if (!expected) return tl::make_unexpected(expected.error());
   if (auto conflict = policies::joining::network_conflict(requested, *expected); !conflict.empty())
     return tl::make_unexpected(std::move(conflict));
-  const auto registered = saved.options.taints.value_or("");
-  if (given.options.taints && parse_node_taints(*given.options.taints) != parse_node_taints(registered))
+  const auto registered = saved.options.get<actors::kubelet::kubelet_options>().taints.value_or("");
+  const auto& taints = given.options.get<actors::kubelet::kubelet_options>().taints;
+  if (taints && parse_node_taints(*taints) != parse_node_taints(registered))
     return tl::make_unexpected(fmt::format("--node-taint applies only at a node's first start, when it was \"{}\"; "
                                            "remove the flag and use 'kubectl taint node {}' instead",
                                            registered, saved.node_name));
-  for (const auto& [key, member] : saved_lists)
-    if (given.options.*member) saved.options.*member = given.options.*member;
-  if (given.options.max_pods) saved.options.max_pods = given.options.max_pods;
+  const auto kept = encode_options(saved);
+  saved.options = given.options;
+  decode_options(kept, saved);
   return {};
 }
 

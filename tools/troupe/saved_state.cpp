@@ -231,7 +231,7 @@ std::string state_monitor::lost_part() try {
 }
 
 actors::store::store_config store_settings_of(const cluster_config& config) {
-  actors::store::store_config store;
+  auto store = config.options.get<actors::store::store_config>();
   if (config.sync) store.path = config.data_dir + "/store";
   store.self = config.node_id;
   // A founder that gets the store back must join the existing group, not start a second one.

@@ -1,7 +1,8 @@
 #include "tools/troupe/servers.hpp"
-#include "actors/cluster/assembly/runtime.hpp"
 #include "actors/framework/base/probe.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
+#include "actors/runtime/component.hpp"
+#include "actors/store/component.hpp"
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
 #include "policies/text/ip.hpp"
@@ -10,7 +11,6 @@
 #include "tools/store/etcd_service.hpp"
 #include <algorithm>
 #include <array>
-#include <caf/actor_cast.hpp>
 #include <charconv>
 #include <fmt/format.h>
 #include <map>
@@ -73,7 +73,7 @@ serve_api(const actors::cluster::cluster_config& config, const pki& keys,
   auto context = api_context(keys.with_chain(keys.server), keys.authority_pem);
   if (!context) return tl::make_unexpected(context.error());
   net::http::server_config c;
-  c.address = config.api_address;
+  c.address = config.api_listener().address;
   c.port = config.api_port;
   c.tls = std::move(*context);
   c.describe_error = describe_error;
@@ -134,7 +134,7 @@ void record_node_certificate(const net::certificates::credential& node) {
 
 std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const pki& keys,
                                                  const std::shared_ptr<actors::kubelet_port::entrance>& entry) {
-  if (!actors::cluster::runs_containers(config)) return nullptr;
+  if (!actors::runtime::runs_containers(config)) return nullptr;
   record_node_certificate(keys.node);
   constexpr std::uint16_t usual = 10250;
   std::string why;
@@ -178,8 +178,9 @@ actors::supervisor::child_spec kubelet_port(const cluster_config& config, const 
 }
 
 std::string etcd_refusal(const cluster_config& config) {
-  if (config.etcd_listen.empty()) return {};
-  if (auto where = store::parse_endpoint(config.etcd_listen); !where) return "--etcd-listen: " + where.error();
+  const auto& address = config.options.get<actors::store::etcd_options>().listen;
+  if (address.empty()) return {};
+  if (auto where = store::parse_endpoint(address); !where) return "--etcd-listen: " + where.error();
   if (config.components().has_all(policies::cluster::trusted_components)) return {};
   if (config.control_plane) return "--etcd-listen: the etcd API needs both store and apiserver on this host";
   return "--etcd-listen: only control-plane nodes run the store; use the flag on one of them";
@@ -187,7 +188,7 @@ std::string etcd_refusal(const cluster_config& config) {
 
 tl::expected<std::unique_ptr<net::etcd::server>, std::string>
 serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<actors::etcd::entrance>& entry) {
-  auto where = store::parse_endpoint(config.etcd_listen);
+  auto where = store::parse_endpoint(config.options.get<actors::store::etcd_options>().listen);
   if (!where) return tl::make_unexpected("--etcd-listen: " + where.error());
   net::etcd::server_config c;
   c.host = where->host;
@@ -197,7 +198,8 @@ serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<ac
   c.admits = store::is_master;
   auto started = net::etcd::server::start(c, *entry);
   if (!started) return tl::make_unexpected("--etcd-listen: " + started.error());
-  config.etcd_url = url_of(config, where->host, (*started)->port());
+  config.etcd_port = (*started)->port();
+  config.etcd_url = url_of(config, where->host, config.etcd_port);
   return started;
 }
 

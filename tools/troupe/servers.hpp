@@ -46,7 +46,7 @@ serve_kubelet(actors::cluster::cluster_config& config, const pki& keys,
 /// Returns the reason why this node cannot apply --etcd-listen, or an empty string.
 [[nodiscard]] std::string etcd_refusal(const actors::cluster::cluster_config& config);
 
-/// Listens as `config.etcd_listen` says, with TLS, and hands calls of the cluster's administrators to `entry`. Fills
+/// Listens as --etcd-listen says, with TLS, and hands calls of the cluster's administrators to `entry`. Fills
 /// `config.etcd_url`. The error is a sentence.
 [[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
 serve_etcd_api(actors::cluster::cluster_config& config, const pki& keys,

@@ -17,10 +17,7 @@ struct start_settings {
   actors::cluster::cluster_config cluster;
   std::string config_file; ///< settings for what neither flags nor the environment say; empty: none
   std::string kubeconfig; ///< empty: <data-dir>/kubeconfig
-  std::string runtime = "embedded";
   std::string log_level = "info";
-  std::optional<std::uint16_t> link_port; ///< none: the port of the last start, or the usual one
-  bool allow_chaos = false; ///< `troupe chaos inject` may break this node
   bool detach = false;
   std::string unit; ///< of systemd, in which this program runs; empty: none
   int ready_fd = -1; ///< where a detached program reports to the one that started it
@@ -36,8 +33,12 @@ struct start_settings {
   std::string roles = "worker"; ///< of a node that joins: comma-separated "control-plane" and "worker"
   std::optional<policies::cluster::component_set> components; ///< For the first start. It overrides `roles`.
   std::optional<policies::cluster::component_set> disabled;   ///< If unset, the saved value applies.
-  bool api_port_given = false;
 };
+
+/// Returns all settings of a node, bound to `settings`.
+[[nodiscard]] actors::settings::table settings_table(start_settings& settings);
+/// Declares a flag and a variable for each row in `group`. The table may be destroyed afterwards.
+void declare_flags(CLI::App& app, const actors::settings::table& table, actors::settings::help_group group);
 
 /// Declares the flags of `troupe up` on `app`, bound to `settings`.
 void declare_up(CLI::App& app, start_settings& settings);

@@ -43,11 +43,10 @@ tl::expected<component_set, std::string> requested_components(const start_settin
   return out;
 }
 
-/// Completes `s.cluster` with the runtime and the components that this start will have. Returns why the node cannot
+/// Completes `s.cluster` with the components that this start will have. Returns why the node cannot
 /// start, or an empty string.
 std::string settle_components(start_settings& s, bool joins) {
   auto& c = s.cluster;
-  set_runtime(c, s.runtime);
   if (s.components && s.components->empty()) return "--components: give at least one component";
   if (const auto saved = load_instance(c.data_dir)) {
     c.place(saved->components());
@@ -56,7 +55,7 @@ std::string settle_components(start_settings& s, bool joins) {
     c.disabled_in_cluster = saved->disabled_in_cluster;
     // The usual port may belong to another node on this machine. Port 0 keeps the saved port while it is free.
     const auto assigned = assigned_placement(*saved);
-    if (!s.api_port_given && (assigned.generation > 1 || !joining::is_role_placement(assigned.components())))
+    if (!c.api_listener().port_given && (assigned.generation > 1 || !joining::is_role_placement(assigned.components())))
       c.api_port = 0;
   } else if (joins) {
     const auto requested = requested_components(s);
@@ -69,7 +68,7 @@ std::string settle_components(start_settings& s, bool joins) {
     c.place(*s.components);
   }
   c.disabled = s.disabled.value_or(c.disabled);
-  if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested.network == "wireguard"))
+  if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
     return "--disable network cannot be combined with --network wireguard; remove network from --disable";
   if (auto error = start_error(s); !error.empty()) return error;
   const auto intact = check_saved_state(c.data_dir, s.joins() && !c.components().has(joining::component::store));
@@ -107,11 +106,11 @@ tl::expected<cluster_config, std::string> join_now(const start_settings& s) try 
     unwrap(update_options(*known, s.cluster));
     prepared.options = known->options;
   }
-  return join_cluster(std::move(prepared),
-                      {.join = join_string_of(s),
-                       .components = components,
-                       .link_port = s.link_port,
-                       .api_port_may_differ = !s.api_port_given && !joining::is_role_placement(components)});
+  return join_cluster(std::move(prepared), {.join = join_string_of(s),
+                                            .components = components,
+                                            .link_port = s.cluster.link_listener().port,
+                                            .api_port_may_differ = !s.cluster.api_listener().port_given &&
+                                                                   !joining::is_role_placement(components)});
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
@@ -124,7 +123,7 @@ tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
                                            "--data-dir {0}'", s.cluster.data_dir));
   auto config = complete_joined(std::move(*known), s.cluster);
   if (!config) return config;
-  if (s.link_port) config->link_port = *s.link_port;
+  config->link_port = s.cluster.link_listener().port.value_or(config->link_port);
   return config;
 }
 
@@ -187,7 +186,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
 int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
   if (auto why = settle_components(s, false); !why.empty()) return fail(s, why);
-  auto config = complete(s.cluster, s.link_port);
+  auto config = complete(s.cluster);
   if (!config) return fail(s, config.error());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
   if (s.ready_fd < 0 && s.components) warn_about_ignored_components(s, *config);

@@ -3,7 +3,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
-#include "actors/store/member/shard_files.hpp"
+#include "actors/store/component.hpp"
 #include "policies/controller_manager/certificates/signing_request.hpp"
 #include <functional>
 #include <memory>
@@ -11,16 +11,11 @@
 
 namespace troupe::actors::cluster {
 
-struct store_parts {
-  std::shared_ptr<store::shard_files> files; ///< Shard 0, opened
-  store::store_config config;
-};
-
 struct api_server_parts {
   apiserver::context_ptr context;
   std::shared_ptr<apiserver::entrance> entry;
   policies::controllers::certificate_maker certificates; ///< If empty, signing requests are not signed.
-  std::function<caf::actor(caf::event_based_actor*)> make_registrar; ///< If null, no node can join.
+  std::function<any_actor(caf::event_based_actor*)> make_registrar; ///< If null, no node can join.
   /// The PEM credentials by which extension API servers recognize this server. May be empty.
   struct {
     std::string authority, certificate, key;

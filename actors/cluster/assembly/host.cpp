@@ -6,7 +6,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
-#include "actors/metrics/collector.hpp"
+#include "actors/metrics/component.hpp"
+#include "actors/store/interface/client.hpp"
 #include "policies/framework/grants.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -18,30 +19,33 @@ namespace {
 using supervisor::child_of;
 using supervisor::child_spec;
 
-void append(std::vector<child_spec>& to, std::vector<child_spec> more) { std::ranges::move(more, back_inserter(to)); }
-
 struct readiness_state {
   static inline const char* name = "readiness";
 };
 
-/// Calls `ready` when the role has a provider, and exits.
-caf::behavior readiness(stateful<readiness_state>* self, const directory::directory_actor& directory,
-                        const std::string& role, const std::function<void()>& ready) {
-  dependencies(self, directory).watch(role, [self, ready](const caf::strong_actor_ptr& provider) {
-    if (!provider) return;
-    ready();
-    self->quit();
-  });
-  tell_state(self, [role] { return api::json::object{{"waitsFor", role}}; });
+/// Calls `ready` when the store or the API server is available, and exits.
+caf::behavior readiness(stateful<readiness_state>* self, const directory::directory_actor& directory, bool awaits_store,
+                        const std::function<void()>& ready) {
+  const auto await_role = [&](const auto& role) {
+    dependencies(self, directory).watch(role, [self, ready](const auto& provider) {
+      if (!provider) return;
+      ready();
+      self->quit();
+    });
+    tell_state(self, [name = role.name()] { return api::json::object{{"waitsFor", name}}; });
+  };
+  if (awaits_store)
+    await_role(roles::store_shard(0));
+  else
+    await_role(roles::api_server);
   return {[](tick_atom) {}}; // CAF stops an actor that has no handler.
 }
 
 child_spec event_recorder(const node_parts& p) {
   return {.name = "events", .make = [p](caf::event_based_actor* parent) {
             *p.recorder = parent->spawn(events::recorder, p.env, p.directory, events::recorder_config{});
-            parent->send(p.directory, offer_atom::value, std::string("events"),
-                         caf::actor_cast<caf::strong_actor_ptr>(*p.recorder));
-            return caf::actor_cast<caf::actor>(*p.recorder);
+            directory::offer(p.directory, roles::event_recorder, *p.recorder);
+            return *p.recorder;
           }};
 }
 
@@ -66,19 +70,16 @@ std::vector<child_spec> movable_children(const cluster_config& config, const hos
   std::vector<child_spec> out;
   if (!config.runs(component::apiserver)) out = remote_api(config, env, directory);
   if (parts.offline.disk) out.push_back(offline_state_of(config, parts));
-  if (config.runs(component::metrics))
-    out.push_back(child_of("metrics", metrics::collector, directory, metrics::collector_config{}));
-  append(out, elected_components(config, parts));
-  if (parts.traffic) append(out, parts.traffic(config));
+  if (config.runs(component::metrics)) add_children(out, metrics::make_children(config, directory));
+  add_children(out, elected_components(config, parts));
+  if (parts.traffic) add_children(out, parts.traffic(config));
   return out;
 }
 
 child_spec components_supervisor(const directory::directory_actor& directory) {
-  return {.name = std::string(components_role), .make = [directory](caf::event_based_actor* parent) {
-            caf::actor made =
-                parent->spawn(supervisor::supervisor, supervisor::supervisor_config{std::string(components_role), {}});
-            parent->send(directory, offer_atom::value, std::string(components_role),
-                         caf::actor_cast<caf::strong_actor_ptr>(made));
+  return {.name = "components", .make = [directory](caf::event_based_actor* parent) {
+            caf::actor made = parent->spawn(supervisor::supervisor, supervisor::supervisor_config{"components", {}});
+            directory::offer(directory, roles::component_supervisor, made);
             return made;
           }};
 }
@@ -95,8 +96,8 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   out.push_back(event_recorder(parts.node));
   if (!config.runs(component::apiserver)) {
     // An API server may be waiting for this host's store.
-    const std::string awaited = config.runs(component::store) && !config.worker ? "store/0" : "apiserver";
-    out.push_back(child_of("readiness", readiness, directory, awaited, parts.ready));
+    const bool awaits_store = config.runs(component::store) && !config.worker;
+    out.push_back(child_of("readiness", readiness, directory, awaits_store, parts.ready));
     out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
   }
   out.push_back(components_supervisor(directory));
@@ -105,7 +106,7 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   out.push_back({.name = "placement", .make = [directory, settings](caf::event_based_actor* parent) {
                    return spawn_placement(*parent, directory, settings);
                  }});
-  append(out, nodes(config, parts.node));
+  add_children(out, nodes(config, parts.node));
   return out;
 }
 

@@ -14,7 +14,7 @@ namespace troupe::actors::cluster {
 struct host_parts {
   node_parts node; ///< With the environment and the directory. `assemble` creates the recorder if it is null.
   std::string authority_pem{}; ///< The certificate of the cluster's CA
-  store_parts store{};         ///< Used only if the host runs the store
+  store::store_parts store{};  ///< Used only if the host runs the store
   api_server_parts api{};      ///< Used only if the host runs the API server
   /// Returns the proxy, DNS and ingress for a configuration. It is called again whenever the placement changes.
   /// Children whose name is no longer listed are stopped, and then those with a new name are started. May be null.

@@ -36,7 +36,7 @@ struct placement_state {
   struct {
     std::uint64_t generation = 0;
     component_set components;
-    std::vector<std::string> informers;
+    std::vector<std::string> informers; ///< Their resource types
   } started;
   std::uint64_t applied = 0; ///< The last generation whose informers were seen to have their data
 };
@@ -63,7 +63,7 @@ void placement_state::apply() {
   auto children = config.children(wanted);
   decltype(started) next{wanted.generation, wanted.running(), {}};
   for (const auto& child : children)
-    if (child.name.starts_with("informer/")) next.informers.push_back(child.name);
+    if (child.name.starts_with("informer/")) next.informers.push_back(child.name.substr(child.name.find('/') + 1));
   // If the supervisor fails, its successor gets the children again.
   self->request(supervisor, std::chrono::minutes(1), changed_atom::value, share(std::move(children)))
       .then([this, next] { started = next; },
@@ -71,14 +71,15 @@ void placement_state::apply() {
 }
 
 task<> placement_state::report(response_promise<std::uint64_t, std::string> promise) {
-  constexpr caf::timespan patience = std::chrono::milliseconds(200);
+  constexpr caf::timespan timeout = std::chrono::milliseconds(200);
+  const directory::client providers(self->core(), directory, timeout);
   const auto checked = started;
   try {
     for (std::size_t i = 0; applied < checked.generation && i < checked.informers.size(); ++i) {
-      const auto found = co_await self->request(directory, patience, lookup_atom::value, checked.informers[i]);
-      const auto informer = caf::actor_cast<informer::dated_informer_actor>(found);
-      const std::int64_t any_revision = 0;
-      co_await self->request(informer, patience, read_atom::value, any_revision);
+      const auto role = roles::informer_of(checked.informers[i]);
+      const auto found = co_await providers.find(role);
+      const informer::client cache(self->core(), found, timeout);
+      co_await cache.wait_for_revision(0);
     }
     applied = std::max(applied, checked.generation);
   } catch (const request_error& error) {
@@ -95,12 +96,11 @@ caf::behavior placement(placement_state::self_pointer self, const directory::dir
   s.config = config;
   s.wanted = config.started_with;
   const dependencies needs(self, directory);
-  needs.subscribe(link::roster_role);
-  needs.bind(components_role, s.supervisor, [&s] { s.apply(); });
+  needs.subscribe(roles::saved_roster);
+  needs.bind(roles::component_supervisor, s.supervisor, [&s] { s.apply(); });
   // Each custom resource needs an informer of its own.
-  if (!s.wanted.runs(component::apiserver)) needs.subscribe(types::types_role);
-  self->send(directory, offer_atom::value, placement_role(s.wanted.node_id),
-             caf::actor_cast<caf::strong_actor_ptr>(self));
+  if (!s.wanted.runs(component::apiserver)) needs.subscribe(roles::resource_types);
+  directory::offer(directory, roles::placement_of(s.wanted.node_id), self);
   tell_state(self, [&s] {
     return api::json::object{{"generation", s.wanted.generation},
                              {"assigned", to_text(s.wanted.components())},

@@ -6,9 +6,6 @@
 
 namespace troupe::actors::cluster {
 
-/// The role of the supervisor whose children the placement actor chooses.
-inline constexpr std::string_view components_role = "components";
-
 struct placement_config {
   cluster_config started_with;
   /// Returns the children for the components that can start and stop while the process runs.
@@ -22,3 +19,8 @@ struct placement_config {
                                          const placement_config& config);
 
 } // namespace troupe::actors::cluster
+
+namespace troupe::actors::roles {
+/// The supervisor whose children the placement actor chooses.
+inline const typed_role<caf::actor> component_supervisor{"components"};
+} // namespace troupe::actors::roles

@@ -24,36 +24,37 @@ struct type_mirror_state {
   using self_pointer = stateful<type_mirror_state>*;
   explicit type_mirror_state(self_pointer s) : self(s) {}
 
-  void fetch();
+  task<> fetch();
   void publish(const std::string& bytes);
 
   self_pointer self;
   environment_ptr env;
-  caf::actor source; ///< Replaced at each change of the types
+  node_api::type_set_actor source; ///< Replaced at each change of the types
   bool fetching = false;
   std::vector<caf::actor> subscribers;
 };
 
-void type_mirror_state::fetch() {
+task<> type_mirror_state::fetch() {
   constexpr caf::timespan timeout = std::chrono::seconds(10);
   constexpr caf::timespan retry_delay = std::chrono::milliseconds(200);
-  if (!source || std::exchange(fetching, true)) return;
-  self->request(source, timeout, read_atom::value)
-      .then(
-          [this, asked = source](const std::string& bytes) {
-            fetching = false;
-            publish(bytes);
-            if (source != asked) fetch();
-          },
-          [this, retry_delay](caf::error& error) {
-            health::reporter(*self).raise({"ResourceTypesOutdated",
-                                           {},
-                                           "cannot get the resource types: " + text_of(error),
-                                           "Check the link to the API server hosts."},
-                                          std::chrono::seconds(60));
-            fetching = false;
-            self->delayed_send(self, retry_delay, retry_atom::value);
-          });
+  if (std::exchange(fetching, true)) co_return;
+  node_api::type_set_actor requested;
+  try {
+    while (source && source != requested) {
+      requested = source;
+      const node_api::type_set_client server(self->core(), requested, timeout);
+      const auto bytes = co_await server.read();
+      publish(bytes);
+    }
+  } catch (const request_error& error) {
+    health::reporter(*self).raise({"ResourceTypesOutdated",
+                                   {},
+                                   "cannot get the resource types: " + text_of(error.cause()),
+                                   "Check the link to the API server hosts."},
+                                  std::chrono::seconds(60));
+    self->delayed_send(self, retry_delay, retry_atom::value);
+  }
+  fetching = false;
 }
 
 void type_mirror_state::publish(const std::string& bytes) {
@@ -77,9 +78,8 @@ caf::behavior type_mirror(type_mirror_state::self_pointer self, const environmen
   self->set_down_handler([&s](caf::down_msg& down) {
     std::erase_if(s.subscribers, [&](const auto& each) { return each.address() == down.source; });
   });
-  dependencies(self, directory).bind(node_api::type_set_role, s.source, [&s] { s.fetch(); });
-  self->send(directory, offer_atom::value, std::string(types::types_role),
-             caf::actor_cast<caf::strong_actor_ptr>(self));
+  dependencies(self, directory).bind(roles::type_set_source, s.source, [&s] { start_task(s.fetch()); });
+  directory::offer(directory, roles::resource_types, self);
   tell_state(self, [&s] {
     return api::json::object{{"source", static_cast<bool>(s.source)},
                              {"types", s.env->types()->all().size()},
@@ -91,7 +91,7 @@ caf::behavior type_mirror(type_mirror_state::self_pointer self, const environmen
         s.subscribers.push_back(subscriber);
         actors::notify(subscriber, changed_atom::value, types::type_set{s.env->types()});
       },
-      [&s](retry_atom) { s.fetch(); },
+      [&s](retry_atom) { start_task(s.fetch()); },
   };
 }
 

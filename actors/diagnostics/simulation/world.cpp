@@ -139,8 +139,8 @@ void world::install(const policies::cluster::node_record& record) {
   n.config.pod_cidr = record.pod_cidr;
   n.config.network = network_mode_;
   n.config.version = record.version;
-  n.config.runtime = cluster::runtime_kind::hollow;
-  n.config.hollow_delay_ms = shape_.hollow_delay_ms;
+  n.config.options.edit<runtime::runtime_options>().kind = cluster::runtime_kind::hollow;
+  n.config.options.edit<runtime::runtime_options>().hollow_delay_ms = shape_.hollow_delay_ms;
 }
 
 void world::add(const policies::cluster::node_record& record) {

@@ -8,7 +8,9 @@ namespace {
 using policies::cluster::known_components;
 
 struct node_placement_test : testing::Test {
-  node_placement_test() { host.config.runtime = actors::cluster::runtime_kind::hollow; }
+  node_placement_test() {
+    host.config.options.edit<actors::runtime::runtime_options>().kind = actors::cluster::runtime_kind::hollow;
+  }
 
   void join(std::string_view components) { config = host.join(cluster.string_for(ca), components).value(); }
   void reassign(std::string_view components) {

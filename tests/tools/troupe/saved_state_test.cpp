@@ -1,4 +1,4 @@
-#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/runtime/component.hpp"
 #include "tests/tools/troupe/server.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/instance.hpp"
@@ -15,7 +15,7 @@ using testing::HasSubstr;
 
 struct saved_state_test : testing::Test {
   saved_state_test() {
-    config.runtime = actors::cluster::runtime_kind::hollow;
+    config.options.edit<actors::runtime::runtime_options>().kind = actors::cluster::runtime_kind::hollow;
     config.cluster_id = "c";
   }
 
@@ -180,10 +180,10 @@ TEST_F(saved_state_test, an_unreadable_lock_does_not_mean_that_the_node_is_stopp
 }
 
 TEST_F(saved_state_test, an_unreadable_runtime_endpoint_keeps_the_node_from_running_pods) {
-  config.runtime = actors::cluster::runtime_kind::embedded;
+  config.options.edit<actors::runtime::runtime_options>().kind = actors::cluster::runtime_kind::embedded;
   config.run_dir = config.data_dir + "/run";
   fs::create_directories(config.run_dir + "/cri-endpoint");
-  EXPECT_THAT(actors::cluster::runtime_problem(config), HasSubstr("cri-endpoint is empty or unreadable"));
+  EXPECT_THAT(actors::runtime::runtime_problem(config), HasSubstr("cri-endpoint is empty or unreadable"));
 }
 
 TEST_F(saved_state_test, a_purge_warns_about_volumes_that_it_cannot_list) {

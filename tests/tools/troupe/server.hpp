@@ -147,7 +147,7 @@ struct machine {
     config.data_dir = ::testing::TempDir() + "troupe-" + config.instance;
     config.node_name = "host7";
     config.node_ip = "127.0.0.1";
-    config.link_address = config.api_address = "127.0.0.1";
+    config.link_address = config.options.edit<actors::apiserver::listener_options>().address = "127.0.0.1";
     config.link_port = config.api_port = 0;
     std::filesystem::remove_all(config.data_dir);
     std::filesystem::create_directories(config.data_dir);

@@ -1,3 +1,7 @@
+#include "actors/diagnostics/component.hpp"
+#include "actors/kubelet/context.hpp"
+#include "actors/kubelet/settings.hpp"
+#include "actors/store/component.hpp"
 #include "tests/tools/troupe/server.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/settings.hpp"
@@ -10,6 +14,8 @@ namespace troupe::tools {
 namespace {
 
 namespace fs = std::filesystem;
+using actors::kubelet::kubelet_config;
+using actors::kubelet::kubelet_options;
 
 /// A folder and an environment for one test.
 struct settings_test : testing::Test {
@@ -37,7 +43,9 @@ start_settings read(const std::vector<std::string>& arguments) {
 }
 
 TEST_F(settings_test, only_sysctls_that_each_pod_has_for_itself_can_be_allowed) {
-  EXPECT_EQ(read({"--allowed-unsafe-sysctls", "kernel.msg*,net.core.somaxconn"}).cluster.unsafe_sysctls,
+  EXPECT_EQ(read({"--allowed-unsafe-sysctls", "kernel.msg*,net.core.somaxconn"})
+                .cluster.options.get<kubelet_options>()
+                .unsafe_sysctls,
             "kernel.msg*,net.core.somaxconn");
   EXPECT_THROW(read({"--allowed-unsafe-sysctls", "vm.swappiness"}), CLI::ValidationError);
   EXPECT_THROW(read({"--config", file("allowed-unsafe-sysctls: '*'\n")}), CLI::ParseError);
@@ -55,31 +63,32 @@ TEST_F(settings_test, components_are_lists_and_an_empty_one_clears_disable) {
 }
 
 TEST_F(settings_test, static_pods_and_swap_are_settings_of_a_node) {
-  EXPECT_EQ(read({}).cluster.pod_manifest_path, "");
+  EXPECT_EQ(read({}).cluster.options.get<kubelet_options>().pod_manifest_path, "");
   EXPECT_EQ(read({"--config", file("pod-manifest-path: /etc/troupe/../pods\nswap-behavior: limitedswap\n")})
-                .cluster.pod_manifest_path,
+                .cluster.options.get<kubelet_options>().pod_manifest_path,
             "/etc/pods");
-  EXPECT_TRUE(read({"--swap-behavior", "LimitedSwap"}).cluster.limited_swap);
-  EXPECT_FALSE(read({"--swap-behavior", "NoSwap"}).cluster.limited_swap);
+  EXPECT_TRUE(read({"--swap-behavior", "LimitedSwap"}).cluster.options.get<kubelet_config>().facts.limited_swap);
+  EXPECT_FALSE(read({"--swap-behavior", "NoSwap"}).cluster.options.get<kubelet_config>().facts.limited_swap);
   EXPECT_THROW(read({"--swap-behavior", "Some"}), CLI::ParseError);
 }
 
 TEST_F(settings_test, thresholds_of_eviction_are_read_where_they_are_given) {
-  EXPECT_EQ(read({"--eviction-hard", "memory.available<1Gi"}).cluster.eviction_hard, "memory.available<1Gi");
-  EXPECT_EQ(read({"--eviction-hard", "none"}).cluster.eviction_hard, "none");
+  EXPECT_EQ(read({"--eviction-hard", "memory.available<1Gi"}).cluster.options.get<kubelet_options>().eviction_hard,
+            "memory.available<1Gi");
+  EXPECT_EQ(read({"--eviction-hard", "none"}).cluster.options.get<kubelet_options>().eviction_hard, "none");
   EXPECT_THROW(read({"--eviction-hard", "memory<1Gi"}), CLI::ValidationError);
   EXPECT_THROW(read({"--image-gc-high-threshold", "101"}), CLI::ValidationError);
 }
 
 TEST_F(settings_test, a_flag_beats_the_environment_which_beats_the_file) {
   const auto config = file("link-silence-ms: 3000\nhollow-nodes: 7\n");
-  EXPECT_EQ(read({}).cluster.link_silence_ms, 2'000U);
-  EXPECT_EQ(read({"--config", config}).cluster.link_silence_ms, 3'000U);
+  EXPECT_EQ(read({}).cluster.link_listener().silence_ms, 2'000U);
+  EXPECT_EQ(read({"--config", config}).cluster.link_listener().silence_ms, 3'000U);
   setenv("TROUPE_LINK_SILENCE_MS", "4000", 1);
   const auto both = read({"--config", config});
-  EXPECT_EQ(both.cluster.link_silence_ms, 4'000U);
-  EXPECT_EQ(both.cluster.hollow_nodes, 7U);
-  EXPECT_EQ(read({"--config", config, "--link-silence-ms", "5000"}).cluster.link_silence_ms, 5'000U);
+  EXPECT_EQ(both.cluster.link_listener().silence_ms, 4'000U);
+  EXPECT_EQ(both.cluster.options.get<kubelet_options>().hollow_nodes, 7U);
+  EXPECT_EQ(read({"--config", config, "--link-silence-ms", "5000"}).cluster.link_listener().silence_ms, 5'000U);
 }
 
 TEST_F(settings_test, what_is_out_of_bounds_or_unknown_is_refused) {
@@ -97,8 +106,8 @@ TEST_F(settings_test, a_file_means_the_same_however_it_was_typed_and_saved) {
   const auto same = [&](std::string_view text) {
     const auto got = read({"--config", file(std::string(text))});
     EXPECT_EQ(got.log_level, "off") << text;
-    EXPECT_EQ(got.cluster.hollow_nodes, 8U) << text;
-    EXPECT_TRUE(got.allow_chaos) << text;
+    EXPECT_EQ(got.cluster.options.get<kubelet_options>().hollow_nodes, 8U) << text;
+    EXPECT_TRUE(got.cluster.options.get<actors::diagnostics::diagnostics_options>().allow_chaos) << text;
     EXPECT_EQ(got.cluster.node_name, "010") << text;
   };
   same("log-level: off\nhollow-nodes: 8\nallow-chaos: true\nnode-name: 010\n");
@@ -136,13 +145,13 @@ TEST_F(settings_test, what_is_said_at_a_start_holds_for_a_known_node) {
   machine m;
   auto known = m.config;
   actors::cluster::cluster_config wanted;
-  known.link_silence_ms = 9'000;
-  wanted.link_silence_ms = 3'000;
-  wanted.etcd_listen = "127.0.0.1:2379";
+  known.options.edit<actors::cluster::link_options>().silence_ms = 9'000;
+  wanted.options.edit<actors::cluster::link_options>().silence_ms = 3'000;
+  wanted.options.edit<actors::store::etcd_options>().listen = "127.0.0.1:2379";
   const auto got = complete_joined(known, wanted);
   ASSERT_TRUE(got.has_value()) << got.error();
-  EXPECT_EQ(got->link_silence_ms, 3'000U);
-  EXPECT_EQ(got->etcd_listen, "127.0.0.1:2379");
+  EXPECT_EQ(got->link_listener().silence_ms, 3'000U);
+  EXPECT_EQ(got->options.get<actors::store::etcd_options>().listen, "127.0.0.1:2379");
 }
 
 } // namespace

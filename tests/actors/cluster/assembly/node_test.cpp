@@ -1,5 +1,5 @@
-#include "actors/cluster/assembly/node.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/kubelet/component.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include "tests/support/actor_fixture.hpp"
 
@@ -7,7 +7,7 @@ namespace troupe::actors::cluster {
 namespace {
 
 using namespace std::chrono_literals;
-using supervisor::child_spec;
+using kubelet::node_helpers;
 
 /// One hollow node whose helpers the test can end.
 struct cluster_node : actor_fixture {
@@ -15,7 +15,7 @@ struct cluster_node : actor_fixture {
   caf::actor root;
 
   void start() {
-    node_parts parts{env, dir, nullptr};
+    kubelet::kubelet_parts parts{env, dir, nullptr};
     auto runtime = [this](caf::event_based_actor*) {
       helpers->runtime = runtime::spawn_hollow(sys, env, {.node = "n"});
       for (auto& a : {caf::actor_cast<caf::actor>(helpers->runtime.images),

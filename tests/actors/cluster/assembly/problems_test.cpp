@@ -1,5 +1,5 @@
-#include "actors/cluster/assembly/cleanup.hpp"
 #include "actors/cluster/assembly/membership.hpp"
+#include "actors/proxy/cleanup.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "tests/actors/store/shards/scene.hpp"
 #include "tests/support/problems.hpp"
@@ -118,7 +118,7 @@ TEST_F(cluster_problems_test, invalid_and_contradicting_raft_messages) {
 }
 
 TEST_F(cluster_problems_test, a_failed_cleanup) {
-  const auto child = cleanup_child("proxy", env, [] { return std::vector<std::string>{"busy"}; });
+  const auto child = proxy::cleanup_child("proxy", env, [] { return std::vector<std::string>{"busy"}; });
   sys.spawn([child](caf::event_based_actor* parent) { child.make(parent); });
   run();
   EXPECT_TRUE(listed("CleanupFailed"));

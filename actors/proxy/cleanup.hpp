@@ -3,7 +3,7 @@
 #include "actors/framework/supervisor/supervisor.hpp"
 #include <functional>
 
-namespace troupe::actors::cluster {
+namespace troupe::actors::proxy {
 
 /// Removes what a component has left on the machine. It may block. Returns an error for each thing that remains.
 using cleanup_function = std::function<std::vector<std::string>()>;
@@ -12,4 +12,4 @@ using cleanup_function = std::function<std::vector<std::string>()>;
 [[nodiscard]] supervisor::child_spec cleanup_child(const std::string& component, const environment_ptr& env,
                                                    const cleanup_function& remove);
 
-} // namespace troupe::actors::cluster
+} // namespace troupe::actors::proxy

@@ -1,35 +1,16 @@
-#include "actors/cluster/assembly/traffic_controllers.hpp"
-#include "actors/cluster/assembly/cloud_parts.hpp"
-#include "actors/cluster/assembly/controllers.hpp"
+#include "actors/framework/controller/child.hpp"
+#include "actors/proxy/component.hpp"
 #include "actors/proxy/hosts/serving_hosts.hpp"
 #include "actors/proxy/ingress/status.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/api/services/serving_hosts.hpp"
-#include "policies/cloud_controller/load_balancer/withdrawal.hpp"
-#include "policies/cloud_controller/protocol.hpp"
 #include "policies/proxy/hosts/dns_access.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 #include "policies/proxy/hosts/dns_settings.hpp"
 
-namespace troupe::actors::cluster {
+namespace troupe::actors::proxy {
 
 namespace {
-
-controller::binding load_balancer_withdrawal() {
-  using policies::traffic::services_type;
-  controller::binding out;
-  out.name = "load-balancer-withdrawal";
-  out.types = {services_type};
-  out.keys = [](const api::group_resource&, const informer::change& c, const controller::tables&,
-                const controller::enqueue& add) {
-    if (c.after) add(c.after->key());
-  };
-  out.plan = [](const controller::tables& view, const api::object_key& key, api::time_point) {
-    const auto service = view.of(services_type).find(key);
-    return service ? policies::load_balancer::plan_withdrawal(*service) : policies::controllers::plan{};
-  };
-  return out;
-}
 
 controller::binding dns_settings(const std::string& cluster_domain) {
   using policies::traffic::dns_service_key;
@@ -79,29 +60,28 @@ controller::binding dns_access(const std::string& address) {
 
 } // namespace
 
-std::vector<supervisor::child_spec> traffic_controllers(const cluster_config& config, const environment_ptr& env,
-                                                        const directory::directory_actor& directory) {
-  std::vector<supervisor::child_spec> out;
+child_list make_controllers(const process_config& host, const environment_ptr& env,
+                            const directory::directory_actor& directory) {
+  using controller::controller_child;
+  using policies::cluster::component;
+  child_list out;
   const auto add = [&](const std::function<traffic::host_binding()>& make) {
     out.push_back(
-        {.name = "controller/" + make().what.name, .make = [=, id = config.node_id](caf::event_based_actor* parent) {
+        {.name = "controller/" + make().what.name, .make = [=, id = host.node_id](caf::event_based_actor* parent) {
            return traffic::spawn_host_controller(*parent, env, directory, id, make());
          }});
   };
-  add([address = config.dns_address] { return traffic::serving_hosts_controller(address); });
+  add([address = host.dns_address] { return traffic::serving_hosts_controller(address); });
   add(ingress::status_controller);
-  if (!disables_for_cluster(config, component::dns))
-    out.push_back(controller_child(env, directory, [domain = config.domain] { return dns_settings(domain); }));
+  if (!host.disables_for_cluster(component::dns))
+    out.push_back(controller_child(env, directory, [domain = host.domain] { return dns_settings(domain); }));
   const bool plugin_filters_dns =
-      disables_for_cluster(config, component::network) && !disables_for_cluster(config, component::dns);
-  const auto filtered = plugin_filters_dns ? config.dns_address : "";
+      host.disables_for_cluster(component::network) && !host.disables_for_cluster(component::dns);
+  const auto filtered = plugin_filters_dns ? host.dns_address : "";
   out.push_back(controller_child(env, directory, [filtered] { return dns_access(filtered); }));
-  const bool gateways = !disables_for_cluster(config, component::ingress);
+  const bool gateways = !host.disables_for_cluster(component::ingress);
   out.push_back(controller_child(env, directory, [gateways] { return ingress::gateway_controller(gateways); }));
-  if (disables_for_cluster(config, component::load_balancer) &&
-      config.cloud.provider == policies::cloud::builtin_provider)
-    out.push_back(controller_child(env, directory, load_balancer_withdrawal));
   return out;
 }
 
-} // namespace troupe::actors::cluster
+} // namespace troupe::actors::proxy

@@ -1,14 +1,13 @@
-#include "actors/cluster/assembly/pod_routes.hpp"
-#include "actors/cluster/assembly/cleanup.hpp"
+#include "actors/proxy/pod_routes.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/proxy/cleanup.hpp"
 #include "actors/proxy/network/machine.hpp"
-#include "actors/proxy/network/routes.hpp"
 #include "policies/proxy/hosts/host_table.hpp"
 #include <caf/send.hpp>
 
-namespace troupe::actors::cluster {
+namespace troupe::actors::proxy {
 
 namespace {
 
@@ -23,7 +22,7 @@ struct pod_routes_state {
     if (child && written && !wanted) caf::anon_send_exit(child, caf::exit_reason::user_shutdown);
     if (child || written == wanted) return;
     written = wanted;
-    child = wanted ? start_routes(self) : start_cleanup(self);
+    child = (wanted ? start_routes : start_cleanup)(self).handle();
     self->link_to(child);
   }
 
@@ -34,29 +33,23 @@ struct pod_routes_state {
   }
 
   self_pointer self;
-  std::function<caf::actor(caf::event_based_actor*)> start_routes, start_cleanup;
+  std::function<any_actor(caf::event_based_actor*)> start_routes, start_cleanup;
   caf::actor child;
   bool wanted = false;
   bool written = false; ///< The kernel may have routes of this host.
 };
 
-caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, const cluster_config& c, const environment_ptr& env,
+caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, std::uint64_t id,
+                               const network::routes_config& routes, const environment_ptr& env,
                                const directory::directory_actor& directory) {
   auto& s = self->state;
-  const network::routes_config routes{.instance = c.instance,
-                                      .cluster_id = c.cluster_id,
-                                      .node_name = c.node_name,
-                                      .node_ip = c.node_ips(),
-                                      .pod_cidr = c.pod_cidrs(),
-                                      .cluster_cidr = c.cluster_cidr,
-                                      .service_cidr = c.service_cidr,
-                                      .wireguard = c.uses_wireguard()};
   s.start_routes = [=](auto* parent) { return network::spawn_routes(*parent, env, directory, routes); };
-  s.start_cleanup = cleanup_child("routes", env, [instance = c.instance] { return network::purge(instance); }).make;
+  s.start_cleanup =
+      cleanup_child("routes", env, [instance = routes.instance] { return network::purge(instance); }).make;
   self->set_exit_handler([&s](const caf::exit_msg& message) { s.exited(message); });
-  dependencies(self, directory).subscribe("membership");
+  dependencies(self, directory).subscribe(roles::membership);
   tell_state(self, [&s] { return api::json::object{{"writesRoutes", s.wanted}}; });
-  return {[&s, id = c.node_id](nodes_atom, const shared<node_list>& members) {
+  return {[&s, id](nodes_atom, const shared<node_list>& members) {
     s.wanted = policies::traffic::writes_pod_routes(*members, id);
     s.advance();
   }};
@@ -64,9 +57,9 @@ caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, const cluste
 
 } // namespace
 
-supervisor::child_spec pod_routes_child(const cluster_config& config, const environment_ptr& env,
-                                        const directory::directory_actor& directory) {
-  return supervisor::child_of("pod_routes", pod_routes_actor, config, env, directory);
+supervisor::child_spec pod_routes_child(std::uint64_t node_id, const network::routes_config& routes,
+                                        const environment_ptr& env, const directory::directory_actor& directory) {
+  return supervisor::child_of("pod_routes", pod_routes_actor, node_id, routes, env, directory);
 }
 
-} // namespace troupe::actors::cluster
+} // namespace troupe::actors::proxy

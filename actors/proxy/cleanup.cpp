@@ -1,9 +1,9 @@
-#include "actors/cluster/assembly/cleanup.hpp"
+#include "actors/proxy/cleanup.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 
-namespace troupe::actors::cluster {
+namespace troupe::actors::proxy {
 
 namespace {
 
@@ -35,4 +35,4 @@ supervisor::child_spec cleanup_child(const std::string& component, const environ
           .restart = {.rule = policies::supervision::restart_rule::on_failure, .failures_max = 5, .escalates = false}};
 }
 
-} // namespace troupe::actors::cluster
+} // namespace troupe::actors::proxy

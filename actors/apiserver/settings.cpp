@@ -1,0 +1,131 @@
+#include "actors/apiserver/settings.hpp"
+#include "actors/apiserver/context.hpp"
+#include "policies/apiserver/admission/optional_plugins.hpp"
+#include "policies/text/address_span.hpp"
+#include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+std::string tls_sans_error(const std::string& list) {
+  namespace formats = policies::validation;
+  const auto lowercase = text::lower(list);
+  for (const auto name : policies::services::comma_separated(lowercase))
+    if (!name.empty() && !formats::parse_ip(name) && !formats::is_dns_subdomain(name).empty() &&
+        !formats::is_wildcard_subdomain(name).empty())
+      return fmt::format("\"{}\" is not a DNS name or an IP address", name);
+  return {};
+}
+
+std::string normalize_unicast_address(std::string& value) {
+  auto error = settings::unicast_address_error(value);
+  if (error.empty()) value = policies::validation::canonical_ip(value);
+  return error;
+}
+
+/// k3s passes the flag of kube-apiserver as --kube-apiserver-arg=enable-admission-plugins=NAMES.
+std::string strip_k3s_prefix(std::string& value) {
+  constexpr std::string_view prefix = "enable-admission-plugins=";
+  if (!value.starts_with(prefix)) return fmt::format("only {}NAMES is supported", prefix);
+  value.erase(0, prefix.size());
+  return {};
+}
+
+settings::parsed_field admission_plugins_field(std::vector<std::string>& enabled) {
+  const auto add = [&enabled](const std::string& list) {
+    for (const auto name : policies::services::comma_separated(list)) {
+      if (name.empty()) continue;
+      if (auto error = policies::admission::plugin_name_error(name); !error.empty()) return error;
+      enabled.emplace_back(name);
+    }
+    return std::string();
+  };
+  return {.set = add, .get = [&enabled] { return text::join(enabled, ","); }, .repeats = true};
+}
+
+void declare_access(settings::table& table) {
+  auto& access = table.edit<access_options>();
+  table.section(settings::help_group::oidc, settings::scope::cluster);
+  table.add("authentication-config", "FILE", &access.configuration_file,
+            "AuthenticationConfiguration file with one or more providers; replaces the --oidc flags");
+  table.add("oidc-issuer-url", "URL", &access.issuer_url, "URL of the provider, such as https://login.example.com");
+  table.add("oidc-client-id", "ID", &access.client_id, "Audience that tokens must have");
+  table.add("oidc-ca-file", "FILE", &access.ca_file, "CA bundle to verify the provider (default: the system CAs)");
+  table.add("oidc-username-claim", "CLAIM", &access.username_claim, "Claim that holds the username");
+  table.add("oidc-username-prefix", "PREFIX", &access.username_prefix,
+            "Prefix for usernames, or - for none (default: ISSUER#, or none for the email claim)");
+  table.add("oidc-groups-claim", "CLAIM", &access.groups_claim, "Claim that holds the user's groups");
+  table.add("oidc-groups-prefix", "PREFIX", &access.groups_prefix, "Prefix for group names, such as oidc:");
+  table.add("oidc-required-claim", "KEY=VALUE", &access.required_claims, "Claim that every token must have");
+  table
+      .add("oidc-signing-algs", "ALGORITHM", &access.signing_algorithms, "Accepted signing algorithms (default: RS256)")
+      .one_of({"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"});
+
+  table.section(settings::help_group::webhooks, settings::scope::cluster);
+  table.add("authentication-token-webhook-config-file", "FILE", &access.authentication.file,
+            "Kubeconfig of a webhook that authenticates bearer tokens");
+  table
+      .add("authentication-token-webhook-version", "VERSION", &access.authentication.version,
+           "API version of the TokenReview requests")
+      .one_of({"v1", "v1beta1"});
+  table.add("authentication-token-webhook-cache-ttl", "DURATION", &access.authentication.allowed_ttl,
+            "How long to cache authentication responses");
+  table.add("authorization-webhook-config-file", "FILE", &access.authorization.file,
+            "Kubeconfig of a webhook that authorizes requests that RBAC does not allow");
+  table
+      .add("authorization-webhook-version", "VERSION", &access.authorization.version,
+           "API version of the SubjectAccessReview requests")
+      .one_of({"v1", "v1beta1"});
+  table.add("authorization-webhook-cache-authorized-ttl", "DURATION", &access.authorization.allowed_ttl,
+            "How long to cache \"allowed\" responses");
+  table.add("authorization-webhook-cache-unauthorized-ttl", "DURATION", &access.authorization.denied_ttl,
+            "How long to cache \"denied\" responses");
+}
+
+} // namespace
+
+void declare_settings(settings::table& table) {
+  auto& listener = table.edit<listener_options>();
+  table.section(settings::help_group::node, settings::scope::cluster);
+  table
+      .add("tls-san", "NAME", &listener.tls_sans,
+           "Additional DNS name or IP address for this node's API server certificate")
+      .check(tls_sans_error)
+      .persist(settings::persistence::saved, "tlsSANs");
+  table.section(settings::help_group::ports, settings::scope::host);
+  table.add("api-port", "PORT", &table.config().api_port, "Port of the Kubernetes API; 0 picks a free port")
+      .note_given(listener.port_given);
+  table.add("api-address", "IP", &listener.address, "Address that the Kubernetes API listens on");
+  table.section(settings::help_group::ports, settings::scope::cluster);
+  table.add("api-vip", "IP", &listener.vip, "Unused IP address on the LAN that one healthy API server announces")
+      .normalize(normalize_unicast_address);
+
+  auto& log = table.edit<audit_options>();
+  table.section(settings::help_group::audit, settings::scope::cluster);
+  table.add("audit-policy-file", "FILE", &log.policy_file,
+            "Audit policy (audit.k8s.io/v1) that selects the requests to log (default: no audit log)");
+  table.add("audit-log-path", "FILE", &log.log_path, "File to write audit events to, or - for standard output");
+  table
+      .add("audit-log-maxsize", "MEGABYTES", &log.rotation.megabytes, "Size at which the log is rotated; 0 means never")
+      .range(0, 1 << 20);
+  table.add("audit-log-maxage", "DAYS", &log.rotation.days, "How long to keep rotated logs; 0 means no limit")
+      .range(0, 36'500);
+  table.add("audit-log-maxbackup", "COUNT", &log.rotation.backups, "Number of rotated logs to keep; 0 means no limit")
+      .range(0, 1 << 20);
+  table.add("audit-log-format", "FORMAT", &log.format, "Format of audit events").one_of({"json"});
+
+  const auto plugins = admission_plugins_field(table.edit<server_context>().admission_plugins);
+  table.section(settings::help_group::admission, settings::scope::cluster);
+  table.add("enable-admission-plugins", "NAMES", plugins,
+            "Comma-separated admission plugins to enable; DenyServiceExternalIPs is the only optional one");
+  table
+      .add("kube-apiserver-arg", "enable-admission-plugins=NAMES", plugins,
+           "The k3s spelling of --enable-admission-plugins")
+      .normalize(strip_k3s_prefix);
+  declare_access(table);
+}
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,120 @@
+#include "actors/controller_manager/component.hpp"
+#include "actors/controller_manager/autoscaler.hpp"
+#include "actors/controller_manager/garbage.hpp"
+#include "actors/controller_manager/stock_nodes.hpp"
+#include "actors/framework/controller/child.hpp"
+#include "actors/framework/settings/table.hpp"
+
+namespace troupe::actors::controller {
+
+namespace {
+
+/// Suites that were written for envtest delete a namespace and then remove its finalizer themselves, without retrying
+/// on a conflict. As in Kubernetes, the controller therefore leaves the namespace alone at first.
+binding with_grace_period(binding deletion) {
+  deletion.plan = [plan = deletion.plan](const tables& view, const api::object_key& key, api::time_point now) {
+    const auto ns = view.of({"", "namespaces"}).find(key);
+    const auto deleted = ns ? api::parse_time(api::string_at(ns->metadata(), {"deletionTimestamp"})) : std::nullopt;
+    const auto due = deleted ? *deleted + std::chrono::seconds(5) : now;
+    if (now >= due) return plan(view, key, now);
+    policies::controllers::plan later;
+    later.look_again_after(due - now);
+    return later;
+  };
+  return deletion;
+}
+
+} // namespace
+
+void declare_settings(settings::table& table) {
+  // The names and defaults are those of kube-controller-manager.
+  auto& [lifecycle, rates] = table.edit<node_control>();
+  table.section(settings::help_group::node_failures, settings::scope::cluster);
+  table.add("node-monitor-grace-period", "DURATION", settings::duration_field(lifecycle.grace, false),
+            "How long a node may be unresponsive before it is marked NotReady; use at least 20s");
+  table.add("node-startup-grace-period", "DURATION", settings::duration_field(lifecycle.startup_grace, false),
+            "How long a new node may be unresponsive before it is marked NotReady");
+  table
+      .add("node-eviction-rate", "RATE", &rates.node_eviction_rate,
+           "Rate of pod eviction from failed nodes, in nodes per second per zone; 0 disables eviction")
+      .non_negative();
+  table
+      .add("secondary-node-eviction-rate", "RATE", &rates.secondary_node_eviction_rate,
+           "Eviction rate in a large, unhealthy zone")
+      .non_negative();
+  table
+      .add("unhealthy-zone-threshold", "FRACTION", &rates.unhealthy_zone_threshold,
+           "Fraction of NotReady nodes at which a zone is unhealthy; at least 3 nodes must be NotReady")
+      .range(0, 1);
+  table.add("large-cluster-size-threshold", "COUNT", &rates.large_cluster_size_threshold,
+            "Number of nodes above which a zone is large; eviction stops in smaller unhealthy zones");
+}
+
+child_list make_children(const process_config& host, const environment_ptr& env,
+                         const directory::directory_actor& directory, const std::string& authority_pem) {
+  child_list out;
+  const auto add = [&](std::function<binding()> make) {
+    out.push_back(controller_child(env, directory, std::move(make)));
+  };
+  // The minimal controllers are those that are part of kube-apiserver in Kubernetes, and those that deletions wait for.
+  for (auto make : {definition_names, definition_removal, service_addresses, flow_configuration, event_expiry,
+                    claim_protection, volume_protection})
+    add(make);
+  add([env, waits = host.minimal_controllers] {
+    return waits ? with_grace_period(namespace_deletion(env)) : namespace_deletion(env);
+  });
+  out.push_back(
+      supervisor::child_of("controller/garbage-collector", garbage_collector, env, directory, controller_config{}));
+  if (host.minimal_controllers) return out;
+
+  for (auto make : {deployment,
+                    replica_set,
+                    replication_controller,
+                    endpoints,
+                    endpoint_slices,
+                    mirrored_endpoints,
+                    service_account,
+                    pod_gc,
+                    resource_quota,
+                    role_aggregation,
+                    stateful_set,
+                    daemon_set,
+                    job,
+                    cron_job,
+                    ephemeral_volumes,
+                    volume_attachments,
+                    node_ttl,
+                    unused_tokens,
+                    bootstrap_tokens,
+                    resource_claims})
+    add(make);
+  add([env] { return disruption(env); });
+  add([env] { return policy_status(env); });
+  add([config = host.options.get<node_control>()] { return node_lifecycle(config); });
+  add([config = host.options.get<node_control>()] { return taint_eviction(config.lifecycle); });
+  add([pem = authority_pem] { return root_certificate(pem); });
+  add([pem = authority_pem] { return cluster_info(pem); });
+  add([cidr = host.cluster_cidr] { return pod_cidrs(cidr); });
+  for (auto make : {persistent_volumes, local_class})
+    add([make, enabled = !host.disables_for_cluster(policies::cluster::component::local_storage)] {
+      return make(enabled);
+    });
+  out.push_back(supervisor::child_of("controller/horizontal-pod-autoscaler", horizontal_autoscaler, env, directory,
+                                     host.options.get<autoscaler_settings>()));
+  return out;
+}
+
+child_list make_signers(const process_config& host, const environment_ptr& env,
+                        const directory::directory_actor& directory, const std::string& authority_pem,
+                        const signer_parts& parts) {
+  child_list out;
+  if (parts.tokens)
+    out.push_back(controller_child(env, directory, [=] { return account_tokens(authority_pem, parts.tokens); }));
+  if (!parts.certificates.sign) return out;
+  const controllers::reserved_names reserved{host.service_cidr, parts.server_names};
+  out.push_back(controller_child(env, directory, [=] { return signing_requests(parts.certificates); }));
+  out.push_back(controller_child(env, directory, [=] { return node_approval(parts.certificates, reserved); }));
+  return out;
+}
+
+} // namespace troupe::actors::controller

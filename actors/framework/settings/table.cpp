@@ -1,0 +1,155 @@
+#include "actors/framework/settings/table.hpp"
+#include "policies/text/address.hpp"
+#include "policies/text/duration.hpp"
+#include "policies/text/strings.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+#include <limits>
+
+namespace troupe::actors::settings {
+
+namespace {
+
+struct field_formatter {
+  template <class T> std::string operator()(T* scalar) const { return fmt::format("{}", *scalar); }
+  template <class T> std::string operator()(std::optional<T>* optional) const {
+    return optional->has_value() ? fmt::format("{}", optional->value()) : "";
+  }
+  std::string operator()(std::vector<std::string>* items) const { return text::join(*items, ","); }
+  std::string operator()(const parsed_field& parsed) const { return parsed.get(); }
+};
+
+} // namespace
+
+setting& setting::check(validator function) {
+  validation = std::move(function);
+  return *this;
+}
+
+setting& setting::normalize(normalizer function) {
+  normalization = std::move(function);
+  return *this;
+}
+
+setting& setting::range(double min, double max) {
+  limits.emplace(min, max);
+  return *this;
+}
+
+setting& setting::one_of(std::vector<std::string> words) {
+  choices = std::move(words);
+  return *this;
+}
+
+setting& setting::ignore_case() {
+  ignores_case = true;
+  return *this;
+}
+
+setting& setting::existing_file() {
+  file_must_exist = true;
+  return *this;
+}
+
+setting& setting::excludes(std::string_view other) {
+  excluded = other;
+  return *this;
+}
+
+setting& setting::show_default(std::string shown) {
+  default_text = std::move(shown);
+  return *this;
+}
+
+setting& setting::note_given(bool& flag) {
+  given = &flag;
+  return *this;
+}
+
+setting& setting::persist(persistence mode, std::string_view key) {
+  lifetime = mode;
+  saved_key = key;
+  return *this;
+}
+
+setting& setting::save_empty() {
+  saves_empty = true;
+  return *this;
+}
+
+setting& setting::non_negative() { return range(0, std::numeric_limits<double>::infinity()); }
+
+std::string setting::value() const { return std::visit(field_formatter(), target); }
+
+void table::section(help_group group, scope applies_to) {
+  group_ = group;
+  scope_ = applies_to;
+}
+
+setting& table::add(std::string_view name, std::string_view value_name, field target, std::string_view help) {
+  rows_.push_back({name, value_name, help, std::move(target), group_, scope_});
+  return rows_.back().show_default(rows_.back().value());
+}
+
+api::json::object table::saved_values() const {
+  api::json::object out;
+  for (const auto& row : rows_) {
+    if (row.saved_key.empty()) continue;
+    if (std::holds_alternative<joined_list*>(row.target)) {
+      const auto& list = *std::get<joined_list*>(row.target);
+      if (list && (row.saves_empty || !list->empty())) out[row.saved_key] = *list;
+    } else if (const auto& number = *std::get<std::optional<std::int64_t>*>(row.target)) {
+      out[row.saved_key] = *number;
+    }
+  }
+  return out;
+}
+
+void table::restore(const api::json::object& saved) const {
+  for (const auto& row : rows_) {
+    if (row.saved_key.empty() || !saved.contains(row.saved_key)) continue;
+    if (std::holds_alternative<joined_list*>(row.target)) {
+      if (auto& list = *std::get<joined_list*>(row.target); !list) list.emplace(api::string_at(saved, {row.saved_key}));
+    } else if (auto& number = *std::get<std::optional<std::int64_t>*>(row.target); !number) {
+      number = api::int_at(saved, {row.saved_key});
+    }
+  }
+}
+
+std::optional<std::chrono::microseconds> parse_duration(const std::string& input) {
+  const auto ms = text::parse_milliseconds(input == "0" ? "0s" : input, {"ms", "s", "m", "h"});
+  if (!ms || std::chrono::milliseconds(*ms) > std::chrono::weeks(1)) return std::nullopt;
+  return std::chrono::milliseconds(*ms);
+}
+
+parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero) {
+  const auto set = [&to, allow_zero](const std::string& input) {
+    const auto parsed = parse_duration(input);
+    if (!parsed || (!allow_zero && parsed->count() == 0)) return input + " is not a duration such as 90s";
+    to = *parsed;
+    return std::string();
+  };
+  const auto get = [&to]() -> std::string {
+    if (to.count() == 0) return "0";
+    if (to.count() % 1'000'000 != 0) return fmt::format("{}ms", to.count() / 1'000);
+    auto out = text::format_duration(to);
+    for (const auto* zero_unit : {"m0s", "h0m"})
+      if (out.ends_with(zero_unit)) out.resize(out.size() - 2);
+    return out;
+  };
+  return {set, get};
+}
+
+std::string make_absolute(std::string& path) {
+  if (!path.empty()) path = std::filesystem::absolute(path).lexically_normal().string();
+  return {};
+}
+
+std::string unicast_address_error(const std::string& value) {
+  const auto address = policies::services::parse_address(value).value_or(text::ip_address());
+  const bool is_special = address.v6 ? address.link_local() || address.multicast() : address.bytes[0] >= 224;
+  if (value.empty() || (address.bytes[0] != 0 && !address.loopback() && !is_special)) return {};
+  return value + " is not an IP address such as 192.168.1.10 or 2001:db8::10";
+}
+
+} // namespace troupe::actors::settings

@@ -1,0 +1,144 @@
+#pragma once
+#include "actors/framework/settings/process_config.hpp"
+#include "policies/api/json.hpp"
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <string_view>
+#include <variant>
+
+namespace troupe::actors::settings {
+
+enum class scope : std::uint8_t {
+  host,    ///< Each host may have its own value.
+  cluster, ///< All hosts that run the component should have the same value.
+};
+
+enum class persistence : std::uint8_t {
+  none,  ///< A start without the setting uses the default.
+  saved, ///< A start without the setting keeps the previous value.
+  fixed, ///< Only the first start applies the setting. Later starts reject or ignore another value.
+};
+
+/// The headings of the help, in their order.
+enum class help_group : std::uint8_t {
+  general,
+  join,
+  components,
+  network,
+  node,
+  ports,
+  pods,
+  images,
+  node_failures,
+  cloud,
+  testing,
+  backups,
+  audit,
+  admission,
+  oidc,
+  webhooks
+};
+
+// These two return an error, or an empty string if the value is valid.
+using validator = std::function<std::string(const std::string&)>;
+using normalizer = std::function<std::string(std::string&)>;
+
+/// A field whose type has its own syntax.
+struct parsed_field {
+  validator set;
+  std::function<std::string()> get;
+  bool repeats = false; ///< The flag can be repeated, and `set` gets the values separated by commas.
+};
+
+/// The comma-separated values of a flag that can be repeated. It is unset if the flag was not given.
+using joined_list = std::optional<std::string>;
+
+/// The field determines the type of a setting, and its initial value is the default.
+using field = std::variant<bool*, std::string*, std::uint16_t*, std::uint32_t*, std::uint64_t*, std::int64_t*, double*,
+                           std::optional<std::uint16_t>*, std::optional<std::int64_t>*, joined_list*,
+                           std::vector<std::string>*, parsed_field>;
+
+/// One row of the table. The name "api-port" is the flag --api-port, the variable TROUPE_API_PORT and a key of the
+/// configuration file. The string views must refer to literals.
+struct setting {
+  setting& check(validator function);
+  /// `parse` returns a `tl::expected` whose error is a string.
+  template <class Result> setting& accepted_by(Result (*parse)(std::string_view)) {
+    return check([parse](const std::string& input) {
+      const auto parsed = parse(input);
+      return parsed ? std::string() : parsed.error();
+    });
+  }
+  /// The function may rewrite each value before it is checked.
+  setting& normalize(normalizer function);
+  setting& range(double min, double max);
+  setting& non_negative();
+  setting& one_of(std::vector<std::string> words);
+  setting& ignore_case();
+  setting& existing_file();
+  /// `other` must be an earlier row.
+  setting& excludes(std::string_view other);
+  /// Replaces the default that the help shows.
+  setting& show_default(std::string shown);
+  /// Sets `flag` if the user gives a value, even the default one.
+  setting& note_given(bool& flag);
+  /// With a `key`, the field must be a `joined_list` or an optional `int64_t`, and is saved under "options" in
+  /// cluster.json. Without one, the node's `saved_identity` keeps the result.
+  setting& persist(persistence mode, std::string_view key = "");
+  /// Saves an empty list too.
+  setting& save_empty();
+
+  /// Returns the current value in the syntax of the flag.
+  [[nodiscard]] std::string value() const;
+
+  std::string_view name, value_name, help;
+  field target;
+  help_group group = help_group::general;
+  scope applies_to = scope::host;
+  persistence lifetime = persistence::none;
+  std::string_view saved_key{}, excluded{};
+  std::string default_text{};
+  validator validation{};
+  normalizer normalization{};
+  std::optional<std::pair<double, double>> limits{};
+  std::vector<std::string> choices{};
+  bool ignores_case = false, file_must_exist = false, saves_empty = false;
+  bool* given = nullptr;
+};
+
+/// Settings that are bound to the fields of one configuration, which must outlive the table.
+class table {
+public:
+  explicit table(process_config& bound) : config_(&bound) {}
+
+  [[nodiscard]] process_config& config() const { return *config_; }
+  template <class T> [[nodiscard]] T& edit() const { return config_->options.edit<T>(); }
+
+  /// Sets the group and the scope of the rows that follow.
+  void section(help_group group, scope applies_to);
+  /// `value_name` names the argument in the help, such as "FILE". It is empty for a `bool`.
+  setting& add(std::string_view name, std::string_view value_name, field target, std::string_view help);
+  [[nodiscard]] const std::deque<setting>& rows() const { return rows_; }
+
+  /// Returns the values of the rows that have a saved key.
+  [[nodiscard]] api::json::object saved_values() const;
+  /// Fills those of these rows that are unset.
+  void restore(const api::json::object& saved) const;
+
+private:
+  process_config* config_;
+  std::deque<setting> rows_;
+  help_group group_ = help_group::general;
+  scope scope_ = scope::host;
+};
+
+/// Accepts "0", and values such as "1m30s" of at most a week.
+[[nodiscard]] std::optional<std::chrono::microseconds> parse_duration(const std::string& input);
+[[nodiscard]] parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero);
+/// A normalizer for paths. An empty path stays empty.
+[[nodiscard]] std::string make_absolute(std::string& path);
+/// Returns why other hosts cannot connect to the address, or an empty string. An empty value is valid.
+[[nodiscard]] std::string unicast_address_error(const std::string& value);
+
+} // namespace troupe::actors::settings

@@ -1,0 +1,139 @@
+#include "actors/proxy/component.hpp"
+#include "actors/framework/events/annotator.hpp"
+#include "actors/framework/settings/table.hpp"
+#include "actors/proxy/cleanup.hpp"
+#include "actors/proxy/ingress/driver.hpp"
+#include "actors/proxy/ingress/router.hpp"
+#include "actors/proxy/network/machine.hpp"
+#include "actors/proxy/network_policy/enforcer.hpp"
+#include "actors/proxy/network_policy/kernel.hpp"
+#include "actors/proxy/pod_routes.hpp"
+#include "actors/proxy/services/kernel.hpp"
+#include "actors/proxy/services/masquerade.hpp"
+#include "actors/proxy/services/proxy.hpp"
+#include "actors/proxy/wireguard/mesh_actor.hpp"
+#include "policies/api/services/serving_hosts.hpp"
+
+namespace troupe::actors::proxy {
+
+namespace {
+
+using policies::cluster::component;
+
+network::routes_config routes_config_of(const process_config& host) {
+  auto routes = host.options.get<network::routes_config>();
+  routes.instance = host.instance;
+  routes.cluster_id = host.cluster_id;
+  routes.node_name = host.node_name;
+  routes.node_ip = host.node_ips();
+  routes.pod_cidr = host.pod_cidrs();
+  routes.cluster_cidr = host.cluster_cidr;
+  routes.service_cidr = host.service_cidr;
+  routes.wireguard = host.uses_wireguard();
+  return routes;
+}
+
+child_list ingress_children(const process_config& host, const environment_ptr& env,
+                            const directory::directory_actor& directory) {
+  if (host.runs(component::ingress)) {
+    auto config = host.options.get<ingress::router_config>();
+    config.node_name = host.node_name;
+    config.has_node = host.worker;
+    config.node_ip = host.node_ip;
+    config.make_driver =
+        ingress::haproxy_driver(env, host.run_dir, config.http_port, config.https_port, host.uses_ipv6());
+    return {
+        {.name = "ingress", .make = [=](auto* parent) { return ingress::spawn_router(*parent, directory, config); }}};
+  }
+  child_list out{cleanup_child("ingress", env, [run_dir = host.run_dir] { return ingress::purge(run_dir); })};
+  // This removes the Node's report that it serves Ingresses. Controllers delete the Lease of a host without a Node.
+  const auto withdraw = [directory, name = host.node_name](caf::event_based_actor* parent) {
+    auto annotator = events::spawn_annotator(*parent, directory, {name}, policies::services::ingress_ports_annotation);
+    actors::notify(annotator, write_atom::value, std::string());
+    return annotator;
+  };
+  if (host.worker) out.push_back({.name = "ingress_withdrawal", .make = withdraw});
+  return out;
+}
+
+child_list service_children(const process_config& host, const environment_ptr& env,
+                            const directory::directory_actor& directory) {
+  auto config = host.options.get<proxy_config>();
+  config.instance = host.instance;
+  config.node_name = host.node_name;
+  config.service_cidr = host.service_cidr;
+  config.cluster_cidr = host.cluster_cidr;
+  config.pod_cidr = host.worker && !host.disables(component::network) ? host.pod_cidrs() : std::string();
+  config.dns_address = host.dns_address;
+  config.node_ip = host.node_ips();
+  config.own_ports = host.own_tcp_ports();
+  config.answers_health_checks = true;
+  config.has_node = host.worker;
+  config.health_address = host.link_address;
+  if (host.runs(component::proxy))
+    return {{.name = "proxy", .make = [=](auto* parent) { return spawn_proxy(*parent, env, directory, config); }}};
+  child_list out{cleanup_child("proxy", env, [instance = host.instance] { return remove_rules(instance); })};
+  if (!config.pod_cidr.empty())
+    out.push_back(
+        {.name = "masquerade", .make = [=](auto* parent) { return spawn_masquerade(*parent, *env, config); }});
+  return out;
+}
+
+supervisor::child_spec wireguard_of(const process_config& host, const environment_ptr& env,
+                                    const directory::directory_actor& directory) {
+  const wireguard::device_config device{host.instance, host.node_ip, host.data_dir + "/pki/wireguard.key",
+                                        policies::network::parse_subnets(host.pod_cidrs()),
+                                        policies::network::parse_subnets(host.cluster_cidr)};
+  return {.name = "wireguard", .make = [=](caf::event_based_actor* parent) {
+            return wireguard::spawn_mesh(*parent, directory, host.node_id, host.node_name,
+                                         wireguard::spawn_device(*parent, *env, device), host.cluster_cidr);
+          }};
+}
+
+supervisor::child_spec network_policies_of(const process_config& host, const environment_ptr& env,
+                                           const directory::directory_actor& directory) {
+  net::policy_table::table_config table{host.instance, net::cni::bridge_name(host.instance), host.pod_cidrs(),
+                                        host.dns_address};
+  table.cluster_cidr = host.cluster_cidr;
+  table.families = policies::services::families_in(host.cluster_cidr);
+  if (host.disables(component::network)) {
+    table.bridge = "cni0";  // The default of Flannel and of the bridge plugin
+    table.pod_cidr.clear(); // A plugin with its own IPAM may use these addresses on other nodes.
+  }
+  return {.name = "network_policy", .make = [=, name = host.node_name](caf::event_based_actor* parent) {
+            auto kernel = network_policy::real_kernel(env, table);
+            return network_policy::spawn_enforcer(*parent, directory, {name, kernel});
+          }};
+}
+
+} // namespace
+
+void declare_settings(settings::table& table) {
+  auto& router = table.edit<ingress::router_config>();
+  table.section(settings::help_group::ports, settings::scope::cluster);
+  table.add("ingress-http-port", "PORT", &router.http_port, "HTTP port for Ingresses; 0 disables it");
+  table.add("ingress-https-port", "PORT", &router.https_port, "HTTPS port for Ingresses; 0 disables it");
+}
+
+child_list make_children(const process_config& host, const environment_ptr& env,
+                         const directory::directory_actor& directory) {
+  child_list out;
+  if (!host.worker) out.push_back(pod_routes_child(host.node_id, routes_config_of(host), env, directory));
+  add_children(out, ingress_children(host, env, directory));
+  add_children(out, service_children(host, env, directory));
+  return out;
+}
+
+child_list make_pod_network(const process_config& host, const environment_ptr& env,
+                            const directory::directory_actor& directory) {
+  auto routes = routes_config_of(host);
+  routes.external_network = host.disables(component::network);
+  if (host.runs(component::apiserver)) routes.api_port = host.api_port;
+  child_list out{
+      {.name = "routes", .make = [=](auto* parent) { return network::spawn_routes(*parent, env, directory, routes); }}};
+  if (host.uses_wireguard()) out.push_back(wireguard_of(host, env, directory));
+  out.push_back(network_policies_of(host, env, directory));
+  return out;
+}
+
+} // namespace troupe::actors::proxy

@@ -1,0 +1,47 @@
+#include "actors/store/component.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/framework/settings/table.hpp"
+#include "actors/store/interface/client.hpp"
+#include "actors/store/interface/transport.hpp"
+#include "actors/store/member/autopilot.hpp"
+#include "actors/store/member/store.hpp"
+#include "actors/store/shards/mover.hpp"
+#include "actors/store/shards/shards.hpp"
+#include <caf/send.hpp>
+
+namespace troupe::actors::store {
+
+void declare_settings(settings::table& table) {
+  table.section(settings::help_group::ports, settings::scope::host);
+  table.add("etcd-listen", "ADDRESS", &table.edit<etcd_options>().listen,
+            "HOST:PORT to serve the etcd API on (default: disabled)");
+}
+
+child_list make_children(const process_config& host, const environment_ptr& env,
+                         const directory::directory_actor& directory, const store_parts& parts) {
+  using supervisor::child_of;
+  auto shard_config = host.options.get<shards::shards_config>();
+  shard_config.store = parts.config;
+  shard_config.has_store = host.runs(policies::cluster::component::store);
+  const auto manager = child_of("shards", shards::shards, env, directory, shard_config);
+  if (!shard_config.has_store) return {manager};
+
+  supervisor::child_spec first_shard{.name = "store"};
+  first_shard.make = [env, directory, parts, id = host.node_id](caf::event_based_actor* parent) {
+    auto carrier = parent->spawn(transport, directory, 0U);
+    auto shard = parent->spawn(store, store_dependencies{env, parts.files, carrier}, parts.config);
+    shard->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
+    directory::offer(directory, roles::store_shard(0), shard);
+    directory::offer(directory, roles::store_member(0, id), shard);
+    return shard;
+  };
+  // Only a new process can recover from a disk failure. After an exception, the store reloads its state.
+  first_shard.restart = {
+      .rule = policies::supervision::restart_rule::on_failure, .failures_max = 1, .survives_exceptions = true};
+  auto autopilot_config = host.options.get<autopilot_settings>();
+  autopilot_config.member = host.node_id;
+  return {first_shard, manager, child_of("mover", shards::mover, directory, host.options.get<shards::mover_config>()),
+          child_of("autopilot", autopilot, directory, autopilot_config)};
+}
+
+} // namespace troupe::actors::store
