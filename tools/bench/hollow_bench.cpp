@@ -128,6 +128,7 @@ private:
     const auto p = read_process(cluster_.pid());
     if (!p) return;
     add("rss_mib", "RSS at the end", static_cast<double>(p->rss_kib) / 1024, "MiB", 1);
+    add("anonymous_mib", "anonymous memory at the end", static_cast<double>(p->anonymous_kib) / 1024, "MiB", 1);
     add("peak_rss_mib", "RSS peak", static_cast<double>(p->peak_rss_kib) / 1024, "MiB", 1);
     add("cpu_seconds", "CPU time", p->cpu_seconds, "s");
   }

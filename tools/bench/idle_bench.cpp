@@ -47,9 +47,10 @@ std::map<pid_t, process_usage> look(const std::vector<pid_t>& pids) {
 }
 
 section usage_section(std::string name, std::string about, const std::vector<span>& of, double seconds) {
-  double cpu = 0, rss = 0, pss = 0, switches = 0, threads = 0;
+  double cpu = 0, anonymous = 0, rss = 0, pss = 0, switches = 0, threads = 0;
   for (const auto& each : of) {
     cpu += each.after.cpu_seconds - each.before.cpu_seconds;
+    anonymous += static_cast<double>(each.after.anonymous_kib) / 1024;
     rss += static_cast<double>(each.after.rss_kib) / 1024;
     pss += static_cast<double>(each.after.pss_kib) / 1024;
     threads += static_cast<double>(each.after.threads);
@@ -59,6 +60,7 @@ section usage_section(std::string name, std::string about, const std::vector<spa
   }
   section out{std::move(name), std::move(about)};
   out.figures.push_back({"rss_mib", "RSS", rss, "MiB", 1});
+  out.figures.push_back({"anonymous_mib", "anonymous memory", anonymous, "MiB", 1});
   if (pss > 0) out.figures.push_back({"pss_mib", "PSS", pss, "MiB", 1});
   out.figures.push_back({"cpu_percent", "CPU", 100 * cpu / seconds, "% of one core", 2});
   out.figures.push_back({"switches_per_second", "context switches", switches / seconds, "/s", 1});

@@ -70,6 +70,7 @@ std::optional<process_usage> read_process(pid_t pid) {
   if (!error && !program.empty()) out->name = program.substr(0, program.find(' '));
   const auto status = read_or_empty(folder + "/status");
   out->rss_kib = number_after(status, "VmRSS");
+  out->anonymous_kib = number_after(status, "RssAnon");
   out->peak_rss_kib = number_after(status, "VmHWM");
   out->pss_kib = number_after(read_or_empty(folder + "/smaps_rollup"), "Pss");
   for (const auto thread : numbered_folders(folder + "/task")) {

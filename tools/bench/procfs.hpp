@@ -16,6 +16,7 @@ struct process_usage {
   std::uint64_t threads = 0;
   std::uint64_t switches = 0; ///< context switches of all threads, voluntary or not
   std::uint64_t rss_kib = 0, peak_rss_kib = 0;
+  std::uint64_t anonymous_kib = 0; ///< The part of the RSS that no file backs
   std::uint64_t pss_kib = 0; ///< shared pages divided among their users; 0 if not readable
 };
 

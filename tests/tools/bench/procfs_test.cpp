@@ -35,6 +35,8 @@ TEST(procfs, reads_this_process) {
   ASSERT_TRUE(me);
   EXPECT_EQ(me->parent, ::getppid());
   EXPECT_GT(me->rss_kib, 100U);
+  EXPECT_GT(me->anonymous_kib, 0U);
+  EXPECT_LT(me->anonymous_kib, me->rss_kib);
   EXPECT_GE(me->peak_rss_kib, me->rss_kib);
   EXPECT_GE(me->threads, 1U);
   EXPECT_FALSE(read_process(-5));

@@ -3,7 +3,6 @@
 #include <dlfcn.h>
 #include <fstream>
 #include <gtest/gtest.h>
-#include <regex>
 #include <string>
 #include <thread>
 
@@ -18,14 +17,12 @@ long resident_files_kb() {
   return -1;
 }
 
-TEST(resident, programs_and_libraries_are_let_go_and_come_back_where_they_are_used) {
-  EXPECT_TRUE(std::regex_match("warm", std::regex("w[a-r]+m")));
-  auto before = resident_files_kb();
+TEST(resident, releasing_free_memory_leaves_the_code_mapped) {
+  const auto before = resident_files_kb();
   ASSERT_GT(before, 0);
-  EXPECT_GT(release_start_memory(), 1u << 20);
-  EXPECT_LT(resident_files_kb(), before);
-  EXPECT_TRUE(std::regex_match("again", std::regex("a[a-z]+n"))) << "code and constants are what they were";
-  EXPECT_THROW(std::stoi("x"), std::invalid_argument) << "so are the tables of exceptions";
+  release_free_memory();
+  // The kernel's counters are approximate.
+  EXPECT_GT(resident_files_kb(), before * 3 / 4);
 }
 
 TEST(resident, other_threads_run_on_and_load_libraries_meanwhile) {
@@ -42,7 +39,7 @@ TEST(resident, other_threads_run_on_and_load_libraries_meanwhile) {
     }
   });
   while (rounds < 10) std::this_thread::yield();
-  for (int n = 0; n < 50; ++n) release_start_memory();
+  for (int n = 0; n < 50; ++n) release_free_memory();
   auto seen = rounds.load();
   while (rounds < seen + 10) std::this_thread::yield();
   over = true;
