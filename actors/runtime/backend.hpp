@@ -114,6 +114,16 @@ public:
   } meters;
 };
 
+/// Calls `set_limits(path, limits)` for the cgroups of the QoS classes and their root. Returns the last error.
+template <class SetLimits>
+backend::outcome apply_qos(const policies::oci::limits_by_cgroup& pods, const policies::oci::resources& all_pods,
+                           const SetLimits& set_limits) {
+  backend::outcome out;
+  for (const auto& [path, limits] : policies::oci::qos_limits(pods, all_pods))
+    if (auto done = set_limits(path, limits); !done) out = done;
+  return out;
+}
+
 /// Describes state that recovery cannot read, and the consequence.
 [[nodiscard]] health::problem unreadable_state(std::string subject, std::string cause);
 

@@ -122,9 +122,8 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
   });
   s.recover(found);
   s.update_qos();
-  s.machine->watch([handle = self->address()](std::string id) {
-    if (auto to = caf::actor_cast<caf::actor>(handle))
-      actors::notify(to, exited_atom::value, container_id{std::move(id)});
+  s.machine->watch([owner = weak_handle<pods_actor>(self)](std::string id) {
+    owner.notify(exited_atom::value, container_id{std::move(id)});
   });
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -198,9 +198,8 @@ caf::result<exec_result> pods_state::exec(const std::string& id, const std::vect
   auto ticket = ++tickets;
   execs.emplace(ticket, answer);
   machine->exec(found->second.record, command, limit_ms,
-                [ticket, address = self->address()](exec_result result) {
-                  if (auto to = caf::actor_cast<caf::actor>(address))
-                    actors::notify(to, exec_atom::value, ticket, std::move(result));
+                [ticket, owner = weak_handle<pods_actor>(self)](exec_result result) {
+                  owner.notify(exec_atom::value, ticket, std::move(result));
                 });
   return answer;
 }

@@ -10,9 +10,7 @@ namespace troupe::actors::runtime {
 
 using streams::channel;
 
-void pump::tell(pump_event e) const {
-  if (auto to = caf::actor_cast<caf::actor>(session_)) actors::notify(to, event_atom::value, std::move(e));
-}
+void pump::tell(pump_event e) const { session_.notify(event_atom::value, std::move(e)); }
 void pump::say(channel c, std::string bytes) const { tell({pump_event::kind::data, c, std::move(bytes), 0}); }
 void pump::finish(std::string status) const {
   tell({pump_event::kind::finished, channel::status, std::move(status), 0});
@@ -67,8 +65,8 @@ caf::behavior session(stateful<session_state>* self, std::shared_ptr<io_thread> 
   self->set_down_handler([=](caf::down_msg&) { self->quit(); });
   // The pump comes to be, works and ends on the io thread; only the pointer's place is shared.
   auto holder = std::make_shared<std::shared_ptr<pump>>();
-  io->post([=, address = self->address()] {
-    *holder = make(address);
+  io->post([=, owner = weak_handle<>(self)] {
+    *holder = make(owner);
     (*holder)->start();
   });
   auto with = [=](auto work) {

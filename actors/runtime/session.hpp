@@ -9,7 +9,7 @@
 namespace troupe::actors::runtime {
 
 /// Makes the pump of a session, on the io thread.
-using make_pump = std::function<std::shared_ptr<pump>(caf::actor_addr session)>;
+using make_pump = std::function<std::shared_ptr<pump>(weak_handle<> session)>;
 
 struct session_state {
   static inline const char* name = "session";

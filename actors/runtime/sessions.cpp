@@ -25,7 +25,7 @@ namespace {
 /// Ends at once with a text on `status`.
 class failed_pump final : public pump {
 public:
-  failed_pump(caf::actor_addr session, std::string status) : pump(std::move(session)), status_(std::move(status)) {}
+  failed_pump(weak_handle<> session, std::string status) : pump(std::move(session)), status_(std::move(status)) {}
   void start() override { finish(status_); }
 private:
   std::string status_;
@@ -40,11 +40,11 @@ container_status status_of(const layout& where, const std::string& id) {
 
 } // namespace
 
-std::shared_ptr<pump> failed_session(caf::actor_addr session, std::string status) {
+std::shared_ptr<pump> failed_session(weak_handle<> session, std::string status) {
   return std::make_shared<failed_pump>(std::move(session), std::move(status));
 }
 
-std::shared_ptr<pump> open_forward(const session_context& c, const session_request& r, caf::actor_addr s) {
+std::shared_ptr<pump> open_forward(const session_context& c, const session_request& r, weak_handle<> s) {
   auto port = r.what.port;
   auto& address = r.what.container;
   const auto there = text::parse_strict_ip(address);
@@ -99,7 +99,7 @@ std::shared_ptr<pump> open_forward(const session_context& c, const session_reque
   return std::make_shared<stream_pump>(c.io->context(), s, std::move(ends));
 }
 
-std::shared_ptr<pump> open_logs(const session_context& c, const session_request& r, caf::actor_addr s) {
+std::shared_ptr<pump> open_logs(const session_context& c, const session_request& r, weak_handle<> s) {
   auto& what = r.what;
   log_request request{.files = r.log_files, .tail_lines = what.tail_lines, .follow = what.follow};
   request.options.timestamps = what.timestamps;
@@ -123,7 +123,7 @@ session_actor::behavior_type sessions(sessions_state::self_pointer self, std::sh
       return make_error(errc::invalid_argument, "you must specify at least 1 command for the container");
     if (needs_container && status_of(context->where, r->container).state != container_state::running)
       return make_error(errc::not_found, fmt::format("container \"{}\" is not running", r->what.container));
-    auto make = [=](caf::actor_addr s) -> std::shared_ptr<pump> {
+    auto make = [=](weak_handle<> s) -> std::shared_ptr<pump> {
       switch (kind) {
         case streams::kind::exec:
         case streams::kind::attach: return context->command(*r, s);

@@ -21,7 +21,7 @@ struct session_context {
   layout where; ///< the state of containers, and their exits
   std::function<std::string(const std::string& sandbox)> network; ///< path of its network namespace
   /// Opens exec and attach; called on the io thread.
-  std::function<std::shared_ptr<pump>(const session_request&, caf::actor_addr session)> command;
+  std::function<std::shared_ptr<pump>(const session_request&, weak_handle<> session)> command;
   std::shared_ptr<io_thread> io;
   std::shared_ptr<change_notifier> notifier;
   environment_ptr env;
@@ -31,10 +31,10 @@ struct session_context {
 session_actor::behavior_type sessions(sessions_state::self_pointer self, std::shared_ptr<session_context> context);
 
 /// The makers, called on the io thread. What cannot be opened gives a pump that says so on `status` and ends.
-[[nodiscard]] std::shared_ptr<pump> open_forward(const session_context& c, const session_request& r, caf::actor_addr s);
-[[nodiscard]] std::shared_ptr<pump> open_logs(const session_context& c, const session_request& r, caf::actor_addr s);
+[[nodiscard]] std::shared_ptr<pump> open_forward(const session_context& c, const session_request& r, weak_handle<> s);
+[[nodiscard]] std::shared_ptr<pump> open_logs(const session_context& c, const session_request& r, weak_handle<> s);
 
 /// Ends at once with a text on `status`.
-[[nodiscard]] std::shared_ptr<pump> failed_session(caf::actor_addr session, std::string status);
+[[nodiscard]] std::shared_ptr<pump> failed_session(weak_handle<> session, std::string status);
 
 } // namespace troupe::actors::runtime

@@ -246,10 +246,7 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
 }
 
 runtime::backend::outcome cri_backend::update_qos(const oci::limits_by_cgroup& pods) {
-  outcome out;
-  for (const auto& [path, limits] : oci::qos_limits(pods, config_.node.all_pods))
-    if (auto done = apply_pod_cgroup(cgroups_, path, limits); !done) out = done;
-  return out;
+  return runtime::apply_qos(pods, config_.node.all_pods, std::bind_front(apply_pod_cgroup, std::cref(cgroups_)));
 }
 
 void cri_backend::release_cgroup(const sandbox_record& s) {

@@ -84,7 +84,7 @@ runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_c
   auto back = std::make_shared<cri_backend>(std::move(config), env, io);
   auto found = back->recover();
   back->monitor_network();
-  auto command = [=](const runtime::session_request& r, caf::actor_addr session) -> std::shared_ptr<runtime::pump> {
+  auto command = [=](const runtime::session_request& r, weak_handle<> session) -> std::shared_ptr<runtime::pump> {
     auto url = ask_for_streams(back->client(), r);
     if (!url) return runtime::failed_session(std::move(session), runtime::failure_status(text_of(url.error())));
     auto where = parse_stream_url(*url);

@@ -37,7 +37,7 @@ std::optional<stream_url> parse_stream_url(std::string_view url) {
 }
 
 remote_session::remote_session(std::shared_ptr<runtime::io_thread> io, std::shared_ptr<net::http::loop> loop,
-                               caf::actor_addr session, streams::request what, stream_url where)
+                               weak_handle<> session, streams::request what, stream_url where)
     : pump(std::move(session)), io_(std::move(io)), loop_(std::move(loop)), what_(std::move(what)),
       where_(std::move(where)) {}
 

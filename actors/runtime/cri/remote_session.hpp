@@ -23,7 +23,7 @@ struct stream_url {
 /// which input can end.
 class remote_session final : public runtime::pump, public std::enable_shared_from_this<remote_session> {
 public:
-  remote_session(std::shared_ptr<runtime::io_thread> io, std::shared_ptr<net::http::loop> loop, caf::actor_addr session,
+  remote_session(std::shared_ptr<runtime::io_thread> io, std::shared_ptr<net::http::loop> loop, weak_handle<> session,
                  streams::request what, stream_url where);
 
   void start() override;

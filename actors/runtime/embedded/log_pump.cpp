@@ -18,7 +18,7 @@ constexpr std::size_t chunk = 64 * 1024;
 constexpr std::size_t line_limit = 1024 * 1024;
 } // namespace
 
-log_pump::log_pump(boost::asio::io_context& io, caf::actor_addr session, std::shared_ptr<change_notifier> notifier,
+log_pump::log_pump(boost::asio::io_context& io, weak_handle<> session, std::shared_ptr<change_notifier> notifier,
                    log_request request)
   : pump(std::move(session)), io_(io), notifier_(std::move(notifier)), request_(std::move(request)),
     formatter_(request_.options) {}

@@ -23,7 +23,7 @@ struct log_request {
 /// Reads container logs, as far as credit allows, and follows the last file over its rotations.
 class log_pump final : public pump, public std::enable_shared_from_this<log_pump> {
 public:
-  log_pump(boost::asio::io_context& io, caf::actor_addr session, std::shared_ptr<change_notifier> notifier,
+  log_pump(boost::asio::io_context& io, weak_handle<> session, std::shared_ptr<change_notifier> notifier,
            log_request request);
 
   void start() override;

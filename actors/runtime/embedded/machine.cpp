@@ -1,45 +1,46 @@
 #include "actors/runtime/embedded/machine.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/exec.hpp"
+#include "actors/runtime/embedded/log_rotation.hpp"
+#include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/process/user_namespace.hpp"
-#include "policies/runtime/capabilities.hpp"
+#include "actors/runtime/interface/host_logs.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/posix/stream_descriptor.hpp>
-#include <charconv>
+#include <atomic>
+#include <csignal>
+#include <future>
 #include <spdlog/spdlog.h>
-#include <sys/inotify.h>
 
 namespace troupe::actors::runtime {
 
-namespace oci = policies::oci;
-
 namespace {
-std::uint64_t capability_bounds() {
-  auto text = files::read("/proc/self/status", 64 * 1024).value_or("");
-  auto at = text.find("CapBnd:\t");
-  std::uint64_t mask = 0;
-  if (at != std::string::npos) std::from_chars(text.data() + at + 8, text.data() + text.size(), mask, 16);
-  return mask;
+
+/// Returns the errors of `remove` for all items. Threads overlap the waits for the kernel, which dominate: deleting one
+/// network interface takes tens of milliseconds.
+template <class Item, class Remove>
+std::vector<std::string> in_parallel(const std::vector<Item>& items, Remove remove) {
+  constexpr std::size_t threads_max = 16;
+  std::vector<backend::outcome> outcomes(items.size());
+  std::atomic<std::size_t> next = 0;
+  std::vector<std::future<void>> threads(std::min(threads_max, items.size()));
+  for (auto& thread : threads)
+    thread = std::async(std::launch::async, [&] {
+      for (auto i = next++; i < items.size(); i = next++)
+        outcomes[i] = remove(items[i]);
+    });
+  for (auto& thread : threads)
+    thread.get();
+  std::vector<std::string> errors;
+  for (const auto& done : outcomes)
+    if (!done) errors.push_back(done.error());
+  return errors;
 }
+
 } // namespace
 
-oci::machine_limits machine_limits() {
-  oci::machine_limits out;
-  out.capabilities = oci::capabilities_of_mask(capability_bounds());
-  auto& caps = out.capabilities;
-  if (std::find(caps.begin(), caps.end(), "CAP_SYS_RESOURCE") == caps.end() || net::process::in_user_namespace()) {
-    auto text = files::read("/proc/self/oom_score_adj", 32).value_or("0");
-    std::from_chars(text.data(), text.data() + text.size(), out.oom_score_min);
-  }
-  return out;
-}
-
 machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io_thread> io)
-  : config_(std::move(config)), env_(std::move(env)), io_(std::move(io)), where_(config_), images_(where_.images()),
-    plugins_(config_.cni_path), limits_(machine_limits()), network_(config_, where_.ipam()), external_(config_) {
-  limits_.oom_groups = cgroups_.has_oom_groups();
-  limits_.huge_pages = cgroups_.limits_huge_pages();
+  : config_(std::move(config)), env_(std::move(env)), io_(std::move(io)) {
   if (auto done = cgroups_.open_top(); !done)
     spdlog::error("runtime: control_groups_closed why=\"{}\" hint=\"to run pods inside a container, give it a writable "
                   "/sys/fs/cgroup and its own cgroup namespace\"",
@@ -50,98 +51,125 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
     if (auto made = files::make_directories(path, 0700); !made) spdlog::error("runtime: {}", made.error());
 }
 
-void machine::monitor_network() {
-  if (!config_.external_network && files::names(where_.attachments()).empty()) return;
-  std::call_once(monitor_started_, [this] {
-    monitor_.emplace([this] { return config_.external_network ? external_.problem() : std::string(); },
-                     [this] { return external_.detach_orphans(); });
-  });
-}
-
-backend::result<published_network::extension> machine::publish_network() {
-  constexpr health::problem_kind invalid{"CNIConfigurationInvalid", "Correct or remove the file."};
-  auto extension = published_.sync(network_.description(network_.cidr()), problems);
-  invalid.set(problems, config_.cni_conf_dir, extension ? "" : extension.error());
-  return extension;
-}
-
 std::vector<condition> machine::conditions() {
   auto out = probe_machine(config_);
-  if (config_.external_network && monitor_) monitor_->report(out);
-  publish_network(); // Pods that are running do not need the file, so the node stays Ready.
+  network_.report(out);
   return out;
 }
 
-namespace {
-
-/// Reports each file that appears in a directory.
-class directory_watch : public std::enable_shared_from_this<directory_watch> {
-public:
-  directory_watch(io_thread& io, std::string path, std::function<void(std::string)> found)
-    : file_(io.context()), path_(std::move(path)), found_(std::move(found)) {}
-
-  bool open() {
-    int n = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-    if (n < 0) return false;
-    file_.assign(n);
-    return ::inotify_add_watch(n, path_.c_str(), IN_MOVED_TO | IN_CLOSE_WRITE | IN_ONLYDIR) >= 0;
-  }
-
-  /// Also what was there before: nothing that appears in between may be missed.
-  void rescan() {
-    for (auto& name : files::names(path_))
-      if (!name.starts_with('.')) found_(name);
-  }
-
-  void wait() {
-    file_.async_read_some(boost::asio::buffer(buffer_), [me = shared_from_this()](auto ec, std::size_t size) {
-      if (ec) return;
-      me->read(size);
-      me->wait();
-    });
-  }
-
-private:
-  void read(std::size_t size) {
-    for (std::size_t at = 0; at + sizeof(inotify_event) <= size;) {
-      auto* event = reinterpret_cast<const inotify_event*>(buffer_ + at);
-      if (event->mask & IN_Q_OVERFLOW)
-        rescan();
-      else if (event->len > 0 && event->name[0] != '.' &&
-               std::string_view(event->name).find('.') == std::string_view::npos)
-        found_(event->name);
-      at += sizeof(inotify_event) + event->len;
-    }
-  }
-
-  boost::asio::posix::stream_descriptor file_;
-  std::string path_;
-  std::function<void(std::string)> found_;
-  alignas(inotify_event) char buffer_[16 * 1024];
-};
-
-} // namespace
-
-/// conmon tells of each end by a file. Should conmon itself be killed, the ends of the processes are what is left to
-/// see: that of the container's and, as the container may end while its conmon is dying, that of conmon.
-void machine::watch_process(const std::string& id, std::uint32_t pid) {
-  if (ended_) tell_end(io_, pid, [ended = ended_, id] { ended(id); });
+backend::outcome machine::update_qos(const policies::oci::limits_by_cgroup& pods) {
+  return apply_qos(pods, config_.all_pods, std::bind_front(&cgroups::make, &cgroups_));
 }
 
-void machine::watch(std::function<void(std::string)> ended) {
-  ended_ = ended;
-  for (auto& [id, pid] : adopted_) watch_process(id, pid);
-  adopted_.clear();
-  auto watcher = std::make_shared<directory_watch>(*io_, where_.exits(), std::move(ended));
-  if (!watcher->open()) {
-    problems.raise({"ContainerExitsNotWatched", where_.exits(), files::failure("inotify").value(),
-                    "Raise fs.inotify.max_user_instances and restart the node."});
-    return;
+/// The kernel refuses a container more than its pod has: the pod gets room first, and becomes narrower last.
+backend::outcome machine::resize(const sandbox_record& s, const policies::oci::resources& before,
+                                 const std::vector<container_record>& containers) {
+  if (auto fits = check_memory_limits(cgroups_, s, containers); !fits) return fits;
+  auto& wanted = s.status.config.limits;
+  if (auto done = cgroups_.make(s.cgroup, policies::oci::wider(before, wanted)); !done) return done;
+  for (auto& c : containers) {
+    if (auto done = cgroups_.make(c.cgroup, c.status.config.limits); !done) return done;
+    if (auto done = containers_.save(c); !done) return done;
   }
-  io_->post([watcher] {
-    watcher->rescan();
-    watcher->wait();
+  // With cgroup v1, this fails until the kernel has released the cgroups of stopped containers with a higher quota.
+  if (auto done = cgroups_.make(s.cgroup, wanted); !done) return done;
+  return save(s);
+}
+
+backend::outcome machine::rotate_log(const container_record& c, std::uint32_t keep) {
+  if (auto done = host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
+  return rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep,
+                         [&] { return conmon_control(where_.container(c.status.id), conmon_reopen_log); });
+}
+
+std::vector<container_usage> machine::stats(const std::vector<sandbox_record>& sandboxes,
+                                            const std::vector<container_record>& containers, detail wanted) {
+  return usage_of(cgroups_, *env_, sandboxes, containers, wanted);
+}
+
+void machine::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
+                   std::function<void(exec_result)> done) {
+  auto in_container = [groups = cgroups_, group = own(c.cgroup)](int pid) {
+    return std::ranges::count(groups.processes(group), pid) > 0;
+  };
+  io_->post([me = shared_from_this(), id = c.status.id, command, limit_ms, in_container, done = std::move(done)] {
+    run_command(me->where_, *me->io_, id, command, limit_ms, in_container, done);
   });
+}
+
+void machine::end_everything() {
+  using clock = std::chrono::steady_clock;
+  constexpr std::chrono::seconds kill_limit{2};
+  std::multimap<clock::time_point, container_record> ending; // By the end of their grace periods.
+  const auto now = clock::now();
+  auto found = recover();
+  for (auto& c : found.containers) {
+    if (c.status.state != container_state::running) continue;
+    const auto grace = grace_period(c.status.config);
+    (void)signal(c, c.stop_signal);
+    ending.emplace(now + grace, std::move(c));
+  }
+  for (auto& [end, c] : ending) {
+    auto left = std::max(end - clock::now(), clock::duration{});
+    const auto process = running_process(c.status.pid, c.start_ticks);
+    if (!process || process->wait(std::chrono::ceil<std::chrono::milliseconds>(left))) continue;
+    (void)signal(c, SIGKILL);
+    process->wait(kill_limit);
+  }
+}
+
+std::vector<std::string> machine::purge_everything(bool images) {
+  std::vector<std::string> left;
+  auto note = [&](const outcome& done) {
+    if (!done) left.push_back(done.error());
+  };
+  auto found = recover();
+  std::vector<net::owned::process> watchers;
+  for (auto& c : found.containers) {
+    const auto bundle = where_.container(c.status.id);
+    const auto pid = conmon_pid(bundle);
+    if (auto conmon = net::owned::process::verified(pid, [&] { return conmon_pid(bundle) == pid; }))
+      watchers.push_back(std::move(*conmon));
+    note(signal(c, SIGKILL));
+  }
+  for (auto& conmon : watchers)
+    if (!conmon.wait(kill_timeout)) kill_and_wait(conmon);
+  for (auto& error : in_parallel(found.containers, [this](const auto& c) { return remove_container(c); }))
+    left.push_back(error);
+  // A plugin such as Calico needs the API, which may have stopped with this node. The pod's interface is deleted with
+  // its namespace, and the next start repeats DEL unless the data is purged.
+  const auto warn = [](const std::string& error) { spdlog::warn("runtime: pod_ip_not_released error=\"{}\"", error); };
+  std::ranges::for_each(network_.detach_orphans(), warn);
+  const auto stop = [&](const auto& s) {
+    const auto stopped = stop_sandbox(s);
+    if (stopped || !files::exists(where_.attachment(s.status.id))) return stopped;
+    warn(stopped.error());
+    return outcome();
+  };
+  for (auto& error : in_parallel(found.sandboxes, stop)) left.push_back(error);
+  for (auto& s : found.sandboxes) note(remove_sandbox(s));
+  note(network_.withdraw(images));
+  for (auto& stay : network_.bridge().remove()) left.push_back(stay);
+  const auto root = owned_cgroup::root_of(config_.instance);
+  cgroups_.kill_processes(root, kill_timeout);
+  for (auto& stay : cgroups_.remove(root)) left.push_back("cgroup " + stay);
+  for (auto& path : {where_.run, where_.layers()}) {
+    const net::owned::directory directory(path);
+    note(directory.unmount_content());
+    note(directory.remove_self());
+  }
+  if (images) note(net::owned::directory(where_.images()).remove_self());
+  if (images) note(net::owned::directory(where_.attachments()).remove_self());
+  return left;
+}
+
+void end_containers(const embedded_config& config) {
+  machine(config, environment::production(), std::make_shared<io_thread>()).end_everything();
+}
+
+std::vector<std::string> purge(const embedded_config& config, bool images) {
+  machine m(config, environment::production(), std::make_shared<io_thread>());
+  return m.purge_everything(images);
 }
 
 } // namespace troupe::actors::runtime

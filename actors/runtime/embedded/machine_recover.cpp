@@ -115,7 +115,7 @@ std::optional<sandbox_record> machine::recover_sandbox(const std::string& id, bo
     (void)save(s);
   }
   s.status.ready = s.status.ready && sandbox_lives(s) && write_sandbox_files(s);
-  if (s.status.ready) adopted_.emplace_back(id, s.pause_pid);
+  if (s.status.ready) exits_.adopt(id, s.pause_pid);
   return s;
 }
 
@@ -129,22 +129,22 @@ std::optional<container_record> machine::recover_container(const std::string& id
   // Its start may have been interrupted at any step. Its command has not run, so it is safe to create it again.
   if (status.state == container_state::created) return std::nullopt;
   if (status.state != container_state::running) {
-    release(c); // `collect` saves the exit first and releases afterwards.
+    containers_.release(c); // `collect` saves the exit first and releases afterwards.
     return c;
   }
   if (rebooted) {
     status.pid = 0;
-    (void)save(c);
+    (void)containers_.save(c);
   }
   if (is_running(status.pid, c.start_ticks)) resume_container(c);
-  adopted_.emplace_back(id, status.pid);
-  adopted_.emplace_back(id, conmon_pid(where_.container(id)));
+  exits_.adopt(id, status.pid);
+  exits_.adopt(id, conmon_pid(where_.container(id)));
   return c;
 }
 
 void machine::resume_container(const container_record& c) {
   auto& id = c.status.id;
-  const auto program = program_of(id), root = where_.state_of(program), state = root + "/" + id;
+  const auto program = program_of(where_, id), root = where_.state_of(program), state = root + "/" + id;
   if (!is_json_file(where_.container(id) + "/config.json") || !files::exists(state) ||
       (program == oci::default_program && !is_json_file(state + "/state.json"))) {
     // Exec and exec probes need these files. The restart policy of the pod decides what follows.
@@ -172,8 +172,8 @@ void machine::discard_sandbox(const std::string& id) {
   spdlog::info("runtime: incomplete_sandbox_removed id={}", id);
   sandbox_record s;
   s.status.id = id;
-  if (files::exists(network_namespace(id))) {
-    if (!config_.external_network && !files::exists(where_.attachment(id))) s.pod_cidr = network_.cidr();
+  if (files::exists(where_.network_namespace(id))) {
+    if (!config_.external_network && !files::exists(where_.attachment(id))) s.pod_cidr = network_.bridge().cidr();
     // The portmap plugin finds its rules by the sandbox ID, but it looks for them only if it is given a port.
     s.status.config.ports = {{.container_port = 1, .host_port = 1}};
     if (auto done = stop_sandbox(s); !done) spdlog::warn("runtime: {}", done.error());
@@ -228,7 +228,7 @@ void machine::remove_stray_files(const recovered& found) {
       if (!has_record(found.containers, name.substr(0, name.find('.')))) (void)owned::directory(directory).remove(name);
   for (auto& name : files::names(where_.run))
     if (name.starts_with("boot_id.")) (void)owned::directory(where_.run).remove(name);
-  reconcile_leases(where_.ipam() + "/" + network_.description({}).name, found.sandboxes);
+  reconcile_leases(where_.ipam() + "/" + network_.bridge().description({}).name, found.sandboxes);
 }
 
 backend::recovered machine::recover() {

@@ -2,19 +2,15 @@
 #include "actors/runtime/embedded/pause.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/netlink/namespace.hpp"
-#include "net/nftables/generation.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "net/process/user_namespace.hpp"
 #include <boost/asio/ip/host_name.hpp>
-#include <cerrno>
-#include <csignal>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <future>
 #include <sched.h>
-#include <spdlog/spdlog.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -23,118 +19,8 @@
 
 namespace troupe::actors::runtime {
 
-namespace cni = net::cni;
 namespace netlink = net::netlink;
 namespace oci = policies::oci;
-
-namespace {
-
-std::vector<cni::port> ports_of(const sandbox_config& config) {
-  std::vector<cni::port> out;
-  for (auto& p : config.ports)
-    if (p.host_port != 0)
-      out.push_back({p.proto == oci::protocol::udp ? "udp" : "tcp", p.host_port, p.container_port, p.host_ip});
-  return out;
-}
-
-/// The daemons of CNI plugins mount this directory, and not the runtime's own.
-std::string netns_for_plugins(const std::string& sandbox) { return "/var/run/netns/cni-" + sandbox; }
-
-api::json::object previous_result(const sandbox_record& s) {
-  boost::system::error_code ec;
-  auto v = api::json::parse(s.network, ec);
-  return ec || !v.is_object() ? api::json::object{} : v.as_object();
-}
-
-} // namespace
-
-std::string machine::network_namespace(const std::string& sandbox) const { return where_.sandbox(sandbox) + "/net"; }
-
-backend::outcome machine::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
-
-backend::outcome machine::update_qos(const oci::limits_by_cgroup& pods) {
-  outcome out;
-  for (const auto& [path, limits] : oci::qos_limits(pods, config_.all_pods))
-    if (auto done = cgroups_.make(path, limits); !done) out = done;
-  return out;
-}
-
-backend::outcome machine::attach(sandbox_record& s) {
-  if (config_.external_network) {
-    const auto netns = netns_for_plugins(s.status.id);
-    if (auto pinned = netlink::pin_shared(network_namespace(s.status.id), netns); !pinned) return pinned;
-    auto ips = external_.attach(s, netns);
-    if (!ips) return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + ips.error());
-    s.status.ips = std::move(*ips);
-    return {};
-  }
-  if (auto ready = network_.prepare(); !ready) return ready;
-  s.pod_cidr = network_.cidr();
-  auto done = attach_to_bridge(s);
-  if (!done) {
-    network_.doubt();
-    return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + done.error());
-  }
-  s.status.ips = done->ips;
-  s.network = api::json::serialize(done->document);
-  return {};
-}
-
-backend::result<cni::result> machine::attach_to_bridge(const sandbox_record& s) {
-  const auto& id = s.status.id;
-  const auto extension = publish_network();
-  if (!extension) return tl::unexpected(extension.error());
-  if (extension->chain.empty())
-    return plugins_.add(network_.description(s.pod_cidr), ports_of(s.status.config),
-                        {.id = id, .netns = network_namespace(id)});
-  const auto netns = netns_for_plugins(id);
-  if (auto pinned = netlink::pin_shared(network_namespace(id), netns); !pinned) return tl::unexpected(pinned.error());
-  auto added = external_.attach(s, netns, extension->chain);
-  if (added) return added;
-  monitor_network(); // DEL is likely to fail too.
-  return tl::unexpected(fmt::format("{}: {}", extension->file, added.error()));
-}
-
-backend::outcome machine::detach(const sandbox_record& s) {
-  const auto path = network_namespace(s.status.id), shared = netns_for_plugins(s.status.id);
-  const cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
-  auto detached = external_.detach(to.id, netlink::is_pinned(shared) ? shared : to.netns);
-  const bool is_on_bridge = !s.pod_cidr.empty();
-  if (!detached && is_on_bridge)
-    if (const auto extension = publish_network(); extension && extension->chain.empty()) {
-      report(detached, "call a CNI add-on that was uninstalled", to.id);
-      detached = external_.forget(to.id);
-    }
-  const auto unpinned = netlink::unpin(shared);
-  if (is_on_bridge)
-    if (auto done =
-            plugins_.remove(network_.description(s.pod_cidr), ports_of(s.status.config), to, previous_result(s));
-        !done)
-      return done;
-  return detached ? unpinned : detached;
-}
-
-backend::outcome machine::keep_ports(const sandbox_record& s) {
-  auto generation = net::nftables::generation();
-  {
-    std::lock_guard guard(ports_mutex_);
-    auto seen = ports_seen_.find(s.status.id);
-    if (generation != 0 && seen != ports_seen_.end() && seen->second == generation) return {};
-    ports_seen_[s.status.id] = generation; // A failure is told once for each state of the filter.
-  }
-  // The plugin writes the sandbox's id into its rules. iptables shows them whichever of its two kinds this host uses.
-  bool complete = true;
-  for (const auto family : policies::services::families_in(s.pod_cidr)) {
-    const std::string program = family == text::ip_family::ipv6 ? "ip6tables" : "iptables";
-    const auto rules = net::process::run({.argv = {program, "-w", "5", "-t", "nat", "-S"}});
-    if (!rules.ok()) return tl::unexpected(program + ": " + rules.err);
-    complete = complete && rules.out.find(s.status.id) != std::string::npos;
-  }
-  if (complete) return {};
-  spdlog::info("runtime: host_ports_lost sandbox={}", s.status.id);
-  return plugins_.map_ports(network_.description(s.pod_cidr), ports_of(s.status.config),
-                            {.id = s.status.id, .netns = network_namespace(s.status.id)}, previous_result(s));
-}
 
 backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
   auto& config = s.status.config;
@@ -209,23 +95,15 @@ backend::outcome machine::start_pause(sandbox_record& s) {
 
 bool machine::sandbox_lives(const sandbox_record& s) {
   if (s.pause_pid != 0 && !is_running(s.pause_pid, s.pause_ticks)) return false;
-  return s.status.config.host_network || netlink::is_pinned(network_namespace(s.status.id));
-}
-
-backend::result<std::string> machine::installed_program(const std::string& handler) const {
-  const auto program = oci::program_of_handler(handler, config_.handlers);
-  if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
-    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
-                                      program.empty() ? "known" : "installed"));
-  return std::string(program);
+  return s.status.config.host_network || netlink::is_pinned(where_.network_namespace(s.status.id));
 }
 
 backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
   auto directory = where_.sandbox(s.status.id);
-  s.status.created_us = now_us();
+  s.status.created_us = env_->now().time_since_epoch().count();
   s.cgroup = oci::cgroup_root(config_.instance) + "/" + config.cgroup_parent;
-  if (auto program = installed_program(config.handler); !program) return tl::unexpected(program.error());
+  if (auto program = containers_.installed_program(config.handler); !program) return tl::unexpected(program.error());
   for (auto& p : config.ports)
     if (p.host_port != 0 && p.proto == oci::protocol::sctp && !config_.external_network)
       return tl::unexpected(fmt::format(
@@ -237,13 +115,13 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
     // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a pod
     // CIDR or a network result, it counts as one that has to be stopped. An external network stores its result itself.
     if (!config.host_network && config_.external_network) s.network = "{}";
-    if (!config.host_network && !config_.external_network) s.pod_cidr = network_.cidr();
+    if (!config.host_network && !config_.external_network) s.pod_cidr = network_.bridge().cidr();
     if (auto done = save(s); !done) return done;
     if (!config.log_directory.empty())
       if (auto done = files::make_directories(config.log_directory, log_mode); !done) return done;
     if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return done;
     netlink::namespace_request spaces{.hostname = config.hostname, .sysctls = config.sysctls};
-    if (!config.host_network) spaces.net = network_namespace(s.status.id);
+    if (!config.host_network) spaces.net = where_.network_namespace(s.status.id);
     if (!config.host_network) spaces.uts = directory + "/uts";
     if (!config.host_ipc) spaces.ipc = directory + "/ipc";
     if (config.first_user != 0) spaces.user = directory + "/user", spaces.first_user = config.first_user;
@@ -260,10 +138,10 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
     if (config.share_processes && !config.host_pid)
       if (auto done = start_pause(s); !done) return done;
     if (!config.host_network)
-      if (auto done = attach(s); !done) return done;
+      if (auto done = network_.attach(s); !done) return done;
     s.status.ready = true;
     if (auto done = save(s); !done) return done;
-    watch_process(s.status.id, s.pause_pid);
+    exits_.watch(s.status.id, s.pause_pid);
     return {};
   };
   if (auto done = make(); !done) {
@@ -275,10 +153,7 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
 }
 
 backend::outcome machine::stop_sandbox(const sandbox_record& s) {
-  {
-    std::lock_guard guard(ports_mutex_);
-    ports_seen_.erase(s.status.id);
-  }
+  network_.forget_ports(s.status.id);
   outcome out;
   auto note = [&](outcome done) {
     if (!done && out) out = std::move(done);
@@ -295,7 +170,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
     // Also one that ended by itself is reaped here. Fails at once for a child of an earlier process.
     (void)::waitpid(static_cast<pid_t>(s.pause_pid), nullptr, 0);
   }
-  if (!config.host_network) note(detach(s));
+  if (!config.host_network) note(network_.detach(s));
   for (auto* name : {"/net", "/ipc", "/uts", "/user"}) note(netlink::unpin(directory + name));
   note(net::owned::directory(directory).unmount("shm")); // Its files would keep using memory.
   if (files::exists(directory)) {

@@ -1,6 +1,6 @@
 #pragma once
+#include "actors/framework/base/handle.hpp"
 #include "actors/framework/streams/interface.hpp"
-#include <caf/actor_addr.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <cstdint>
 #include <string>
@@ -20,7 +20,7 @@ struct pump_event {
 /// stays alive while operations are under way. Tells the session (event_atom, pump_event).
 class pump {
 public:
-  explicit pump(caf::actor_addr session) : session_(std::move(session)) {}
+  explicit pump(weak_handle<> session) : session_(std::move(session)) {}
   virtual ~pump() = default;
   pump(const pump&) = delete;
   pump& operator=(const pump&) = delete;
@@ -42,7 +42,7 @@ protected:
   void finish(std::string status) const;
 
 private:
-  caf::actor_addr session_;
+  weak_handle<> session_;
 };
 
 } // namespace troupe::actors::runtime

@@ -27,7 +27,7 @@ net::process::fd copy_of(const net::process::fd& f) {
   return net::process::fd(::fcntl(f.number(), F_DUPFD_CLOEXEC, 3));
 }
 
-stream_pump::stream_pump(asio::io_context& io, caf::actor_addr session, stream_ends ends)
+stream_pump::stream_pump(asio::io_context& io, weak_handle<> session, stream_ends ends)
   : pump(std::move(session)), ends_(std::move(ends)), out_(io), err_(io), in_(io), handle_(io), stragglers_(io),
     early_timer_(io) {}
 

@@ -33,7 +33,7 @@ struct stream_ends {
 /// Pumps pipes, terminals and sockets, with credit in both directions.
 class stream_pump final : public pump, public std::enable_shared_from_this<stream_pump> {
 public:
-  stream_pump(boost::asio::io_context& io, caf::actor_addr session, stream_ends ends);
+  stream_pump(boost::asio::io_context& io, weak_handle<> session, stream_ends ends);
 
   void start() override;
   void input(std::string bytes) override;

@@ -1,5 +1,6 @@
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
+#include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/images.hpp"
@@ -38,9 +39,9 @@ handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_
   auto found = m->recover();
   m->monitor_network();
   auto context = std::make_shared<session_context>(session_context{
-      m->where(), [m](const std::string& sandbox) { return m->network_namespace(sandbox); },
-      [m](const session_request& r, caf::actor_addr session) { return m->open_command(r, std::move(session)); }, io,
-      std::make_shared<change_notifier>(io->context()), env});
+      m->where(), [m](const std::string& sandbox) { return m->where().network_namespace(sandbox); },
+      [m, io](const session_request& r, weak_handle<> to) { return open_command(m->where(), *io, r, std::move(to)); },
+      io, std::make_shared<change_notifier>(io->context()), env});
   auto store = std::make_shared<image_store>(m->where().images());
   if (store->has_lost_index())
     found.incidents.push_back({"ImageIndexLost", m->where().images(), "neither copy of the image index can be read",

@@ -32,6 +32,7 @@ struct layout {
   [[nodiscard]] std::string attachment(const std::string& sandbox) const { return attachments() + "/" + sandbox; }
   [[nodiscard]] std::string sandboxes() const { return run + "/s"; }
   [[nodiscard]] std::string sandbox(const std::string& id) const { return sandboxes() + "/" + id; }
+  [[nodiscard]] std::string network_namespace(const std::string& id) const { return sandbox(id) + "/net"; }
   [[nodiscard]] std::string containers() const { return run + "/c"; }
   [[nodiscard]] std::string container(const std::string& id) const { return containers() + "/" + id; }
   [[nodiscard]] std::string exits() const { return run + "/exits"; }

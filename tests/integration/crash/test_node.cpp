@@ -1,6 +1,7 @@
 #include "tests/integration/crash/test_node.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
+#include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
@@ -141,8 +142,8 @@ void test_node::check(const test_pod& pod) {
                       "cat /name /etc/hostname /etc/resolv.conf /secret/key /config; "
                       "ip -o address show eth0 | grep -c ' " +
                       sandbox.ips.at(0) + "/'";
-  const auto process = must(machine_.process_file(id, {"sh", "-c", script}, false));
-  const auto done = net::process::run({.argv = machine_.exec_arguments(id, process, false)});
+  const auto process = must(runtime::process_file(machine_.where(), id, {"sh", "-c", script}, false));
+  const auto done = net::process::run({.argv = runtime::exec_arguments(machine_.where(), id, process, false)});
   for (auto& path : {process, process + ".pid"})
     ::unlink(path.c_str());
   if (done.out != fmt::format("777\n777\n{0}\n{0}\nnameserver 10.96.0.10\nsecretconfig1\n", pod.name))

@@ -1,23 +1,31 @@
+#include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
+#include "actors/runtime/embedded/conmon.hpp"
 #include "actors/runtime/embedded/declared_volumes.hpp"
-#include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
+#include "net/process/process.hpp"
+#include "net/process/user_namespace.hpp"
 #include "policies/api/documents/document.hpp"
+#include "policies/runtime/capabilities.hpp"
 #include "policies/runtime/cdi.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
+#include "policies/runtime/pull_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
 #include <cerrno>
+#include <charconv>
+#include <csignal>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <set>
 #include <spdlog/spdlog.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -29,8 +37,27 @@ namespace oci = policies::oci;
 
 namespace {
 
+constexpr std::int32_t start_error_code = 128;
+constexpr std::int32_t unknown_code = 255;
+
+std::optional<std::int32_t> read_code(const std::string& path) {
+  auto text = files::read(path, 32);
+  if (!text) return std::nullopt;
+  std::int32_t out = unknown_code;
+  std::from_chars(text->data(), text->data() + text->size(), out);
+  return out < 0 ? unknown_code : out;
+}
+
+std::uint64_t capability_bounds() {
+  auto text = files::read("/proc/self/status", 64 * 1024).value_or("");
+  auto at = text.find("CapBnd:\t");
+  std::uint64_t mask = 0;
+  if (at != std::string::npos) std::from_chars(text.data() + at + 8, text.data() + text.size(), mask, 16);
+  return mask;
+}
+
 tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
-  struct stat s {};
+  struct stat s{};
   if (::stat(d.host_path.c_str(), &s) != 0) return files::failure("device " + d.host_path);
   if (!S_ISCHR(s.st_mode) && !S_ISBLK(s.st_mode)) return tl::unexpected(d.host_path + " is not a device");
   return oci::device_node{.path = d.container_path.empty() ? d.host_path : d.container_path,
@@ -100,7 +127,34 @@ backend::result<api::json::object> seccomp_file(const std::string& path) {
 
 } // namespace
 
-backend::outcome machine::mount_root(const sandbox_record& s, const container_record& c, const stored_image& image) {
+oci::machine_limits machine_limits() {
+  oci::machine_limits out;
+  out.capabilities = oci::capabilities_of_mask(capability_bounds());
+  auto& caps = out.capabilities;
+  if (std::find(caps.begin(), caps.end(), "CAP_SYS_RESOURCE") == caps.end() || net::process::in_user_namespace()) {
+    auto text = files::read("/proc/self/oom_score_adj", 32).value_or("0");
+    std::from_chars(text.data(), text.data() + text.size(), out.oom_score_min);
+  }
+  return out;
+}
+
+container_manager::container_manager(const embedded_config& config, const environment& env, const cgroups& groups,
+                                     const exit_watcher& exits, const backend& owner)
+    : config_(config), env_(env), cgroups_(groups), exits_(exits), owner_(owner), limits_(machine_limits()) {
+  limits_.oom_groups = cgroups_.has_oom_groups();
+  limits_.huge_pages = cgroups_.limits_huge_pages();
+}
+
+backend::result<std::string> container_manager::installed_program(const std::string& handler) const {
+  const auto program = oci::program_of_handler(handler, config_.handlers);
+  if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
+    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
+                                      program.empty() ? "known" : "installed"));
+  return std::string(program);
+}
+
+backend::outcome container_manager::mount_root(const sandbox_record& s, const container_record& c,
+                                               const stored_image& image) {
   auto layer = where_.layer(c.status.id);
   auto root = where_.container(c.status.id) + "/rootfs";
   for (auto& path : {layer + "/upper", layer + "/work", root})
@@ -108,7 +162,8 @@ backend::outcome machine::mount_root(const sandbox_record& s, const container_re
   auto lowers = stack_layers(images_.layers(), image.layers, layer + "/implied");
   if (!lowers) return tl::unexpected(lowers.error());
   if (auto first = s.status.config.first_user; first != 0) {
-    for (auto& path : *lowers) path = std::filesystem::path(images_.layer_root()) / path;
+    for (auto& path : *lowers)
+      path = std::filesystem::path(images_.layer_root()) / path;
     return mount_mapped_root({.layers = std::move(*lowers),
                               .upper = layer + "/upper",
                               .work = layer + "/work",
@@ -141,7 +196,7 @@ backend::outcome pin_below(const std::string& root, const std::string& path, con
 
 } // namespace
 
-backend::outcome machine::mount_image_volumes(container_record& c) {
+backend::outcome container_manager::mount_image_volumes(container_record& c) {
   auto directory = where_.container(c.status.id) + "/images";
   std::size_t number = 0;
   for (auto& m : c.status.config.mounts) {
@@ -162,7 +217,7 @@ backend::outcome machine::mount_image_volumes(container_record& c) {
   return {};
 }
 
-std::string machine::pid_namespace(const sandbox_record& s, const container_record& c) const {
+std::string container_manager::pid_namespace(const sandbox_record& s, const container_record& c) const {
   if (auto& target = c.status.config.target; !target.empty()) {
     container_record other;
     if (read_state(where_.container(target), other) && is_running(other.status.pid, other.start_ticks))
@@ -171,8 +226,8 @@ std::string machine::pid_namespace(const sandbox_record& s, const container_reco
   return s.pause_pid != 0 ? fmt::format("/proc/{}/ns/pid", s.pause_pid) : std::string();
 }
 
-backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, const container_record& c,
-                                                     const stored_image& image) const {
+backend::result<oci::spec_input> container_manager::spec_input(const sandbox_record& s, const container_record& c,
+                                                               const stored_image& image) const {
   auto& pod = s.status.config;
   auto root = where_.container(c.status.id) + "/rootfs";
   constexpr std::size_t account_file_limit = 4 * 1024 * 1024;
@@ -187,7 +242,8 @@ backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, co
   in.image = image.run();
   in.who = std::move(*who);
   if (cgroups_.usable()) in.cgroup_path = c.cgroup;
-  if (!pod.host_network) in.namespaces.net = network_namespace(s.status.id), in.namespaces.uts = directory + "/uts";
+  if (!pod.host_network)
+    in.namespaces.net = where_.network_namespace(s.status.id), in.namespaces.uts = directory + "/uts";
   if (!pod.host_ipc) in.namespaces.ipc = directory + "/ipc";
   in.namespaces.pid = pid_namespace(s, c);
   if (pod.first_user != 0) {
@@ -232,14 +288,14 @@ backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, co
   return in;
 }
 
-std::string machine::program_of(const std::string& container) const {
-  auto saved = files::read(where_.program_file(container)).value_or("");
+std::string program_of(const layout& where, const std::string& container) {
+  auto saved = files::read(where.program_file(container)).value_or("");
   // A container keeps its custom runtime after the handler is removed from the configuration.
   const bool valid = saved.starts_with('/') || std::ranges::count(oci::runtime_programs, saved) > 0;
   return valid ? saved : std::string(oci::default_program);
 }
 
-backend::result<container_record> machine::make_container(const sandbox_record& s, container_record c) {
+backend::result<container_record> container_manager::create(const sandbox_record& s, container_record c) {
   auto& config = c.status.config;
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
@@ -279,13 +335,102 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
     return save(c);
   };
   if (auto done = make(); !done) {
-    report(remove_container(c), "remove the container", c.status.id);
+    owner_.report(remove(c), "remove the container", c.status.id);
     return tl::unexpected(done.error());
   }
   return c;
 }
 
-backend::outcome machine::remove_container(const container_record& c) {
+backend::result<container_record> container_manager::start(const container_record& c) {
+  auto started = c;
+  auto& status = started.status;
+  auto bundle = where_.container(status.id);
+  auto fail = [&](std::string why) -> tl::unexpected<std::string> {
+    release(c);
+    started.status.state = container_state::exited;
+    started.status.exit_code = start_error_code;
+    started.status.reason = "StartError";
+    started.status.message = why;
+    started.status.finished_us = now_us();
+    owner_.report(save(started), "save the exit of the container", status.id);
+    return tl::unexpected(std::move(why));
+  };
+  if (!files::exists(bundle + "/config.json")) return tl::unexpected("container " + status.id + " is not prepared");
+  auto program = program_of(where_, status.id);
+  auto pid = start_conmon({.id = status.id,
+                           .name = status.config.name,
+                           .bundle = bundle,
+                           .program = program,
+                           .state = where_.state_of(program),
+                           .exit_dir = where_.exits(),
+                           .log_path = status.config.log_path,
+                           .tty = status.config.tty,
+                           .in = status.config.in,
+                           .in_once = status.config.in_once});
+  if (!pid) return fail("failed to create task: " + pid.error());
+  status.pid = *pid;
+  started.start_ticks = start_ticks(*pid);
+  status.state = container_state::running;
+  status.started_us = now_us();
+  // Saved before it runs: whoever finds it running must find it in the file too.
+  if (auto done = save(started); !done) return fail(done.error());
+  auto done = net::process::run({.argv = {program, "--root", where_.state_of(program), "start", status.id}});
+  if (!done.ok()) return fail("failed to start task: OCI runtime start failed: " + oci::program_message(done.err));
+  exits_.watch(status.id, status.pid);
+  exits_.watch(status.id, conmon_pid(bundle));
+  return started;
+}
+
+backend::outcome container_manager::signal(const container_record& c, int number) {
+  signal_process(c.status.pid, c.start_ticks, number);
+  if (number != SIGKILL) return {};
+  // With a pid namespace of its own the kernel ends all processes with the first; without, they are ended here.
+  cgroups_.kill_processes(own(c.cgroup), {});
+  return {};
+}
+
+container_record container_manager::collect(const container_record& c) {
+  if (c.status.state == container_state::exited) return c;
+  auto out = c;
+  auto& status = out.status;
+  auto code = read_code(where_.exit_file(status.id));
+  if (!code) {
+    if (is_running(status.pid, out.start_ticks) || conmon_pid(where_.container(status.id)) != 0) return c;
+    // Writing the file is the last thing that conmon does: it may have come between the two looks.
+    code = read_code(where_.exit_file(status.id));
+  }
+  status.state = container_state::exited;
+  status.exit_code = code.value_or(unknown_code);
+  status.finished_us = code ? files::modified_us(where_.exit_file(status.id)) : now_us();
+  status.reason = code ? (status.exit_code == 0 ? "Completed" : "Error") : "Unknown";
+  // Must be read while the group is there. With another code a child was killed and the main process lived on.
+  if (status.exit_code == 128 + SIGKILL && cgroups_.oom_kills(out.cgroup) > 0) status.reason = "OOMKilled";
+  status.message = termination_message(status.config, status.exit_code);
+  status.pid = 0;
+  owner_.report(save(out), "save the exit of the container", status.id);
+  release(out);
+  return out;
+}
+
+/// Gives back what only a running container needs: runc's state, the group, the mount.
+void container_manager::release(const container_record& c) {
+  auto& id = c.status.id;
+  cgroups_.kill_processes(own(c.cgroup), kill_timeout);
+  // The built-in runtimes are always tried, because the file that names the container's runtime may be lost.
+  std::set<std::string> programs(oci::runtime_programs.begin(), oci::runtime_programs.end());
+  programs.insert(program_of(where_, id));
+  for (const auto& program : programs) {
+    const auto state = where_.state_of(program);
+    if (id.empty() || !files::exists(state + "/" + id)) continue;
+    (void)net::process::run({.argv = {program, "--root", state, "delete", "--force", id}});
+    // The runtime keeps the directory if it cannot read its state file.
+    (void)net::owned::directory(state).remove(id);
+  }
+  (void)cgroups_.remove(own(c.cgroup));
+  (void)net::owned::directory(where_.containers()).unmount(id);
+}
+
+backend::outcome container_manager::remove(const container_record& c) {
   host_logs(where_.data).unlink(c.status.config, c.status.id);
   release(c);
   for (auto& parent : {where_.containers(), where_.exits(), where_.layers()})

@@ -1,4 +1,5 @@
-#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/exec.hpp"
+#include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/stored_json.hpp"
@@ -30,8 +31,8 @@ public:
   /// `in_container` tells whether a PID belongs to the container.
   exec_call(asio::io_context& io, std::string process, std::function<bool(int)> in_container,
             std::function<void(exec_result)> done)
-    : out_(io), err_(io), handle_(io), timer_(io), process_(std::move(process)),
-      in_container_(std::move(in_container)), done_(std::move(done)) {}
+      : out_(io), err_(io), handle_(io), timer_(io), process_(std::move(process)),
+        in_container_(std::move(in_container)), done_(std::move(done)) {}
 
   void start(const std::vector<std::string>& argv, std::uint32_t limit_ms) {
     int o[2] = {-1, -1}, e[2] = {-1, -1};
@@ -135,17 +136,17 @@ private:
   exec_result result_;
   std::array<std::array<char, 16 * 1024>, 2> buffers_;
   int open_ = 0;
-  int waits_ = 0;        ///< for what a child of the command may still write
-  bool heard_ = false;   ///< something came since the last look
+  int waits_ = 0;      ///< for what a child of the command may still write
+  bool heard_ = false; ///< something came since the last look
   bool finished_ = false;
 };
 
 } // namespace
 
-backend::result<std::string> machine::process_file(const std::string& container,
-                                                   const std::vector<std::string>& command, bool tty) {
+backend::result<std::string> process_file(const layout& where, const std::string& container,
+                                          const std::vector<std::string>& command, bool tty) {
   static std::atomic<unsigned> counter{0};
-  auto directory = where_.container(container);
+  auto directory = where.container(container);
   const auto spec = api::parse_stored(files::read(directory + "/config.json").value_or(""));
   if (!spec.is_object()) return tl::unexpected("container not found (" + container + ")");
   auto path = fmt::format("{}/exec-{}-{}", directory, ::getpid(), ++counter);
@@ -155,28 +156,23 @@ backend::result<std::string> machine::process_file(const std::string& container,
   return path;
 }
 
-std::vector<std::string> machine::exec_arguments(const std::string& container, const std::string& process,
-                                                 bool tty) const {
-  auto program = program_of(container);
-  std::vector<std::string> out{program,     "--root", where_.state_of(program), "exec",
-                               "--process", process,  "--pid-file",             process + ".pid"};
+std::vector<std::string> exec_arguments(const layout& where, const std::string& container, const std::string& process,
+                                        bool tty) {
+  auto program = program_of(where, container);
+  std::vector<std::string> out{program, "--root",     where.state_of(program), "exec", "--process",
+                               process, "--pid-file", process + ".pid"};
   if (tty) out.emplace_back("--tty");
   out.push_back(container);
   return out;
 }
 
-void machine::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
-                   std::function<void(exec_result)> done) {
-  auto id = c.status.id;
-  auto in_container = [groups = cgroups_, group = own(c.cgroup)](int pid) {
-    return std::ranges::count(groups.processes(group), pid) > 0;
-  };
-  io_->post([this, me = shared_from_this(), id, command, limit_ms, in_container, done = std::move(done)]() mutable {
-    auto process = process_file(id, command, false);
-    if (!process) return done({.exit_code = -1, .err = process.error()});
-    std::make_shared<exec_call>(io_->context(), *process, in_container, std::move(done))
-        ->start(exec_arguments(id, *process, false), limit_ms);
-  });
+void run_command(const layout& where, io_thread& io, const std::string& container,
+                 const std::vector<std::string>& command, std::uint32_t limit_ms, std::function<bool(int)> in_container,
+                 std::function<void(exec_result)> done) {
+  const auto process = process_file(where, container, command, false);
+  if (!process) return done({.exit_code = -1, .err = process.error()});
+  std::make_shared<exec_call>(io.context(), *process, std::move(in_container), std::move(done))
+      ->start(exec_arguments(where, container, *process, false), limit_ms);
 }
 
 } // namespace troupe::actors::runtime

@@ -1,5 +1,5 @@
 #include "actors/runtime/embedded/conmon.hpp"
-#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/embedded/stream_pump.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/sessions.hpp"
@@ -20,7 +20,7 @@ using net::process::fd;
 
 namespace {
 
-std::shared_ptr<pump> fail(caf::actor_addr s, std::string_view what, std::string_view why) {
+std::shared_ptr<pump> fail(weak_handle<> s, std::string_view what, std::string_view why) {
   return failed_session(std::move(s), failure_status(fmt::format("{}: {}", what, why)));
 }
 
@@ -45,11 +45,11 @@ bool make_pipe(fd& read_end, fd& write_end) {
   return true;
 }
 
-std::shared_ptr<pump> open_exec(const std::shared_ptr<machine>& m, const session_request& r, caf::actor_addr s) {
+std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const session_request& r, weak_handle<> s) {
   auto& what = r.what;
-  auto process = m->process_file(r.container, what.command, what.tty);
+  auto process = process_file(where, r.container, what.command, what.tty);
   if (!process) return fail(s, exec_failure, process.error());
-  net::process::launch launch{.argv = m->exec_arguments(r.container, *process, what.tty), .mask = container_mask};
+  net::process::launch launch{.argv = exec_arguments(where, r.container, *process, what.tty), .mask = container_mask};
   stream_ends ends;
   fd in, out, err; // The child's sides; closed here when it has them.
   if (what.tty) {
@@ -74,12 +74,12 @@ std::shared_ptr<pump> open_exec(const std::shared_ptr<machine>& m, const session
     return failure_status(fmt::format("{}: failed to start exec: OCI runtime exec failed: {}", exec_failure,
                                       policies::oci::program_message(not_started)));
   };
-  return std::make_shared<stream_pump>(m->io().context(), std::move(s), std::move(ends));
+  return std::make_shared<stream_pump>(io.context(), std::move(s), std::move(ends));
 }
 
-std::shared_ptr<pump> open_attach(const std::shared_ptr<machine>& m, const session_request& r, caf::actor_addr s) {
+std::shared_ptr<pump> open_attach(const layout& where, io_thread& io, const session_request& r, weak_handle<> s) {
   constexpr std::string_view failure = "error attaching to container: failed to attach container";
-  auto bundle = m->where().container(r.container);
+  auto bundle = where.container(r.container);
   fd directory(::open(bundle.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
   sockaddr_un address{};
@@ -98,14 +98,15 @@ std::shared_ptr<pump> open_attach(const std::shared_ptr<machine>& m, const sessi
     ends.detach_on_eof = !container.status.config.in_once || container.status.config.tty;
   ends.status = [](int, const std::string&) { return success_status(); };
   ends.resize = [bundle](int width, int height) { (void)conmon_control(bundle, conmon_resize(width, height)); };
-  return std::make_shared<stream_pump>(m->io().context(), std::move(s), std::move(ends));
+  return std::make_shared<stream_pump>(io.context(), std::move(s), std::move(ends));
 }
 
 } // namespace
 
-std::shared_ptr<pump> machine::open_command(const session_request& r, caf::actor_addr session) {
+std::shared_ptr<pump> open_command(const layout& where, io_thread& io, const session_request& r,
+                                   weak_handle<> session) {
   auto open = r.what.what == streams::kind::exec ? open_exec : open_attach;
-  return open(shared_from_this(), r, std::move(session));
+  return open(where, io, r, std::move(session));
 }
 
 } // namespace troupe::actors::runtime
