@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/base/spawn.hpp"
@@ -91,3 +92,23 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::di
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::pod_order>)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::container_order>)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::resolved_mounts>)
+
+namespace troupe::actors::kubelet {
+
+class disk_client : public basic_client<disk_actor> {
+public:
+  using basic_client::basic_client;
+  auto write_volumes(const shared<pod_order>& order) const { return request(write_atom::value, order); }
+  auto prepare_container(const shared<container_order>& order) const { return request(start_atom::value, order); }
+  auto remove_pod(const std::string& pod, const std::string& logs) const {
+    return request(remove_atom::value, pod, logs);
+  }
+  auto find_large_logs(const shared<log_order>& order) const { return request(logs_atom::value, order); }
+  auto measure(const shared<disk_limits>& places) const { return request(read_atom::value, places); }
+  auto check_limits(const shared<disk_limits>& limits) const { return request(stats_atom::value, limits); }
+  auto read_env_files(const shared<env_file_places>& places) const { return request(read_atom::value, places); }
+  auto file_system_usage(const std::string& path) const { return request(stats_atom::value, path); }
+  auto list(const std::string& path) const { return request(list_atom::value, path); }
+};
+
+} // namespace troupe::actors::kubelet

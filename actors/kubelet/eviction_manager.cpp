@@ -67,8 +67,8 @@ task<> eviction_manager_state::track_images_in_background() {
 }
 
 task<> eviction_manager_state::track_images(std::set<std::string> pinned) {
-  const auto all = co_await self->request(config.runtime.images, config.timeout, list_atom::value);
-  const auto inventory = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
+  const auto all = co_await cri().list_images();
+  const auto inventory = co_await cri().list();
   std::set<std::string> used;
   for (const auto& c : inventory->containers) {
     used.insert(c.image_id);
@@ -100,7 +100,7 @@ task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
   const auto unused = images.choose(bytes, env->now(), cleared);
   for (const auto& i : unused) {
     try {
-      co_await self->request(config.runtime.images, config.timeout, remove_atom::value, i.id);
+      co_await cri().remove_image(i.id);
       spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
       ++images_removed;
     } catch (const request_error& error) {
@@ -147,23 +147,24 @@ node::pod_use& use_of(std::vector<node::pod_use>& uses, const api::object_ptr& p
 } // namespace
 
 task<> eviction_manager_state::evict_for(node::shortage s) {
-  const auto pods = co_await self->request(kubelet, config.timeout, list_atom::value).as<shared<pod_list>>();
+  const auto pods = co_await owner().active_pods();
   const bool is_stopping = std::ranges::any_of(*pods, [&](const auto& pod) { return pod->uid() == last_victim; });
   if (is_stopping && std::chrono::abs(env->now() - last_eviction) < victim_timeout) co_return;
-  const auto all = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
+  const auto all = co_await cri().list();
   const auto running = running_containers(*pods, *all);
   std::vector<node::pod_use> uses;
   const bool memory = s.what == node::signal::memory;
   if (memory || s.what == node::signal::processes) {
     const auto wanted = memory ? runtime::detail::resources : runtime::detail::all;
-    const auto used = co_await self->request(config.runtime.pods, config.timeout, stats_atom::value, wanted);
+    const auto used = co_await cri().stats(wanted);
     for (const auto& c : running)
       if (auto found = std::ranges::find(*used, c.status->id, &runtime::container_usage::id); found != used->end())
         use_of(uses, c.pod).containers[c.status->config.name] =
             static_cast<std::int64_t>(memory ? found->now.working_set_bytes : found->now.processes);
   } else {
     const auto places = directories_to_measure(config.pods_dir, *pods, running, s.what == node::signal::inodes);
-    auto bytes = co_await self->request(config.disk, config.timeout, read_atom::value, places);
+    const disk_client files(self->core(), config.disk, config.timeout);
+    auto bytes = co_await files.measure(places);
     bytes.resize(places->size());
     std::size_t next = 0;
     for (const auto& pod : *pods)
@@ -187,7 +188,7 @@ task<> eviction_manager_state::evict_for(node::shortage s) {
 }
 
 eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
-                                                       caf::actor kubelet, eviction_config config) {
+                                                       pod_control_actor kubelet, eviction_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.kubelet = std::move(kubelet);

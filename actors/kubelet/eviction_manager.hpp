@@ -2,8 +2,8 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/disk.hpp"
-#include "actors/kubelet/pod_list.hpp"
-#include "actors/runtime/interface/interface.hpp"
+#include "actors/kubelet/messages.hpp"
+#include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_gc.hpp"
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/runtime/interface/machine_usage.hpp"
@@ -36,6 +36,8 @@ struct eviction_manager_state {
   using self_pointer = stateful<eviction_manager_state, eviction_manager_actor::base>*;
   explicit eviction_manager_state(self_pointer s) : self(s) {}
 
+  [[nodiscard]] runtime::client cri() const { return {self->core(), config.runtime, config.timeout}; }
+  [[nodiscard]] pod_control_client owner() const { return {self->core(), kubelet, config.timeout}; }
   void look();
   /// Runs `steps`, during which the manager is busy.
   task<> relieve(task<> steps);
@@ -45,7 +47,7 @@ struct eviction_manager_state {
   task<> evict_for(policies::node::shortage s);
   self_pointer self;
   environment_ptr env;
-  caf::actor kubelet;
+  pod_control_actor kubelet;
   eviction_config config;
   policies::node::node_pressure pressure;
   policies::node::image_gc images;
@@ -56,9 +58,7 @@ struct eviction_manager_state {
   std::uint64_t images_removed = 0, pods_evicted = 0;
 };
 
-/// Talks to its kubelet only: (status_atom, node_pressure), (list_atom) → shared<pod_list>, and
-/// (stop_atom, uid, message) for a pod that has to go.
 eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
-                                                       caf::actor kubelet, eviction_config config);
+                                                       pod_control_actor kubelet, eviction_config config);
 
 } // namespace troupe::actors::kubelet

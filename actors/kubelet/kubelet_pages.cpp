@@ -53,9 +53,9 @@ std::string health_metrics_page() {
   return policies::metrics::health_slis(checks, checks);
 }
 
-void add_volume_counts(policies::metrics::exposition& out, const kubelet_state& s) {
+void add_volume_counts(policies::metrics::exposition& out, const pod_manager& pods) {
   policies::metrics::volume_counts volumes;
-  for (auto& [uid, each] : s.pods)
+  for (auto& [uid, each] : pods.all())
     volumes.add(*each.pod);
   out.family("volume_manager_total_volumes", "gauge", "[ALPHA] Number of volumes that pods need and have.");
   for (auto& [plugin, count] : volumes.by_plugin) {
@@ -75,24 +75,24 @@ void add_certificate_lifetime(policies::metrics::exposition& out, api::time_poin
   }
 }
 
-std::string own_page(const kubelet_state& s) {
+std::string own_page(const node_context& ctx, const pod_manager& pods, std::size_t containers) {
   policies::metrics::exposition out;
   out.family("kubelet_node_name", "gauge", "[ALPHA] The node's name. The count is always 1.");
-  out.add({{"node", s.ctx->config.facts.name}}, 1);
+  out.add({{"node", ctx.config.facts.name}}, 1);
   out.family("kubelet_running_containers", "gauge", "[ALPHA] Number of containers currently running");
-  out.add({{"container_state", "running"}}, static_cast<double>(s.logs.size()));
+  out.add({{"container_state", "running"}}, static_cast<double>(containers));
   out.family("kubelet_running_pods", "gauge", "[ALPHA] Number of pods that have a running pod sandbox");
   auto running = std::ranges::count_if(
-      s.pods, [](auto& each) { return corev1::pod(*each.second.pod).status().phase() == "Running"; });
+      pods.all(), [](auto& each) { return corev1::pod(*each.second.pod).status().phase() == "Running"; });
   out.add({}, static_cast<double>(running));
   out.family("kubelet_desired_pods", "gauge",
              "[ALPHA] The number of pods the kubelet is being instructed to run. static is true if the pod is not from "
              "the apiserver.");
-  out.add({{"static", ""}}, static_cast<double>(s.pods.size()));
+  out.add({{"static", ""}}, static_cast<double>(pods.all().size()));
   out.family("kubernetes_build_info", "gauge", "[ALPHA] The version of the kubelet. The value is always 1.");
-  out.add({{"git_version", s.ctx->config.facts.version}, {"platform", "linux/" + s.ctx->config.facts.arch}}, 1);
-  add_volume_counts(out, s);
-  add_certificate_lifetime(out, s.ctx->env->now());
+  out.add({{"git_version", ctx.config.facts.version}, {"platform", "linux/" + ctx.config.facts.arch}}, 1);
+  add_volume_counts(out, pods);
+  add_certificate_lifetime(out, ctx.env->now());
   return std::move(out).text();
 }
 
@@ -120,13 +120,14 @@ api::json::object configuration(const kubelet_config& c) {
 
 /// The meter is asked only where there are volumes to look at.
 caf::result<std::uint32_t, std::string, std::string> kubelet_state::metrics_with_volumes() {
-  auto text = own_page(*this) + metrics::process_page();
+  auto text = own_page(*context_.ctx, pods_, logs_.containers()) + metrics::process_page();
   for (const auto* prefix : {"kubelet_", "kubeproxy_", "rest_client_", "storage_operation_"})
     text += metrics::instruments::instance().page(prefix);
-  if (ctx->claims->all().empty()) return metrics_page(std::move(text));
-  auto answer = self->make_promise<std::uint32_t, std::string, std::string>();
+  if (context_.ctx->claims->all().empty()) return metrics_page(std::move(text));
+  auto answer = context_.self->make_promise<std::uint32_t, std::string, std::string>();
   const std::string type(policies::metrics::exposition_type);
-  self->request(ctx->meter, ctx->config.runtime_timeout, read_atom::value, std::string("/metrics"))
+  context_.self
+      ->request(context_.ctx->meter, context_.config().runtime_timeout, read_atom::value, std::string("/metrics"))
       .then(
           [=](std::uint32_t code, const std::string&, const std::string& volumes) mutable {
             answer.deliver(std::uint32_t{200}, type, text + (code == 200 ? volumes : ""));
@@ -145,41 +146,45 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
   if (path == "/healthz" || path == "/healthz/ping" || path == "/healthz/syncloop") return text_page(200, "ok");
   if (path == "/pods" || path == "/runningpods") {
     api::json::array items;
-    for (auto& [uid, e] : pods)
+    for (auto& [uid, e] : pods_.all())
       if (e.pod && !e.gone) items.emplace_back(e.pod->body());
     return json_page(
         {{"kind", "PodList"}, {"apiVersion", "v1"}, {"metadata", api::json::object{}}, {"items", std::move(items)}});
   }
   if (path == "/metrics") return metrics_with_volumes();
   if (path == "/metrics/slis") return metrics_page(health_metrics_page());
-  if (path == "/metrics/probes") return metrics_page(probes_page(*ctx->probes));
-  if (auto& c = ctx->config; (path == "/logs" || path.starts_with("/logs/")) && c.disk && !c.node_logs_dir.empty())
-    return self->delegate(c.disk, logs_atom::value, c.node_logs_dir, std::string(path.substr(sizeof "/logs" - 1)));
-  if (path == "/configz") return json_page(configuration(ctx->config));
+  if (path == "/metrics/probes") return metrics_page(probes_page(*context_.ctx->probes));
+  if (auto& c = context_.config();
+      (path == "/logs" || path.starts_with("/logs/")) && c.disk && !c.node_logs_dir.empty())
+    return context_.self->delegate(c.disk, logs_atom::value, c.node_logs_dir,
+                                   std::string(path.substr(sizeof "/logs" - 1)));
+  if (path == "/configz") return json_page(configuration(context_.config()));
   if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners")
-    return self->delegate(ctx->meter, read_atom::value, std::string(path) + target.substr(query));
+    return context_.self->delegate(context_.ctx->meter, read_atom::value, std::string(path) + target.substr(query));
   return text_page(404, "404 page not found\n");
 }
 
 caf::result<caf::actor> kubelet_state::open(const shared<streams::request>& request, const caf::actor& client) {
   if (request->what == streams::kind::port_forward && request->pod.empty())
-    return self->delegate(ctx->config.runtime.sessions, open_atom::value,
-                          share(runtime::session_request{*request, {}, {}, {}}), client);
-  auto found = std::find_if(pods.begin(), pods.end(), [&](auto& p) {
+    return context_.self->delegate(context_.config().runtime.sessions, open_atom::value,
+                                   share(runtime::session_request{*request, {}, {}, {}}), client);
+  auto found = std::ranges::find_if(pods_.all(), [&](auto& p) {
     auto& object = p.second.pod;
     return object->ns() == request->ns && object->name() == request->pod && !p.second.gone &&
-           (request->uid.empty() || request->uid == p.first || is_own(p.first)); // The API knows the mirror's uid.
+           (request->uid.empty() || request->uid == p.first ||
+            statics_.contains(p.first)); // The API knows the mirror's uid.
   });
-  if (const auto ended = found == pods.end() ? finished.find(*request) : object_handle()) {
-    auto session = session_for(*request, *ended, policies::node::record_of(*ended), ctx->config.logs_dir);
+  if (const auto ended = found == pods_.all().end() ? pods_.finished().find(*request) : object_handle()) {
+    auto session = session_for(*request, *ended, policies::node::record_of(*ended), context_.config().logs_dir);
     if (!session) return session.error();
-    return self->delegate(ctx->config.runtime.sessions, open_atom::value, share(std::move(*session)), client);
+    return context_.self->delegate(context_.config().runtime.sessions, open_atom::value, share(std::move(*session)),
+                                   client);
   }
-  if (found == pods.end()) return make_error(errc::not_found, fmt::format("pod \"{}\" not found", request->pod));
+  if (found == pods_.all().end()) return make_error(errc::not_found, fmt::format("pod \"{}\" not found", request->pod));
   if (!found->second.actor)
     return make_error(errc::invalid_argument, fmt::format("pod \"{}\" is waiting to start", request->pod));
-  auto promise = self->make_promise<caf::actor>();
-  self->request(found->second.actor, ctx->config.call_timeout, open_atom::value, request, client)
+  auto promise = context_.self->make_promise<caf::actor>();
+  context_.self->request(found->second.actor, context_.config().call_timeout, open_atom::value, request, client)
       .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
             [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
   return promise;

@@ -58,9 +58,9 @@ task<> meter_state::collect() {
   const auto wanted = std::ranges::max_element(waiting, {}, &question::wanted)->wanted;
   std::shared_ptr<measures::node_stats> result;
   try {
-    const auto all = co_await self->request(config.runtime.pods, config.runtime_timeout, list_atom::value);
+    const auto all = co_await cri().list();
     clock_was_set();
-    const auto used = co_await self->request(config.runtime.pods, config.runtime_timeout, stats_atom::value, wanted);
+    const auto used = co_await cri().stats(wanted);
     result = assemble(*all, *used);
     if (wanted >= detail::all) {
       co_await add_images(*result);
@@ -74,7 +74,7 @@ task<> meter_state::collect() {
 
 task<> meter_state::add_images(measures::node_stats& result) {
   try {
-    const auto d = co_await self->request(config.runtime.images, config.runtime_timeout, stats_atom::value);
+    const auto d = co_await cri().image_disk_usage();
     if (d.capacity_bytes > 0)
       result.images = measures::file_system{.capacity_bytes = d.capacity_bytes,
                                             .available_bytes = d.available_bytes,
@@ -89,13 +89,14 @@ task<> meter_state::add_images(measures::node_stats& result) {
 
 task<> meter_state::add_volumes(measures::node_stats& result) {
   if (!config.claims || !config.disk) co_return;
+  const disk_client files(self->core(), config.disk, volume_stats_timeout);
   auto places = config.claims->all();
   std::set<std::string> failed;
   for (auto& pod : result.pods) {
     for (const auto& each : places[pod.uid]) {
       const auto& place = each.second;
       try {
-        const auto usage = co_await self->request(config.disk, volume_stats_timeout, stats_atom::value, place.path);
+        const auto usage = co_await files.file_system_usage(place.path);
         if (usage.capacity_bytes > 0) pod.volumes.push_back({place.volume, place.claim, usage});
       } catch (const request_error& error) {
         const auto subject = fmt::format("pods/{}/{}", pod.ns, pod.name);

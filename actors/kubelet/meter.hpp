@@ -3,7 +3,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/disk.hpp"
 #include "actors/kubelet/volumes/claim_places.hpp"
-#include "actors/runtime/interface/interface.hpp"
+#include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
 #include "policies/kubelet/stats/wall_clock.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -45,6 +45,7 @@ struct meter_state {
   using measured = std::shared_ptr<const policies::metrics::node_stats>;
   using on_measured = std::function<void(const measured&)>; ///< null: the runtime does not answer
   void measure(runtime::detail wanted, on_measured then);
+  [[nodiscard]] runtime::client cri() const { return {self->core(), config.runtime, config.runtime_timeout}; }
   task<> collect();
   task<> add_images(policies::metrics::node_stats& result);
   task<> add_volumes(policies::metrics::node_stats& result);

@@ -6,7 +6,6 @@
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/authorization_v1.hpp"
 #include "policies/apiserver/interface/kubelet_request.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::kubelet_port {
 
@@ -57,94 +56,89 @@ void port_state::remember(const std::string& key, verdict v) {
   verdicts[key] = std::move(v);
 }
 
-void port_state::call(api::json::object review, const char* group, const char* resource,
-                      const std::function<void(const api::json::object*)>& then) {
-  if (!api) return then(nullptr);
-  self->request(api, config.call_timeout, call_atom::value,
-                apiserver::create(apiserver::node(config.node), {group, "v1", resource}, std::move(review)))
-      .then([then](const shared<apiserver::reply>& r) { then(r->ok() ? &r->object->status() : nullptr); },
-            [then](caf::error&) { then(nullptr); });
+task<object_handle> port_state::create_review(const api::json::object& review, const char* group,
+                                              const char* resource) {
+  if (!api) co_return object_handle();
+  const apiserver::client server(self->core(), api, config.call_timeout, apiserver::node(config.node));
+  const auto reviews = server.resource({group, "v1", resource});
+  const auto reply = co_await reviews.create(review).or_error();
+  if (!reply || !(*reply)->ok()) co_return object_handle();
+  co_return (*reply)->object;
 }
 
-void port_state::identify(const exchange_ptr& x, const on_caller& then) {
-  auto& r = x->request;
+task<port_state::verdict> port_state::authenticate(const net::http::request& r) {
   if (r.peer && r.peer->certificate.verified) {
     caller who{r.peer->certificate.common_name, "", r.peer->certificate.organizations};
     who.groups.emplace_back("system:authenticated");
-    return then(&who);
+    co_return verdict{.good = true, .who = std::move(who)};
   }
-  auto token = std::string(token_of(r));
-  if (token.empty()) {
-    caller nobody{"system:anonymous", "", {"system:unauthenticated"}};
-    return then(&nobody);
-  }
-  auto key = "token " + token;
-  if (auto* known = recall(key)) return then(known->good ? &known->who : nullptr);
+  const std::string token(token_of(r));
+  if (token.empty()) co_return verdict{.good = true, .who = {"system:anonymous", "", {"system:unauthenticated"}}};
+  const auto key = "token " + token;
+  if (auto* known = recall(key)) co_return *known;
   api::json::object review{{"kind", "TokenReview"},
                            {"apiVersion", "authentication.k8s.io/v1"},
                            {"metadata", api::json::object{}},
                            {"spec", {{"token", token}}}};
-  call(std::move(review), "authentication.k8s.io", "tokenreviews", [=, this](const api::json::object* status) {
-    if (!status) return then(nullptr); // Nobody can say: not remembered.
-    verdict v;
-    const authenticationv1::token_review_status result(status);
-    const auto user = result.user();
-    v.good = result.authenticated();
-    v.who = {std::string(user.username()), std::string(user.uid()),
-             std::vector<std::string>(user.groups().begin(), user.groups().end())};
-    remember(key, v);
-    then(v.good ? &v.who : nullptr);
-  });
+  const auto reviewed = co_await create_review(review, "authentication.k8s.io", "tokenreviews");
+  if (!reviewed) co_return verdict(); // A failure is not cached.
+  verdict v;
+  const authenticationv1::token_review_status result(reviewed->status());
+  const auto user = result.user();
+  v.good = result.authenticated();
+  v.who = {std::string(user.username()), std::string(user.uid()),
+           std::vector<std::string>(user.groups().begin(), user.groups().end())};
+  remember(key, v);
+  co_return v;
 }
 
-/// One right after the other: the first that the caller has is enough.
-void port_state::authorize(const caller& who, const std::string& verb, std::vector<std::string> subresources,
-                           const on_verdict& then) {
-  if (subresources.empty()) return then(false);
-  auto wanted = subresources.front();
-  subresources.erase(subresources.begin());
-  auto next = [=, this](bool allowed) { allowed ? then(true) : authorize(who, verb, subresources, then); };
-  // As JSON, since names and groups may have any character: two callers must not share a verdict.
-  auto key = "right " + api::json::serialize(api::json::array{verb, wanted, who.name,
-                                                              api::json::array(who.groups.begin(), who.groups.end())});
-  if (auto* known = recall(key)) return next(known->good);
-  api::json::object review{
-      {"kind", "SubjectAccessReview"},
-      {"apiVersion", "authorization.k8s.io/v1"},
-      {"metadata", api::json::object{}},
-      {"spec",
-       {{"user", who.name},
-        {"uid", who.uid},
-        {"groups", api::json::array(who.groups.begin(), who.groups.end())},
-        {"resourceAttributes",
-         {{"verb", verb}, {"version", "v1"}, {"resource", "nodes"}, {"subresource", wanted}, {"name", config.node}}}}}};
-  call(std::move(review), "authorization.k8s.io", "subjectaccessreviews", [=, this](const api::json::object* status) {
-    if (!status) return then(false);
-    verdict v;
-    v.good = authorizationv1::subject_access_review_status(status).allowed();
-    remember(key, v);
-    next(v.good);
-  });
+/// The permission for one of the subresources is enough.
+task<bool> port_state::authorize(const caller& who, const std::string& verb,
+                                 const std::vector<std::string>& subresources) {
+  for (const auto& wanted : subresources) {
+    // As JSON, since names and groups may have any character: two callers must not share a verdict.
+    auto key = "right " + api::json::serialize(api::json::array{
+                              verb, wanted, who.name, api::json::array(who.groups.begin(), who.groups.end())});
+    if (auto* known = recall(key)) {
+      if (known->good) co_return true;
+      continue;
+    }
+    api::json::object review{{"kind", "SubjectAccessReview"},
+                             {"apiVersion", "authorization.k8s.io/v1"},
+                             {"metadata", api::json::object{}},
+                             {"spec",
+                              {{"user", who.name},
+                               {"uid", who.uid},
+                               {"groups", api::json::array(who.groups.begin(), who.groups.end())},
+                               {"resourceAttributes",
+                                {{"verb", verb},
+                                 {"version", "v1"},
+                                 {"resource", "nodes"},
+                                 {"subresource", wanted},
+                                 {"name", config.node}}}}}};
+    const auto reviewed = co_await create_review(review, "authorization.k8s.io", "subjectaccessreviews");
+    if (!reviewed) co_return false;
+    const bool allowed = authorizationv1::subject_access_review_status(reviewed->status()).allowed();
+    remember(key, {.good = allowed, .who = {}});
+    if (allowed) co_return true;
+  }
+  co_return false;
 }
 
-void port_state::take(const exchange_ptr& x) {
-  identify(x, [=, this](const caller* who) {
-    if (!who) return refuse(*x, 401, "Unauthorized");
-    auto asked = authorization::kubelet_request_of(x->request.method, x->request.path);
-    authorize(*who, asked.verb, asked.subresources, [=, this, name = who->name](bool allowed) {
-      allowed ? serve(x) : refuse(*x, 403, authorization::kubelet_refusal(name, asked));
-    });
-  });
-}
-
-void port_state::serve(const exchange_ptr& x) {
-  auto& r = x->request;
-  if (r.method != "GET" && r.method != "HEAD") return refuse(*x, 405, "405: Method Not Allowed");
-  if (!kubelet) return refuse(*x, 503, "the kubelet is starting\n");
-  self->request(kubelet, config.call_timeout, read_atom::value, r.path + (r.query.empty() ? "" : "?" + r.query))
-      .then([=](std::uint32_t code, const std::string& type,
-                const std::string& text) { respond(*x, static_cast<int>(code), type, text); },
-            [=](caf::error&) { refuse(*x, 503, "the kubelet did not respond\n"); });
+task<> port_state::serve(exchange_ptr x) {
+  const auto& r = x->request;
+  const auto identity = co_await authenticate(r);
+  if (!identity.good) co_return refuse(*x, 401, "Unauthorized");
+  const auto needed = authorization::kubelet_request_of(r.method, r.path);
+  const bool allowed = co_await authorize(identity.who, needed.verb, needed.subresources);
+  if (!allowed) co_return refuse(*x, 403, authorization::kubelet_refusal(identity.who.name, needed));
+  if (r.method != "GET" && r.method != "HEAD") co_return refuse(*x, 405, "405: Method Not Allowed");
+  if (!kubelet) co_return refuse(*x, 503, "the kubelet is starting\n");
+  const kubelet::kubelet_client client(self->core(), kubelet, config.call_timeout);
+  const auto target = r.path + (r.query.empty() ? "" : "?" + r.query);
+  auto page = co_await client.read_page(target).or_error();
+  if (!page) co_return refuse(*x, 503, "the kubelet did not respond\n");
+  respond(*x, static_cast<int>(std::get<0>(*page)), std::get<1>(*page), std::move(std::get<2>(*page)));
 }
 
 namespace {
@@ -164,11 +158,11 @@ caf::behavior port(port_state::self_pointer self, environment_ptr env, const dir
   s.env = std::move(env);
   s.config = std::move(config);
   const dependencies needs(self, directory);
-  needs.bind("apiserver", s.api);
-  needs.bind("kubelet/" + s.config.node, s.kubelet);
+  needs.bind(roles::api_server, s.api);
+  needs.bind(roles::kubelet_of(s.config.node), s.kubelet);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](http_atom, const exchange_ptr& x) { self->state.take(x); },
+      [=](http_atom, const exchange_ptr& x) { start_task(self->state.serve(x)); },
   };
 }
 

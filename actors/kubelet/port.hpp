@@ -8,7 +8,6 @@
 #include "net/http/responder.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/event_based_actor.hpp>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -52,21 +51,16 @@ struct port_state {
     std::string name, uid;
     std::vector<std::string> groups;
   };
-  /// Null: the API server knows no such caller.
-  using on_caller = std::function<void(const caller*)>;
-  using on_verdict = std::function<void(bool allowed)>;
   struct verdict {
     api::time_point until{};
     bool good = false;
     caller who;
   };
-  void take(const exchange_ptr& x);
-  void identify(const exchange_ptr& x, const on_caller& then);
-  void authorize(const caller& who, const std::string& verb, std::vector<std::string> subresources,
-                 const on_verdict& then);
-  void serve(const exchange_ptr& x);
-  void call(api::json::object review, const char* group, const char* resource,
-            const std::function<void(const api::json::object* status)>& then);
+  task<> serve(exchange_ptr x);
+  task<verdict> authenticate(const net::http::request& r);
+  task<bool> authorize(const caller& who, const std::string& verb, const std::vector<std::string>& subresources);
+  /// Returns null after any failure.
+  task<object_handle> create_review(const api::json::object& review, const char* group, const char* resource);
   [[nodiscard]] const verdict* recall(const std::string& key);
   void remember(const std::string& key, verdict v);
 

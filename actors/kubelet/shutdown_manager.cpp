@@ -8,111 +8,81 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-api::time_point steady_time(const shutdown_manager_state& s) {
-  auto since = s.self->system().clock().now().time_since_epoch();
-  return api::time_point(std::chrono::duration_cast<api::duration>(since));
+bool any_container_runs(const runtime::inventory& all, const std::set<std::string, std::less<>>& pods) {
+  return std::ranges::any_of(all.containers, [&](const auto& c) {
+    const auto sandbox = std::ranges::find(all.sandboxes, c.sandbox, &runtime::sandbox_status::id);
+    return c.state == runtime::container_state::running && sandbox != all.sandboxes.end() &&
+           pods.contains(sandbox->config.uid);
+  });
 }
 
 } // namespace
 
-void shutdown_manager_state::go_down() {
-  auto mine = ++generation;
-  spdlog::info("kubelet: machine_goes_down");
-  actors::notify(kubelet, status_atom::value, true);
-  self->request(kubelet, config.timeout, list_atom::value)
-      .then(
-          [this, mine](const shared<pod_list>& pods) {
-            if (mine != generation) return;
-            groups = policies::node::shutdown_groups(config.graces, *pods);
-            end_group();
-          },
-          [this, mine](caf::error&) {
-            if (mine == generation) end_group();
-          });
-}
-
-void shutdown_manager_state::call_off() {
+void shutdown_manager_state::on_host_status(bool shutting_down) {
   ++generation;
-  groups.clear();
+  actors::notify(kubelet, status_atom::value, shutting_down);
   ending.clear();
-  actors::notify(kubelet, status_atom::value, false);
+  if (!shutting_down) return groups.clear();
+  spdlog::info("kubelet: machine_goes_down");
+  auto shutdown = stop_pods();
+  shutdown.cancel_if([this, started = generation] { return started != generation; });
+  start_task(std::move(shutdown));
 }
 
-void shutdown_manager_state::end_group() {
-  ending.clear();
-  quiet_since = {};
-  if (groups.empty()) {
-    spdlog::info("kubelet: pods_ended_for_shutdown");
-    if (hold) hold->release();
-    return;
+task<> shutdown_manager_state::stop_pods() {
+  try {
+    const auto pods = co_await owner().active_pods().or_error();
+    if (pods) groups = policies::node::shutdown_groups(config.graces, **pods);
+    while (!groups.empty()) {
+      co_await stop_first_group();
+      groups.erase(groups.begin());
+      ending.clear();
+    }
+  } catch (const task_cancelled&) {
+    co_return;
   }
-  auto& first = groups.front();
-  deadline = steady_time(*this) + std::chrono::seconds(first.seconds);
-  for (auto& pod : first.pods) {
+  spdlog::info("kubelet: pods_ended_for_shutdown");
+  if (hold) hold->release();
+}
+
+/// Waits until the containers have exited and the API knows that, or until the group's grace period ends.
+task<> shutdown_manager_state::stop_first_group() {
+  const auto seconds = groups.front().seconds;
+  const auto deadline = self->clock().now() + std::chrono::seconds(seconds);
+  for (const auto& pod : groups.front().pods) {
     ending.emplace(pod->uid());
-    actors::notify(kubelet, stop_atom::value, std::string(pod->uid()), first.seconds);
+    actors::notify(kubelet, stop_atom::value, std::string(pod->uid()), seconds);
   }
-  look();
-}
-
-void shutdown_manager_state::look() {
-  self->request(config.runtime.pods, config.timeout, list_atom::value)
-      .then(
-          [this, mine = generation](const shared<runtime::inventory>& all) {
-            if (mine != generation) return;
-            judge(std::ranges::any_of(all->containers, [&](auto& c) {
-              auto sandbox = std::ranges::find(all->sandboxes, c.sandbox, &runtime::sandbox_status::id);
-              return c.state == runtime::container_state::running && sandbox != all->sandboxes.end() &&
-                     ending.contains(sandbox->config.uid);
-            }));
-          },
-          [this, mine = generation](caf::error&) {
-            if (mine == generation) judge(true);
-          });
-}
-
-void shutdown_manager_state::judge(bool containers_run) {
-  auto next = [this] {
-    groups.erase(groups.begin());
-    end_group();
-  };
-  auto now = steady_time(*this);
-  if (now >= deadline) return next();
-  auto again = [this] { self->delayed_send(self, config.interval, tick_atom::value); };
-  if (containers_run) return again();
-  if (quiet_since == api::time_point{}) quiet_since = now;
-  if (now - quiet_since >= config.farewell) return next();
-  self->request(kubelet, config.timeout, list_atom::value)
-      .then(
-          [this, mine = generation, next, again](const shared<pod_list>& pods) {
-            if (mine != generation) return;
-            bool told = std::ranges::none_of(*pods, [&](auto& pod) { return ending.contains(pod->uid()); });
-            told ? next() : again();
-          },
-          [this, mine = generation, again](caf::error&) {
-            if (mine == generation) again();
-          });
+  const auto is_ending = [this](const auto& pod) { return ending.contains(pod->uid()); };
+  auto exited_at = deadline;
+  while (true) {
+    const auto all = co_await cri().list().or_error();
+    const auto now = self->clock().now();
+    if (now >= deadline) co_return;
+    if (all && !any_container_runs(**all, ending)) {
+      exited_at = std::min(exited_at, now);
+      if (now - exited_at >= config.farewell) co_return;
+      const auto pods = co_await owner().active_pods().or_error();
+      if (pods && std::ranges::none_of(**pods, is_ending)) co_return;
+    }
+    co_await wait_for(self->core(), config.interval);
+  }
 }
 
 shutdown_manager_actor::behavior_type shutdown_manager(shutdown_manager_state::self_pointer self, environment_ptr env,
-                                                       caf::actor kubelet, shutdown_config config) {
+                                                       pod_control_actor kubelet, shutdown_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.kubelet = std::move(kubelet);
   s.config = std::move(config);
-  auto me = caf::actor_cast<caf::actor>(self);
+  const shutdown_manager_actor me(self);
   if (s.config.hold) s.hold = s.config.hold([me](bool down) { actors::notify(me, status_atom::value, down); });
   tell_state(self, [self] {
     auto& now = self->state;
     return api::json::object{
         {"holdsTheMachine", now.hold != nullptr}, {"groupsLeft", now.groups.size()}, {"podsEnding", now.ending.size()}};
   });
-  return {
-      [=](status_atom, bool down) { down ? self->state.go_down() : self->state.call_off(); },
-      [=](tick_atom) {
-        if (!self->state.groups.empty()) self->state.look();
-      },
-  };
+  return {[self](status_atom, bool down) { self->state.on_host_status(down); }};
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/kubelet/pod_list.hpp"
-#include "actors/runtime/interface/interface.hpp"
+#include "actors/kubelet/messages.hpp"
+#include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
@@ -16,7 +16,7 @@ namespace troupe::actors::kubelet {
 /// Ends the pods in order when the machine goes down, and lets it go down then.
 using shutdown_manager_actor = caf::typed_actor<
     /// The machine goes down, or it stays up after all.
-    caf::reacts_to<status_atom, bool>, caf::reacts_to<tick_atom>>;
+    caf::reacts_to<status_atom, bool>>;
 
 /// What holds the machine up.
 class machine_hold {
@@ -41,27 +41,23 @@ struct shutdown_manager_state {
   using self_pointer = stateful<shutdown_manager_state, shutdown_manager_actor::base>*;
   explicit shutdown_manager_state(self_pointer s) : self(s) {}
 
-  void go_down();
-  void call_off();
-  /// Tells the pods of the first group to end, or the machine that it may.
-  void end_group();
-  void look();
-  void judge(bool containers_run);
+  [[nodiscard]] runtime::client cri() const { return {self->core(), config.runtime, config.timeout}; }
+  [[nodiscard]] pod_control_client owner() const { return {self->core(), kubelet, config.timeout}; }
+  void on_host_status(bool shutting_down);
+  task<> stop_pods();
+  task<> stop_first_group();
 
   self_pointer self;
   environment_ptr env;
-  caf::actor kubelet;
+  pod_control_actor kubelet;
   shutdown_config config;
   std::unique_ptr<machine_hold> hold;
   std::vector<policies::node::shutdown_group> groups; ///< that have not ended
   std::set<std::string, std::less<>> ending;          ///< uids of the first group
-  api::time_point deadline{}, quiet_since{};          ///< by the clock of pauses
   std::uint64_t generation = 0;                       ///< of shutdowns begun or called off
 };
 
-/// Talks to its kubelet only: (status_atom, bool) whether the machine goes down, (list_atom) → shared<pod_list>, and
-/// (stop_atom, uid, seconds) for a pod that has to end in that time.
 shutdown_manager_actor::behavior_type shutdown_manager(shutdown_manager_state::self_pointer self, environment_ptr env,
-                                                       caf::actor kubelet, shutdown_config config);
+                                                       pod_control_actor kubelet, shutdown_config config);
 
 } // namespace troupe::actors::kubelet

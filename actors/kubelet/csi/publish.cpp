@@ -1,7 +1,7 @@
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/kubelet/csi/drivers.hpp"
 #include "policies/api/storage/driver_volume.hpp"
+#include "policies/api/views/authentication_v1.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -10,51 +10,86 @@ namespace troupe::actors::csi {
 
 namespace volumes = policies::volumes;
 
-caf::result<std::string> drivers_state::publish_volume(const shared<kubelet::volume_use>& use) {
-  auto answer = self->make_promise<std::string>();
-  auto place = directory_of(*use);
-  auto on_done = [=, this](const outcome<std::string>& done) mutable {
-    if (done && active_pods.contains(use->directory)) published[place] = {use, false};
+task<std::string> drivers_state::publish_volume(shared<kubelet::volume_use> use) {
+  try {
+    auto path = co_await call_publish(use);
+    if (active_pods.contains(use->directory)) published[directory_of(*use)] = {use, false};
+    co_return path;
+  } catch (const step_error&) {
     // The staged mount may have ended with the driver's process, so the pod's next attempt stages it again.
-    if (const auto found = ready.find(volumes::unique_name(*use->what.volume)); !done && found != ready.end())
+    if (const auto found = ready.find(volumes::unique_name(*use->what.volume)); found != ready.end())
       found->second.staged = false;
-    done ? answer.deliver(*done) : answer.deliver(make_error(errc::runtime_failed, done.error()));
-  };
-  start_task(bring(use, on_done));
-  return answer;
+    throw;
+  }
 }
 
-task<> drivers_state::bring(shared<kubelet::volume_use> use, path_function done) {
+task<std::string> drivers_state::call_publish(shared<kubelet::volume_use> use) {
   const auto& volume = *use->what.volume;
   const auto unique = volumes::unique_name(volume);
-  const auto by = find(volumes::driver_of(volume));
-  text_map secrets, context;
-  try {
-    if (!by) throw step_error(unregistered(volumes::driver_of(volume)));
-    const auto reference = corev1::persistent_volume(volume).spec().csi().node_publish_secret_ref();
-    secrets = co_await read_secret(reference, "nodePublishSecretRef");
-    const auto rules = ready[unique].rules;
-    context = co_await fetch_tokens(use, rules);
-    if (rules.tokens_in_secrets) {
-      context.merge(secrets);
-      secrets = std::exchange(context, {});
-    }
-  } catch (const step_error& error) {
-    done(tl::unexpected(std::string(error.what())));
-    co_return;
+  const auto by = registry->driver_for(volume);
+  const auto reference = corev1::persistent_volume(volume).spec().csi().node_publish_secret_ref();
+  auto secrets = co_await read_secret(reference, "nodePublishSecretRef");
+  const auto rules = ready[unique].rules;
+  auto context = co_await fetch_tokens(use, rules);
+  if (rules.tokens_in_secrets) {
+    context.merge(secrets);
+    secrets = std::exchange(context, {});
   }
-  const auto& prepared = ready[unique];
-  const auto order = std::make_shared<mount_order>(
-      mount_order{config.home, config.node, use, by, prepared.rules, prepared.attached, secrets, context});
-  pool->submit(unique, [this, order, done, queued = env->now()]() -> std::function<std::function<void()>()> {
+  mount_order order{config.home, config.node, use, by, ready[unique].rules, ready[unique].attached, secrets, context};
+  const auto queued = env->now();
+  const auto check_pod = [&] {
     // If the pod has released its volumes in the meantime, nothing would unpublish this one.
-    if (const auto reason = reason_to_skip(*order->use, queued); !reason.empty()) {
-      done(tl::unexpected(reason));
-      return {};
+    check_needed(*use, queued);
+    order.stop = active_pods.at(use->directory).get_token();
+  };
+  std::string path;
+  const auto call_driver = [&] { path = kubelet::or_throw(publish(order)); };
+  co_await workers->run(unique, check_pod, call_driver);
+  co_return path;
+}
+
+task<text_map> drivers_state::read_secret(corev1::secret_reference reference, const char* field) {
+  const std::string secret(reference.name()), ns(reference.ns());
+  if (secret.empty()) co_return text_map();
+  try {
+    const auto found = co_await api.get(kubelet::api_paths::secrets, ns, secret);
+    co_return policies::node::secret_data(*found);
+  } catch (const step_error& error) {
+    throw step_error(fmt::format("fetching {} {}/{} failed: {}", field, ns, secret, error.what()));
+  }
+}
+
+task<text_map> drivers_state::fetch_tokens(shared<kubelet::volume_use> use, policies::volumes::driver_rules rules) {
+  text_map context;
+  if (rules.tokens.empty()) co_return context;
+  const auto& pod = *use->pod;
+  api::json::object by_audience;
+  for (const auto& wanted : rules.tokens) {
+    const std::pair key{std::string(pod.uid()), policies::node::token_need{wanted.audience, wanted.seconds}};
+    const auto now = env->now();
+    if (!tokens.contains(key) || tokens[key].refresh <= now) {
+      const auto call = apiserver::create_subresource(api.user(), {"", "v1", "serviceaccounts"},
+                                                      {std::string(pod.ns()), policies::node::service_account_of(pod)},
+                                                      "token", policies::node::token_request(pod, key.second));
+      api::object_ptr reply;
+      try {
+        reply = co_await api.execute_checked(call);
+      } catch (const step_error& error) {
+        if (!tokens.contains(key) || tokens[key].expires <= now)
+          throw step_error(fmt::format("failed to fetch token: {}", error.what()));
+        by_audience[wanted.audience] = tokens[key].status; // The next publication retries.
+        continue;
+      }
+      const authenticationv1::token_request_status status(reply->status());
+      const auto expires = status.expiration_timestamp().value_or(now + std::chrono::seconds(wanted.seconds));
+      tokens[key] = {{{"token", status.token()}, {"expirationTimestamp", api::format_time(expires)}},
+                     policies::node::token_refresh_time(now, expires),
+                     expires};
     }
-    order->stop = active_pods.at(order->use->directory).get_token();
-    return [order, done]() -> std::function<void()> { return [done, path = publish(*order)] { done(path); }; };
-  });
+    by_audience[wanted.audience] = tokens[key].status;
+  }
+  context["csi.storage.k8s.io/serviceAccount.tokens"] = api::json::serialize(by_audience);
+  co_return context;
 }
 
 void drivers_state::renew() {
@@ -62,11 +97,11 @@ void drivers_state::renew() {
   for (auto& [place, each] : published)
     names.emplace(volumes::driver_of(*each.use->what.volume));
   for (auto& driver_name : names)
-    start_steps(renew_driver(driver_name)); // The timer retries.
+    kubelet::start_repeated(renew_driver(driver_name));
 }
 
 task<> drivers_state::renew_driver(std::string driver_name) {
-  const auto csi_driver = co_await read_csi_driver(driver_name);
+  const auto csi_driver = co_await registry->read_csi_driver(driver_name);
   const auto rules = volumes::rules_of(csi_driver.get());
   if (!rules.republish) co_return;
   std::vector<std::string> places;
@@ -77,21 +112,21 @@ task<> drivers_state::renew_driver(std::string driver_name) {
       places.push_back(each.first);
     }
   for (const auto& place : places)
-    renew_one(place);
+    start_task(renew_one(place));
 }
 
-void drivers_state::renew_one(const std::string& place) {
-  auto& each = published.at(place);
-  each.busy = true;
-  start_task(bring(each.use, [this, place, use = each.use](const outcome<std::string>& done) {
-    auto found = published.find(place);
-    if (found == published.end()) return;
-    found->second.busy = false;
-    if (done) return;
-    events::record(
-        config.recorder, who(), "kubelet", config.node, *use->pod, true, "FailedMount",
-        fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", use->what.volume->name(), done.error()));
-  }));
+task<> drivers_state::renew_one(std::string place) {
+  published.at(place).busy = true;
+  const auto use = published.at(place).use;
+  try {
+    co_await call_publish(use);
+  } catch (const step_error& error) {
+    if (published.contains(place))
+      events::record(
+          config.recorder, api.user(), "kubelet", config.node, *use->pod, true, "FailedMount",
+          fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", use->what.volume->name(), error.what()));
+  }
+  if (const auto found = published.find(place); found != published.end()) found->second.busy = false;
 }
 
 /// The pod gives its volumes back: nothing of them is renewed any more.

@@ -62,7 +62,7 @@ void claims_state::offered(const std::string& socket, bool there) {
   silent.erase(socket);
   if (there) {
     sockets.insert(socket);
-    return greet(socket);
+    return start_task(greet(socket));
   }
   sockets.erase(socket);
   for (auto& [driver_name, each] : drivers) {
@@ -75,20 +75,26 @@ void claims_state::offered(const std::string& socket, bool there) {
   }
 }
 
-void claims_state::greet(const std::string& socket) {
-  workers().submit(socket, [=, this] {
-    return [=, this, home = config.home]() -> std::function<void()> {
-      return [=, this, met = meet_driver(socket, home)] {
-        if (!sockets.contains(socket)) return;
-        if (!met.answered) silent.insert(socket);
-        if (!met.name.empty()) {
-          drivers[met.name] = met.driver;
-          spdlog::info("resource_claims: registered driver={}", met.name);
-        }
-        arm();
-      };
-    };
-  });
+task<> claims_state::greet(std::string socket) {
+  const auto home = config.home;
+  greeting met;
+  const auto call_driver = [&] { met = meet_driver(socket, home); };
+  co_await workers->run(socket, call_driver);
+  if (!sockets.contains(socket)) co_return;
+  if (!met.answered) silent.insert(socket);
+  if (!met.name.empty()) {
+    drivers[met.name] = met.driver;
+    spdlog::info("resource_claims: registered driver={}", met.name);
+  }
+  arm();
+}
+
+task<> claims_state::release_orphan(std::string pod) {
+  auto released = kubelet::error_of(release(pod));
+  const auto error = co_await released;
+  claim_cleanup_failed.set(*self, pod, error);
+  if (!error.empty()) orphans.insert(pod);
+  arm();
 }
 
 void claims_state::arm() {
@@ -100,13 +106,9 @@ void claims_state::arm() {
 void claims_state::look() {
   armed = false;
   for (auto& socket : std::exchange(silent, {}))
-    greet(socket);
+    start_task(greet(socket));
   for (auto& pod : std::exchange(orphans, {}))
-    release(pod, [this, pod](const std::string& why) {
-      claim_cleanup_failed.set(*self, pod, why);
-      if (!why.empty()) orphans.insert(pod);
-      arm();
-    });
+    start_task(release_orphan(pod));
   for (auto& [driver_name, each] : drivers) {
     // One that was killed leaves its sockets behind.
     if (!each.registration.empty() && net::devices::dra_client{each.socket, each.service}.listens())
@@ -114,33 +116,30 @@ void claims_state::look() {
     else if (!each.away_since)
       each.away_since = env->now();
     else if (env->now() - *each.away_since >= config.wipe_delay)
-      wipe(driver_name);
+      start_task(wipe(driver_name));
   }
   arm();
 }
 
 /// Pods must not come for devices that nobody prepares. A driver that comes back publishes them again.
-void claims_state::wipe(const std::string& driver_name) {
+task<> claims_state::wipe(std::string driver_name) {
   auto call = *apiserver::list(apiserver::node(config.node), {"resource.k8s.io", "v1", "resourceslices"});
   call.what = apiserver::verb::remove_collection;
   call.query["fieldSelector"] = fmt::format("spec.nodeName={},spec.driver={}", config.node, driver_name);
-  done_function failed = [this, driver_name](const std::string& why) {
-    resource_slices_not_removed.record(*self, driver_name, why);
-  };
-  ask(
-      share(std::move(call)),
-      [=, this](const apiserver::reply& reply) {
-        if (!reply.ok()) return failed(std::string(reply.message()));
-        auto found = drivers.find(driver_name);
-        if (found == drivers.end() || !found->second.away_since) return;
-        spdlog::info("resource_claims: slices_removed driver={}", driver_name);
-        // It may listen again without making its socket in the registry anew.
-        if (!found->second.registration.empty()) silent.insert(found->second.registration);
-        drivers.erase(found);
-        (void)net::owned::directory(config.home + "/drivers").remove(driver_name);
-        arm();
-      },
-      failed);
+  const auto removal = share(std::move(call));
+  try {
+    co_await api.execute_checked(removal);
+  } catch (const kubelet::step_error& error) {
+    co_return resource_slices_not_removed.record(*self, driver_name, error.what());
+  }
+  auto found = drivers.find(driver_name);
+  if (found == drivers.end() || !found->second.away_since) co_return;
+  spdlog::info("resource_claims: slices_removed driver={}", driver_name);
+  // It may listen again without making its socket in the registry anew.
+  if (!found->second.registration.empty()) silent.insert(found->second.registration);
+  drivers.erase(found);
+  (void)net::owned::directory(config.home + "/drivers").remove(driver_name);
+  arm();
 }
 
 } // namespace troupe::actors::devices

@@ -1,5 +1,4 @@
 #include "actors/kubelet/devices/claims.hpp"
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/problem_kind.hpp"
@@ -20,7 +19,14 @@ namespace {
 constexpr health::problem_kind claim_record_unreadable{
     "ClaimRecordUnreadable", "Release the devices with their DRA driver, and remove the file."};
 
+using kubelet::step_error;
 using policies::dra::held_claim;
+
+const apiserver::resource_path resource_claims_path{"resource.k8s.io", "v1", "resourceclaims"};
+
+void throw_if_failed(const std::string& error) {
+  if (!error.empty()) throw step_error(error);
+}
 
 std::string claim_file(const std::string& home, const held_claim& claim) {
   return fmt::format("{}/claims/{}.json", home, claim.uid);
@@ -75,13 +81,12 @@ net::devices::dra::Request request_about(const held_claim& claim) {
   return out;
 }
 
-tl::expected<std::vector<net::devices::dra_client>, std::string> clients_for(const held_claim& claim,
-                                                                             const claims_state::driver_map& drivers) {
+std::vector<net::devices::dra_client> clients_for(const held_claim& claim, const claims_state::driver_map& drivers) {
   std::vector<net::devices::dra_client> out;
   for (auto& name : claim.drivers) {
     auto found = drivers.find(name);
     if (found == drivers.end() || found->second.registration.empty())
-      return tl::unexpected(fmt::format("DRA driver {} is not registered", name));
+      throw step_error(fmt::format("DRA driver {} is not registered", name));
     out.push_back({found->second.socket, found->second.service});
   }
   return out;
@@ -111,66 +116,50 @@ void claims_state::load() {
   arm();
 }
 
-runtime::worker_pool& claims_state::workers() {
-  if (!pool) pool.emplace(self, env);
-  return *pool;
+task<shared<kubelet::device_grant>> claims_state::prepare(object_handle pod, std::string container) {
+  const auto entries = policies::dra::claims_of(pod->body());
+  for (const auto& entry : entries) {
+    if (entry.claim.empty())
+      throw step_error(fmt::format("pod \"{}\": ResourceClaim not created yet", pod->key().text()));
+    api::object_ptr claim;
+    try {
+      claim = co_await api.get(resource_claims_path, pod->ns(), entry.claim);
+    } catch (const step_error& error) {
+      throw step_error(fmt::format("fetch ResourceClaim {}: {}", entry.claim, error.what()));
+    }
+    const auto wanted = kubelet::or_throw(policies::dra::hold(*pod, entry, *claim));
+    co_await prepare_claim(wanted);
+  }
+  auto given = grant(*pod, container);
+  if (!given) throw step_error("the pod has terminated");
+  co_return given;
 }
 
-void claims_state::ask(const apiserver::call_ptr& call, std::function<void(const apiserver::reply&)> then,
-                       const done_function& failed) {
-  if (!api) return failed("the API server is not available");
-  self->request(api, config.call_timeout, call_atom::value, call)
-      .then([then = std::move(then)](const shared<apiserver::reply>& reply) { then(*reply); },
-            [failed](caf::error& e) { failed(text_of(e)); });
-}
-
-/// The pod's claims from that one on, one after another.
-void claims_state::prepare(const object_handle& pod, std::size_t index, const done_function& done) {
-  auto entries = policies::dra::claims_of(pod->body());
-  if (index == entries.size()) return done({});
-  auto entry = entries[index];
-  if (entry.claim.empty()) return done(fmt::format("pod \"{}\": ResourceClaim not created yet", pod->key().text()));
-  done_function unread = [=](const std::string& why) {
-    done(fmt::format("fetch ResourceClaim {}: {}", entry.claim, why));
-  };
-  auto call = apiserver::get(apiserver::node(config.node), {"resource.k8s.io", "v1", "resourceclaims"},
-                             {std::string(pod->ns()), std::string(entry.claim)});
-  ask(
-      call,
-      [=, this](const apiserver::reply& reply) {
-        if (!reply.ok()) return unread(std::string(reply.message()));
-        auto wanted = policies::dra::hold(*pod, entry, *reply.object);
-        if (!wanted) return done(wanted.error());
-        prepare_claim(*wanted, [=, this](auto& why) { why.empty() ? prepare(pod, index + 1, done) : done(why); });
-      },
-      [pod, unread](const std::string& why) { unread(why); }); // The entry's texts are the pod's.
-}
-
-/// Drivers are asked for each pod: what they had prepared may have gone with a restart of the machine.
-void claims_state::prepare_claim(const held_claim& wanted, const done_function& done) {
-  if (auto clients = clients_for(wanted, drivers); !clients) return done(clients.error());
-  workers().submit(wanted.uid, [=, this]() -> std::function<std::function<void()>()> {
-    auto found = held.find(wanted.uid);
-    auto claim = found == held.end() ? wanted : found->second;
+/// The drivers are called for each pod, because a reboot may have undone their preparation.
+task<> claims_state::prepare_claim(const held_claim& wanted) {
+  auto clients = clients_for(wanted, drivers); // A missing driver fails the request before it waits for the lane.
+  const auto home = config.home;
+  auto claim = wanted;
+  std::string error;
+  const auto read_state = [&] {
+    clients = clients_for(wanted, drivers);
+    if (const auto found = held.find(wanted.uid); found != held.end()) claim = found->second;
     claim.pods.insert(wanted.pods.begin(), wanted.pods.end());
     claim.drivers.insert(wanted.drivers.begin(), wanted.drivers.end());
-    return [=, this, home = config.home, clients = clients_for(wanted, drivers)]() mutable -> std::function<void()> {
-      auto why = clients ? keep_claim(home, claim) : clients.error();
-      if (!why.empty()) return [=] { done(why); };
-      std::vector<held_claim::prepared_device> given;
-      for (auto driver_name = wanted.drivers.begin(); auto& each : *clients)
-        if (why.empty()) why = prepare_at(each, request_about(claim), *driver_name++, given);
-      if (why.empty()) {
-        claim.prepared = true;
-        claim.devices = std::move(given);
-        why = keep_claim(home, claim);
-      }
-      return [=, this] {
-        held[claim.uid] = claim;
-        done(why);
-      };
-    };
-  });
+  };
+  const auto call_drivers = [&] {
+    throw_if_failed(keep_claim(home, claim));
+    std::vector<held_claim::prepared_device> given;
+    for (auto driver_name = wanted.drivers.begin(); const auto& each : clients)
+      if (error.empty()) error = prepare_at(each, request_about(claim), *driver_name++, given);
+    if (!error.empty()) return;
+    claim.prepared = true;
+    claim.devices = std::move(given);
+    error = keep_claim(home, claim);
+  };
+  co_await workers->run(wanted.uid, read_state, call_drivers);
+  held[claim.uid] = claim;
+  throw_if_failed(error);
 }
 
 shared<kubelet::device_grant> claims_state::grant(const api::object& pod, const std::string& container) const {
@@ -188,31 +177,35 @@ shared<kubelet::device_grant> claims_state::grant(const api::object& pod, const 
   return share(std::move(out));
 }
 
-void claims_state::release(const std::string& pod, const done_function& done) {
-  auto next = std::ranges::find_if(held, [&](auto& each) { return each.second.pods.contains(pod); });
-  if (next == held.end()) return done({});
-  workers().submit(next->first, [=, this, uid = next->first]() -> std::function<std::function<void()>()> {
-    auto found = held.find(uid);
-    auto claim = found == held.end() ? held_claim{{}, {}, uid} : found->second;
+task<> claims_state::release(std::string pod) {
+  while (true) {
+    const auto next = std::ranges::find_if(held, [&](auto& each) { return each.second.pods.contains(pod); });
+    if (next == held.end()) co_return;
+    co_await release_claim(pod, next->first);
+  }
+}
+
+task<> claims_state::release_claim(std::string pod, std::string uid) {
+  const auto home = config.home;
+  held_claim claim{{}, {}, uid};
+  std::vector<net::devices::dra_client> clients;
+  const auto read_state = [&] {
+    if (const auto found = held.find(uid); found != held.end()) claim = found->second;
     claim.pods.erase(pod);
-    return [=, this, home = config.home, clients = clients_for(claim, drivers)]() -> std::function<void()> {
-      auto why = !claim.pods.empty() ? keep_claim(home, claim) : clients ? "" : clients.error();
-      if (claim.pods.empty() && clients) {
-        for (auto& each : *clients)
-          if (why.empty()) why = unprepare_at(each, request_about(claim));
-        // After a failure the file stays, so that the claim is unprepared again.
-        if (why.empty()) (void)net::owned::directory(home + "/claims").remove(claim.uid + ".json");
-      }
-      return [=, this] {
-        if (!why.empty()) return done(why);
-        if (claim.pods.empty())
-          held.erase(uid);
-        else
-          held[uid] = claim;
-        release(pod, done);
-      };
-    };
-  });
+    if (claim.pods.empty()) clients = clients_for(claim, drivers);
+  };
+  const auto call_drivers = [&] {
+    if (!claim.pods.empty()) return throw_if_failed(keep_claim(home, claim));
+    for (const auto& each : clients)
+      throw_if_failed(unprepare_at(each, request_about(claim)));
+    // After a failure the file stays, so that the claim is unprepared again.
+    (void)net::owned::directory(home + "/claims").remove(claim.uid + ".json");
+  };
+  co_await workers->run(uid, read_state, call_drivers);
+  if (claim.pods.empty())
+    held.erase(uid);
+  else
+    held[uid] = claim;
 }
 
 claims_actor::behavior_type resource_claims(claims_state::self_pointer self, environment_ptr env,
@@ -220,33 +213,17 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
+  s.workers = std::make_unique<kubelet::task_workers>(self, s.env);
   s.load();
-  dependencies(self, dir).bind("apiserver", s.api);
+  s.api.bind(dependencies(self, dir), s.config.node, s.config.call_timeout);
   tell_state(self, [self] { return describe_claims(self->state); });
   using grant_ptr = shared<kubelet::device_grant>;
   return {
       [self](start_atom, const object_handle& pod, const std::string& container) -> caf::result<grant_ptr> {
         if (auto known = container.empty() ? grant_ptr{} : self->state.grant(*pod, container)) return known;
-        auto answer = self->make_promise<grant_ptr>();
-        self->state.prepare(pod, 0, [=](const std::string& why) mutable {
-          auto given = why.empty() ? self->state.grant(*pod, container) : grant_ptr{};
-          if (given)
-            answer.deliver(given);
-          else
-            answer.deliver(make_error(errc::runtime_failed, why.empty() ? "the pod has terminated" : why));
-        });
-        return answer;
+        return self->respond_with(self->state.prepare(pod, container));
       },
-      [self](remove_atom, const std::string& pod) -> caf::result<void> {
-        auto answer = self->make_promise<void>();
-        self->state.release(pod, [answer](const std::string& why) mutable {
-          if (why.empty())
-            answer.deliver();
-          else
-            answer.deliver(make_error(errc::runtime_failed, why));
-        });
-        return answer;
-      },
+      [self](remove_atom, const std::string& pod) { return self->respond_with(self->state.release(pod)); },
       [self](list_atom, const std::vector<std::string>& living) {
         for (auto& [uid, claim] : self->state.held)
           for (auto& pod : claim.pods)
@@ -257,7 +234,7 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
       [self](offer_atom, const std::string& socket, bool there) { self->state.offered(socket, there); },
       [self](tick_atom) { self->state.look(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
-        self->state.pool->done(worker, lane, next);
+        self->state.workers->done(worker, lane, next);
       },
   };
 }

@@ -1,13 +1,8 @@
 #pragma once
-#include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/environment.hpp"
-#include "actors/framework/base/spawn.hpp"
-#include "actors/framework/blocking/worker.hpp"
-#include "actors/framework/directory/interface.hpp"
 #include "actors/kubelet/resource_claims.hpp"
+#include "actors/kubelet/steps.hpp"
 #include "policies/api/devices/held_claim.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 
 namespace troupe::actors::devices {
 
@@ -36,7 +31,6 @@ struct claims_state {
   static inline const char* name = "resource_claims";
   using self_pointer = stateful<claims_state, claims_actor::base>*;
   using held_claim = policies::dra::held_claim;
-  using done_function = std::function<void(const std::string& problem)>; ///< empty: none
   explicit claims_state(self_pointer s) : self(s) {}
 
   struct driver {
@@ -48,27 +42,26 @@ struct claims_state {
 
   // claims.cpp
   void load();
-  void prepare(const object_handle& pod, std::size_t index, const done_function& done);
-  void prepare_claim(const held_claim& wanted, const done_function& done);
+  task<shared<kubelet::device_grant>> prepare(object_handle pod, std::string container);
+  task<> prepare_claim(const held_claim& wanted);
   /// Null if not all of the pod's claims are prepared.
   [[nodiscard]] shared<kubelet::device_grant> grant(const api::object& pod, const std::string& container) const;
-  void release(const std::string& pod, const done_function& done);
-  void ask(const apiserver::call_ptr& call, std::function<void(const apiserver::reply&)> then,
-           const done_function& failed);
-  [[nodiscard]] runtime::worker_pool& workers();
+  task<> release(std::string pod);
+  task<> release_claim(std::string pod, std::string uid);
 
   // claim_drivers.cpp
   void offered(const std::string& socket, bool there);
-  void greet(const std::string& socket);
+  task<> greet(std::string socket);
   void look();
-  void wipe(const std::string& driver_name);
+  task<> release_orphan(std::string pod);
+  task<> wipe(std::string driver_name);
   void arm();
 
   self_pointer self;
   environment_ptr env;
   claims_config config;
-  apiserver::apiserver_actor api; ///< null while there is no API server
-  std::optional<runtime::worker_pool> pool;
+  kubelet::node_api_caller api{self->core()};
+  std::unique_ptr<kubelet::task_workers> workers;
   std::map<std::string, held_claim> held; ///< by uid; the same as the files
   driver_map drivers;                     ///< that have registered, until their slices are removed
   std::set<std::string> sockets;          ///< that are in the registry

@@ -99,11 +99,11 @@ void manager_state::prepare() {
   if (!(kept.is_object() && ledger.restore(kept.get_object())) && files::exists(file))
     device_allocations_lost.record(*self, file, "the file is damaged, so containers may start without their devices");
   remove_sockets(config.home);
-  auto me = caf::actor_cast<caf::actor_addr>(self);
+  const weak_handle<manager_actor> me(self);
   const auto on_register = [me, home = config.home](const std::string& request, const auto& respond) {
     auto parsed = parse_registration(request, home);
     if (!parsed) return respond(tl::unexpected(net::rpc::status{net::rpc::code::unknown, parsed.error()}));
-    if (auto to = caf::actor_cast<caf::actor>(me)) actors::notify(to, open_atom::value, share(std::move(*parsed)));
+    me.notify(open_atom::value, share(std::move(*parsed)));
     respond(std::string());
   };
   auto opened = net::devices::socket_server::open(config.home + "/kubelet.sock",
@@ -143,10 +143,7 @@ void manager_state::open(const plugin_registration& a) {
   end(p);
   p = {.number = ++numbers, .options = a.options, .client = std::make_shared<net::devices::client>(a.socket)};
   spdlog::info("devices: registered resource={} plugin={}", a.resource, p.number);
-  p.listener = std::thread([client = p.client, number = p.number, me = caf::actor_cast<caf::actor_addr>(self)] {
-    auto send = [&](auto... content) {
-      if (auto to = caf::actor_cast<caf::actor>(me)) actors::notify(to, std::move(content)...);
-    };
+  p.listener = std::thread([client = p.client, number = p.number, me = weak_handle<manager_actor>(self)] {
     net::guarded("devices", [&] {
       bool is_first = true;
       const auto end = client->watch([&](const auto& response) {
@@ -157,11 +154,11 @@ void manager_state::open(const plugin_registration& a) {
           else
             spdlog::warn("devices: options_unknown plugin={} error=\"{}\"", number, options.error());
         }
-        send(changed_atom::value, number, share(std::move(list)));
+        me.notify(changed_atom::value, number, share(std::move(list)));
       });
       spdlog::info("devices: watch_ended plugin={} status=\"{}\"", number, end);
     });
-    net::guarded("devices", [&] { send(close_atom::value, number); });
+    net::guarded("devices", [&] { me.notify(close_atom::value, number); });
   });
 }
 
@@ -235,7 +232,7 @@ caf::result<void> manager_state::allocate_one(const shared<device_request>& requ
 }
 
 task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> running, response_promise<void> response) {
-  const auto me = caf::actor_cast<manager_actor>(self);
+  const manager_actor me(self);
   rules::asker who{std::string(pod->uid()), {}, {}};
   living_pods.insert(who.pod);
   ledger.keep_only(living_pods);

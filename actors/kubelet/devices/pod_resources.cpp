@@ -3,6 +3,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/devices/pod_resources_report.hpp"
+#include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include <fmt/format.h>
 
@@ -40,11 +41,10 @@ struct pod_resources_state {
   explicit pod_resources_state(stateful<pod_resources_state>* actor) : self(actor) {}
 
   [[nodiscard]] auto forward(verb method) const {
-    return [method, me = self->address()](const std::string& request, const socket_server::responder& respond) {
+    return [method, me = weak_handle<>(self)](const std::string& request, const socket_server::responder& respond) {
       if (request.size() > pod_resources_request_max)
         return respond(rpc_failure(net::rpc::code::resource_exhausted, "the request is too large"));
-      if (const auto to = caf::actor_cast<caf::actor>(me))
-        actors::notify(to, call_atom::value, share(pod_resources_call{method, request, respond}));
+      me.notify(call_atom::value, share(pod_resources_call{method, request, respond}));
     };
   }
 
@@ -106,7 +106,7 @@ caf::behavior pod_resources(stateful<pod_resources_state>* self, const directory
                             pod_resources_config config) {
   auto& state = self->state;
   state.config = std::move(config);
-  dependencies(self, directory).bind("kubelet/" + state.config.node, state.pod_source);
+  dependencies(self, directory).bind(roles::local_kubelet(state.config.node), state.pod_source);
   state.listen();
   tell_state(self, [&state] { return api::json::object{{"openCalls", state.open_calls}}; });
   return {[&state](call_atom, const shared<pod_resources_call>& call) { start_task(state.serve(call)); }};

@@ -85,61 +85,50 @@ void puller_state::next() {
     const auto key = found->first;
     running.emplace(key, std::move(found->second));
     queue.erase(found);
-    run(key);
+    start_task(run(key));
   }
 }
 
-void puller_state::run(const std::string& key) {
-  auto& order = *running.at(key).order;
-  if (!files) return fetch(key, order.logins);
-  self->request(files, file_timeout, read_atom::value, order.image)
-      .then(
-          [this, key, all = order.logins](const shared<std::vector<runtime::credentials>>& own) mutable {
-            for (auto& c : *own)
-              all.push_back({.user = c.user, .password = c.password, .ns = {}, .name = {}, .uid = {}, .hash = {}});
-            if (all.empty()) return fetch(key, all);
-            access.begun(running.at(key).order->image);
-            self->request(files, file_timeout, write_atom::value, access.text())
-                .then([this, key, all] { fetch(key, all); }, [this, key, all](caf::error&) { fetch(key, all); });
-          },
-          [this, key](caf::error& problem) { finish(key, {}, std::move(problem)); });
-}
-
-void puller_state::fetch(const std::string& key, const logins& all) {
-  auto image = running.at(key).order->image;
+task<> puller_state::run(std::string key) {
+  const auto image = running.at(key).order->image;
+  auto logins = running.at(key).order->logins;
+  if (files) {
+    const auto own = co_await self->request(files, file_timeout, read_atom::value, image).or_error();
+    if (!own) co_return finish(key, {}, own.error());
+    for (const auto& c : **own)
+      logins.push_back({.user = c.user, .password = c.password, .ns = {}, .name = {}, .uid = {}, .hash = {}});
+  }
+  if (files && !logins.empty()) {
+    access.begun(image);
+    // The pull starts even if this write fails. The record is written again afterwards.
+    co_await self->request(files, file_timeout, write_atom::value, access.text()).or_error();
+  }
   runtime::pull_request request{image, {}};
-  for (auto& login : all)
+  for (const auto& login : logins)
     request.secrets.push_back({login.user, login.password});
-  auto start = env->now();
-  self->request(images, config.pull_timeout, runtime::pull_atom::value, share(std::move(request)))
-      .then(
-          [this, key, image, all, start](const shared<runtime::image_info>& info) {
-            pulled(image, *info, all);
-            finish(key, share(pulled_image{*info, (env->now() - start).count()}), {});
-          },
-          [this, key, image, all](caf::error& problem) {
-            if (!all.empty()) {
-              access.failed(image);
-              save();
-            }
-            finish(key, {}, std::move(problem));
-          });
+  const auto start = env->now();
+  const auto pulled = co_await cri(config.pull_timeout).pull_image(std::move(request)).or_error();
+  if (!pulled && !logins.empty()) {
+    access.failed(image);
+    save();
+  }
+  if (!pulled) co_return finish(key, {}, pulled.error());
+  const auto& info = **pulled;
+  const auto by = static_cast<std::size_t>(info.opened_by);
+  access.pulled(image, info.id, info.opened_by >= 0 && by < logins.size() ? std::optional(logins[by]) : std::nullopt);
+  save();
+  if (files) start_task(forget_removed_images());
+  finish(key, share(pulled_image{info, (env->now() - start).count()}), {});
 }
 
-void puller_state::pulled(const std::string& image, const runtime::image_info& info, const logins& all) {
-  auto by = static_cast<std::size_t>(info.opened_by);
-  access.pulled(image, info.id, info.opened_by >= 0 && by < all.size() ? std::optional(all[by]) : std::nullopt);
-  save();
-  if (!files) return;
-  self->request(images, file_timeout, list_atom::value)
-      .then(
-          [this, mark = access.mark()](const shared<std::vector<runtime::image_info>>& present) {
-            std::set<std::string> ids;
-            for (auto& i : *present)
-              ids.insert(i.id);
-            if (access.keep_only(ids, mark)) save();
-          },
-          [](caf::error&) {});
+task<> puller_state::forget_removed_images() {
+  const auto mark = access.mark();
+  const auto present = co_await cri(file_timeout).list_images().or_error();
+  if (!present) co_return; // The next pull tries again.
+  std::set<std::string> ids;
+  for (const auto& image : **present)
+    ids.insert(image.id);
+  if (access.keep_only(ids, mark)) save();
 }
 
 void puller_state::save() {
@@ -173,7 +162,7 @@ caf::result<runtime::pull_progress> puller_state::watch(const std::string& image
 void puller_state::tell(std::uint64_t watcher_id) {
   auto found = watchers.extract(watcher_id);
   if (found.empty()) return;
-  self->request(images, file_timeout, stats_atom::value, found.mapped().image)
+  cri(file_timeout).pull_status(found.mapped().image)
       .then([answer = found.mapped().answer](const runtime::pull_progress& now) mutable { answer.deliver(now); },
             [answer = found.mapped().answer](caf::error&) mutable { answer.deliver(runtime::pull_progress{}); });
 }
@@ -195,7 +184,7 @@ puller_actor::behavior_type puller(puller_state::self_pointer self, environment_
                                    puller_config config) {
   auto& s = self->state;
   s.env = std::move(env);
-  s.images = std::move(images);
+  s.services.images = std::move(images);
   s.config = std::move(config);
   s.begin(*s.env);
   tell_state(self, [self] { return describe(self->state); });

@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/images/registry_access.hpp"
-#include "actors/runtime/interface/interface.hpp"
+#include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_access.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -60,15 +60,14 @@ struct puller_state {
     std::string image;
     response_promise<runtime::pull_progress> answer;
   };
-  using logins = std::vector<policies::node::pull_login>;
 
   void begin(const environment& e);
   caf::result<shared<pulled_image>> pull(const shared<pull_order>& order);
   void cancel(const std::string& pod_uid);
   void next();
-  void run(const std::string& key);
-  void fetch(const std::string& key, const logins& all);
-  void pulled(const std::string& image, const runtime::image_info& info, const logins& all);
+  [[nodiscard]] runtime::client cri(caf::timespan timeout) const { return {self->core(), services, timeout}; }
+  task<> run(std::string key);
+  task<> forget_removed_images();
   void finish(const std::string& key, const shared<pulled_image>& result, caf::error problem);
   caf::result<runtime::pull_progress> watch(const std::string& image);
   void tell(std::uint64_t watcher_id);
@@ -76,7 +75,7 @@ struct puller_state {
 
   self_pointer self;
   environment_ptr env;
-  runtime::image_actor images;
+  runtime::handles services; ///< Only `images` is set.
   puller_config config;
   registry_access_actor files; ///< null without a data directory
   policies::node::image_access access;

@@ -1,4 +1,4 @@
-#include "actors/framework/base/error.hpp"
+#include "actors/kubelet/mounts/iscsi.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
@@ -6,12 +6,8 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
-#include <filesystem>
 #include <fmt/format.h>
-#include <iterator>
 
-/// Disks on the network. What pods have of them is kept in files, so that a later process knows when the last one is
-/// gone: "plugins/kubernetes.io/iscsi/<hash>/disk.json", and "pods/<uid>" beside it.
 namespace troupe::actors::mounts {
 
 namespace fs = std::filesystem;
@@ -23,6 +19,7 @@ constexpr health::problem_kind iscsi_logout_failed{"ISCSILogoutFailed",
                                                    "Log out of the target with iscsiadm if no pod uses it."};
 
 constexpr std::chrono::seconds login_limit{30}, disk_limit{10};
+constexpr std::chrono::milliseconds disk_poll_interval{50};
 
 std::string disks_below(const std::string& home) { return home + "/plugins/kubernetes.io/iscsi"; }
 
@@ -32,6 +29,14 @@ volumes::iscsi_disk read_disk(const fs::path& place) {
   boost::system::error_code broken;
   auto value = api::json::parse(kubelet::text_of_file(place / "disk.json"), broken);
   return broken || !value.is_object() ? volumes::iscsi_disk() : volumes::iscsi_disk::of_record(value.get_object());
+}
+
+/// Returns an empty path if the pod uses no disk.
+fs::path find_usage_file(const std::string& home, const std::string& pod_directory) {
+  std::error_code ignored;
+  for (const auto& place : fs::directory_iterator(disks_below(home), ignored))
+    if (auto file = place.path() / "pods" / uid_of(pod_directory); fs::exists(file, ignored)) return file;
+  return {};
 }
 
 /// Whether some pod uses another disk of the target, in the same session.
@@ -44,121 +49,100 @@ bool has_others(const std::string& home, const std::string& target) {
 
 } // namespace
 
-void mounter_state::in_turn(const std::string& target, std::function<void(step)> work) {
-  auto& line = turns[target];
-  line.push_back(std::move(work));
-  if (line.size() > 1) return;
-  auto next = std::make_shared<step>();
-  // It holds itself as long as somebody waits.
-  *next = [this, target, next] {
-    auto& all = turns[target];
-    all.pop_front();
-    if (!all.empty()) return all.front()(*next);
-    turns.erase(target);
-    auto last = std::move(*next);
-  };
-  auto first = line.front();
-  first(*next);
-}
-
-void mounter_state::log_in(const job_ptr& j) {
-  auto disk = volumes::iscsi_disk_of(*j->use->what.volume);
-  in_turn(disk.target, [=, this](const step& over) {
-    j->over = over;
-    auto record = api::json::serialize(disk.record());
-    auto place = fmt::format("{}/{}", disks_below(config.home), volumes::hash_of(record));
-    try { // First of all, so that it is undone whatever happens.
-      kubelet::write_file(place + "/disk.json", record, 0600);
-      kubelet::write_file(fmt::format("{}/pods/{}", place, uid_of(j->use->directory)), "", 0600);
-    } catch (const std::exception& e) {
-      return fail(j, e.what());
-    }
-    read_secret(j, [=, this](const volumes::secret_words& secrets) { try_portals(j, disk, 0, secrets); });
-  });
-}
-
-void mounter_state::read_secret(const job_ptr& j, const std::function<void(volumes::secret_words)>& done) {
-  const auto reference = corev1::persistent_volume(*j->use->what.volume).spec().iscsi().secret_ref();
-  const std::string secret(reference.name()), ns(reference.ns().empty() ? j->use->pod->ns() : reference.ns());
-  if (secret.empty()) return done({});
-  auto refuse = [=, this](std::string_view why) {
-    fail(j, fmt::format("couldn't get secret {}/{} err: {}", ns, secret, why));
-  };
-  if (!api) return refuse("the API server is not available");
-  self->request(api, config.call_timeout, call_atom::value,
-                apiserver::get(apiserver::node(config.node), {"", "v1", "secrets"}, {ns, secret}))
-      .then(
-          [=](const shared<apiserver::reply>& reply) {
-            if (!reply->ok()) return refuse(reply->message());
-            done(policies::node::secret_data(*reply->object));
-          },
-          [=](caf::error& e) { refuse(text_of(e)); });
-}
-
-/// All of them, as each is a way of its own to the disk; one that works is enough.
-void mounter_state::try_portals(const job_ptr& j, const volumes::iscsi_disk& disk, std::size_t next,
-                                const volumes::secret_words& secrets) {
-  if (next == disk.portals.size()) return await_disk(j, disk);
-  run_all(
-      j->use->directory, volumes::login_commands(disk, disk.portals[next], secrets),
-      [=, this] { try_portals(j, disk, next + 1, secrets); },
-      [=, this](const std::string& why) {
-        j->last_error = why;
-        try_portals(j, disk, next + 1, secrets);
-      });
-}
-
-void mounter_state::await_disk(const job_ptr& j, const volumes::iscsi_disk& disk) {
-  // Without a session no disk will come.
-  bool hopeless = !j->last_error.empty() && disk.portals.size() == 1;
-  expected.push_back({j, disk, self->clock().now() + (hopeless ? std::chrono::seconds(0) : disk_limit)});
-  wake();
-}
-
-void mounter_state::run_all(const std::string& whose, std::vector<volumes::tolerant_command> left, const step& done,
-                            const failure& failed) {
-  if (left.empty()) return done();
-  auto now = std::move(left.front());
-  left.erase(left.begin());
-  run(whose, now.words, login_limit, [=, this](const tools::end& how) {
-    bool fine = how.code == 0 || now.optional || std::ranges::find(now.fine, how.code) != now.fine.end();
-    if (fine) return run_all(whose, left, done, failed);
-    failed(how.code == -1 && !how.timed_out ? std::string(how.output)
-                                            : fmt::format("{}: {}", volumes::end_text(how), how.output));
-  });
-}
-
-void mounter_state::give_back_disks(const std::string& pod_directory, const step& done) {
-  std::error_code ignored;
-  for (auto& entry : fs::directory_iterator(disks_below(config.home), ignored)) {
-    const auto& place = entry.path();
-    auto mine = place / "pods" / uid_of(pod_directory);
-    if (!fs::exists(mine, ignored)) continue;
-    auto disk = read_disk(place);
-    return in_turn(disk.target, [=, this](const step& over) {
-      auto next = [=, this] {
-        over();
-        give_back_disks(pod_directory, done);
-      };
-      std::error_code problem;
-      fs::remove(mine, problem);
-      if (problem) { // Another pass would find the same file.
-        iscsi_logout_failed.record(*self, mine.string(), problem.message());
-        over();
-        return done();
-      }
-      if (disk.target.empty()) iscsi_logout_failed.record(*self, place.string(), "disk.json cannot be read");
-      if (!fs::is_empty(place / "pods", problem)) return next();
-      (void)net::owned::directory(disks_below(config.home)).remove(place.filename().string());
-      if (has_others(config.home, disk.target)) return next();
-      // A target that does not answer keeps nobody: its session ends with the host.
-      run_all("", volumes::logout_commands(disk), next, [=, this](const std::string& error) {
-        iscsi_logout_failed.record(*self, disk.target, error);
-        next();
-      });
-    });
+task<> iscsi_sessions::serialize(std::string target, task<> steps) {
+  const auto enqueue = [&](const kubelet::resume_function& resume) { waiting_[target].push_back(resume); };
+  if (!waiting_.try_emplace(target).second) co_await kubelet::suspend_task(enqueue);
+  const auto error = co_await kubelet::error_of(std::move(steps));
+  if (auto& queue = waiting_[target]; queue.empty()) {
+    waiting_.erase(target);
+  } else {
+    const auto next = std::move(queue.front());
+    queue.pop_front();
+    next();
   }
-  done();
+  if (!error.empty()) throw step_error(error);
+}
+
+task<std::string> iscsi_sessions::log_in(const kubelet::volume_use& use) {
+  const auto disk = volumes::iscsi_disk_of(*use.what.volume);
+  const auto record = api::json::serialize(disk.record());
+  const auto place = fmt::format("{}/{}", disks_below(config_.home), volumes::hash_of(record));
+  try { // The files come first, so that the login is undone after any failure.
+    kubelet::write_file(place + "/disk.json", record, 0600);
+    kubelet::write_file(fmt::format("{}/pods/{}", place, uid_of(use.directory)), "", 0600);
+  } catch (const std::exception& error) {
+    throw step_error(error.what());
+  }
+  const auto secrets = co_await read_secret(use);
+  std::string last_error;
+  // Each portal is a separate path to the disk, and one that works is enough.
+  for (const auto& portal : disk.portals) {
+    const auto commands = volumes::login_commands(disk, portal, secrets);
+    const auto error = co_await run_all(use.directory, commands);
+    if (!error.empty()) last_error = error;
+  }
+  const bool may_have_session = last_error.empty() || disk.portals.size() != 1;
+  const auto deadline = self_.self().clock().now() + disk_limit;
+  while (true) {
+    for (const auto& portal : disk.portals)
+      if (auto device = fmt::format("{}/{}", config_.disks, volumes::device_name(disk, portal)); fs::exists(device))
+        co_return device;
+    if (!may_have_session || self_.self().clock().now() >= deadline)
+      throw step_error(fmt::format("failed to get any path for iscsi disk, last err seen:\n{}", last_error));
+    ++expected_disks_;
+    co_await wait_for(self_, disk_poll_interval);
+    --expected_disks_;
+  }
+}
+
+task<volumes::secret_words> iscsi_sessions::read_secret(const kubelet::volume_use& use) const {
+  const auto reference = corev1::persistent_volume(*use.what.volume).spec().iscsi().secret_ref();
+  const std::string name(reference.name()), ns(reference.ns().empty() ? use.pod->ns() : reference.ns());
+  if (name.empty()) co_return volumes::secret_words();
+  try {
+    const auto secret = co_await api_.get(kubelet::api_paths::secrets, ns, name);
+    co_return policies::node::secret_data(*secret);
+  } catch (const step_error& error) {
+    throw step_error(fmt::format("couldn't get secret {}/{} err: {}", ns, name, error.what()));
+  }
+}
+
+task<std::string> iscsi_sessions::run_all(std::string owner, const std::vector<volumes::tolerant_command>& commands) {
+  for (const auto& command : commands) {
+    const auto result = co_await programs_.run(owner, command.words, login_limit);
+    if (result.code == 0 || command.optional || std::ranges::count(command.fine, result.code) > 0) continue;
+    if (result.code == -1 && !result.timed_out) co_return result.output;
+    co_return fmt::format("{}: {}", result.status(), result.output);
+  }
+  co_return std::string();
+}
+
+task<> iscsi_sessions::release(std::string pod_directory) {
+  // The search is repeated, because a login for this pod may have been ahead in the queue.
+  while (true) {
+    const auto usage_file = find_usage_file(config_.home, pod_directory);
+    if (usage_file.empty()) co_return;
+    const auto disk = read_disk(usage_file.parent_path().parent_path());
+    auto released = kubelet::error_of(serialize(disk.target, release_disk(usage_file, disk)));
+    const auto error = co_await released;
+    // Another pass would find the same file.
+    if (!error.empty()) co_return iscsi_logout_failed.record(self_.self(), usage_file.string(), error);
+  }
+}
+
+task<> iscsi_sessions::release_disk(fs::path usage_file, volumes::iscsi_disk disk) {
+  const auto place = usage_file.parent_path().parent_path();
+  std::error_code problem;
+  fs::remove(usage_file, problem);
+  if (problem) throw step_error(problem.message());
+  if (disk.target.empty()) iscsi_logout_failed.record(self_.self(), place.string(), "disk.json cannot be read");
+  if (!fs::is_empty(place / "pods", problem)) co_return;
+  (void)net::owned::directory(disks_below(config_.home)).remove(place.filename().string());
+  if (has_others(config_.home, disk.target)) co_return;
+  // An unresponsive target must not block the pod's deletion. Its session ends with the host.
+  const auto commands = volumes::logout_commands(disk);
+  const auto error = co_await run_all("", commands);
+  if (!error.empty()) iscsi_logout_failed.record(self_.self(), disk.target, error);
 }
 
 } // namespace troupe::actors::mounts

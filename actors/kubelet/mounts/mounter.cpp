@@ -1,14 +1,15 @@
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/directory/dependencies.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
+#include "policies/api/storage/storage.hpp"
+#include "policies/kubelet/volumes/disk_format.hpp"
 #include <algorithm>
-#include <filesystem>
 #include <fmt/format.h>
-#include <iterator>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 namespace troupe::actors::mounts {
 
@@ -17,7 +18,27 @@ namespace volumes = policies::volumes;
 
 namespace {
 
-constexpr std::chrono::milliseconds first_pause{2}, longest_pause{100};
+constexpr std::chrono::seconds probe_limit{20};
+constexpr int nothing_there = 2; ///< exit code of blkid
+
+/// As the mount table has it: "8:1".
+std::string number_of(const std::string& device) {
+  struct stat s{};
+  return ::stat(device.c_str(), &s) == 0 ? fmt::format("{}:{}", ::major(s.st_rdev), ::minor(s.st_rdev)) : "";
+}
+
+std::string mount_point_of(const kubelet::volume_use& use) {
+  auto& volume = *use.what.volume;
+  return fmt::format("{}/volumes/{}/{}", real(use.directory), volumes::folder_of(volume), volume.name());
+}
+
+task<> run_file_operation(kubelet::task_workers& workers, std::string path, std::function<void()> operation) {
+  try {
+    co_await workers.run(path, operation);
+  } catch (const std::exception& error) {
+    throw step_error(error.what());
+  }
+}
 
 } // namespace
 
@@ -27,177 +48,175 @@ std::string real(const std::string& pod_directory) {
   return problem ? pod_directory : out.string();
 }
 
-std::string mount_point_of(const kubelet::volume_use& use) {
-  auto& volume = *use.what.volume;
-  return fmt::format("{}/volumes/{}/{}", real(use.directory), volumes::folder_of(volume), volume.name());
-}
-
 std::vector<volumes::mount_entry> mounter_state::table() const { return volumes::parse_mount_table(config.mounted()); }
 
 bool mounter_state::is_mounted(const std::string& path) const {
   return std::ranges::any_of(table(), [&](auto& each) { return each.path == path; });
 }
 
-void mounter_state::run(const std::string& whose, const volumes::command_line& what, std::chrono::seconds limit,
-                        tools::ended then) {
-  programs->run(whose, what, limit, std::move(then));
-  pause = first_pause;
-  wake();
-}
-
-void mounter_state::wake() {
-  if (std::exchange(armed, true)) return;
-  self->delayed_send(self, pause, tick_atom::value);
-  pause = std::min<caf::timespan>(2 * pause, longest_pause);
-}
-
-void mounter_state::woken() {
-  armed = false;
-  bool busy = programs->look();
-  auto now = self->clock().now();
-  std::vector<expected_disk> all;
-  all.swap(expected);
-  for (auto& each : all) {
-    auto& portals = each.disk.portals;
-    auto found = std::ranges::find_if(portals, [&](auto& portal) {
-      return fs::exists(config.disks + "/" + volumes::device_name(each.disk, portal));
-    });
-    if (found != portals.end()) {
-      auto device = config.disks + "/" + volumes::device_name(each.disk, *found);
-      const auto iscsi = corev1::persistent_volume(*each.who->use->what.volume).spec().iscsi();
-      mount_disk(each.who, device, std::string(iscsi.fs_type()), iscsi.read_only());
-    } else if (now >= each.until) {
-      fail(each.who, fmt::format("failed to get any path for iscsi disk, last err seen:\n{}", each.who->last_error));
-    } else {
-      expected.push_back(each);
-    }
-  }
-  if (busy || !expected.empty() || programs->running() > 0) wake();
-}
-
 caf::result<std::string> mounter_state::publish(const shared<kubelet::volume_use>& use) {
-  auto& volume = *use->what.volume;
-  auto answer = self->make_promise<std::string>();
-  auto at = mount_point_of(*use);
-  auto& j = jobs[at];
-  if (j) {
-    j->answers.push_back(answer);
-    return answer;
-  }
-  j = std::make_shared<job>();
-  j->use = use;
-  j->answers.push_back(answer);
-  j->at = std::move(at);
-  auto made = j; // One that fails at once is forgotten at once.
-  if (volumes::is_remote(volume))
-    mount_share(made);
-  else if (corev1::persistent_volume(volume).spec().iscsi())
-    log_in(made);
-  else
-    look_at_path(made);
-  return answer;
+  const job j{use, mount_point_of(*use)};
+  auto promise = self->make_promise<std::string>();
+  auto& waiting = callers[j.path];
+  waiting.push_back(promise);
+  if (waiting.size() == 1) start_task(run_job(j));
+  return promise;
 }
 
-void mounter_state::mount_share(const job_ptr& j) {
-  auto& volume = *j->use->what.volume;
-  auto command = volumes::share_command(volume, j->use->what.read_only, j->at);
-  if (!is_mounted(j->at)) {
-    auto more = programs->has("mount.nfs") ? "" : "\nThe host has no mount.nfs command. On Debian, install nfs-common.";
-    return mount(j, command, more);
+task<> mounter_state::run_job(job j) {
+  const auto mount_point = j.path;
+  auto mounted = kubelet::error_of(mount_volume(j));
+  const auto error = co_await mounted;
+  const auto finished = callers.extract(mount_point);
+  for (const auto& caller : finished.mapped())
+    error.empty() ? caller.deliver(j.path) : caller.deliver(make_error(errc::runtime_failed, error));
+}
+
+task<> mounter_state::mount_volume(job& j) {
+  const auto& volume = *j.use->what.volume;
+  if (volumes::is_remote(volume)) return mount_share(j);
+  if (!corev1::persistent_volume(volume).spec().iscsi()) return mount_local(j);
+  return iscsi.serialize(volumes::iscsi_disk_of(volume).target, mount_iscsi(j));
+}
+
+task<> mounter_state::mount_share(const job& j) {
+  const auto command = volumes::share_command(*j.use->what.volume, j.use->what.read_only, j.path);
+  if (!is_mounted(j.path)) {
+    const std::string hint =
+        programs.has("mount.nfs") ? "" : "\nThe host has no mount.nfs command. On Debian, install nfs-common.";
+    co_await mount(j, command, hint);
+    co_return;
   }
-  // Whoever touches files of a server that is gone waits for ever: a program of its own tries it first.
-  run(j->use->directory, {"stat", "-t", j->at}, config.answer_limit, [=, this](const tools::end& how) {
-    if (how.code == 0) return finish(j, j->at);
-    auto& source = command[command.size() - 2];
-    fail(j, how.timed_out ? fmt::format("{} did not respond", source) : fmt::format("{}: {}", source, how.output));
-  });
+  // Access to the files of an unreachable server blocks forever, so a separate process tries it first.
+  const volumes::command_line check{"stat", "-t", j.path};
+  const auto result = co_await programs.run(j.use->directory, check, config.answer_limit);
+  if (result.code == 0) co_return;
+  const auto& source = command[command.size() - 2];
+  throw step_error(source + (result.timed_out ? " did not respond" : ": " + result.output));
+}
+
+task<> mounter_state::mount_iscsi(job& j) {
+  const auto source = corev1::persistent_volume(*j.use->what.volume).spec().iscsi();
+  const auto device = co_await iscsi.log_in(*j.use);
+  co_await mount_disk(j, device, source.fs_type(), source.read_only());
 }
 
 /// A `local` volume is a directory, or a disk whose file system has to be mounted.
-void mounter_state::look_at_path(const job_ptr& j) {
-  std::string path(corev1::persistent_volume(*j->use->what.volume).spec().local().path());
-  pool->submit(path, [=, this] {
-    return [=, this]() -> std::function<void()> {
-      std::error_code ignored;
-      if (fs::is_block_file(path, ignored))
-        return [=, this] {
-          mount_disk(j, path,
-                     std::string(corev1::persistent_volume(*j->use->what.volume).spec().local().fs_type().value_or("")),
-                     false);
-        };
-      try {
-        kubelet::use_directory(path, *j->use);
-        return [=, this] { finish(j, path); };
-      } catch (const std::exception& e) {
-        return [=, this, why = std::string(e.what())] { fail(j, why); };
-      }
-    };
-  });
-}
-
-void mounter_state::mount(const job_ptr& j, const volumes::command_line& command, const std::string& more) {
-  std::error_code problem;
-  fs::create_directories(j->at, problem);
-  if (problem) return fail(j, fmt::format("mkdir {}: {}", j->at, problem.message()));
-  run(j->use->directory, command, config.mount_limit, [=, this](const tools::end& how) {
-    if (how.code == 0) return volumes::is_remote(*j->use->what.volume) ? finish(j, j->at) : give_to_pod(j);
+task<> mounter_state::mount_local(job& j) {
+  const auto source = corev1::persistent_volume(*j.use->what.volume).spec().local();
+  const std::string path(source.path()), type(source.fs_type().value_or(""));
+  bool is_disk = false;
+  const auto examine = [&] {
     std::error_code ignored;
-    fs::remove(j->at, ignored);
-    fail(j, volumes::mount_problem(command, how) + more);
-  });
+    is_disk = fs::is_block_file(path, ignored);
+    if (!is_disk) kubelet::use_directory(path, *j.use);
+  };
+  co_await run_file_operation(*workers, path, examine);
+  if (is_disk)
+    co_await mount_disk(j, path, type, false);
+  else
+    j.path = path;
 }
 
-void mounter_state::give_to_pod(const job_ptr& j) {
-  if (j->use->change == policies::node::group_change::none) return finish(j, j->at);
-  pool->submit(j->at, [=, this] {
-    return [=, this]() -> std::function<void()> {
-      try {
-        kubelet::give_to_group(j->at, *j->use);
-        return [=, this] { finish(j, j->at); };
-      } catch (const std::exception& e) {
-        return [=, this, why = std::string(e.what())] { fail(j, why); };
-      }
-    };
-  });
+task<> mounter_state::mount_disk(job& j, std::string device, std::string_view wanted_type, bool read_only) {
+  const auto& volume = *j.use->what.volume;
+  if (volumes::is_block(volume)) {
+    j.path = device;
+    co_return;
+  }
+  const auto mounted = table();
+  if (std::ranges::count(mounted, j.path, &volumes::mount_entry::path) == 0) {
+    const std::string type(wanted_type.empty() ? "ext4" : wanted_type);
+    // If another pod uses the disk, its file system is intact and must not be checked.
+    const bool in_use = std::ranges::count(mounted, number_of(device), &volumes::mount_entry::device) > 0;
+    std::string hint;
+    if (!in_use) hint = co_await prepare_file_system(j, device, type, read_only);
+    const auto command = volumes::mount_command(type, volumes::mount_options(volume, read_only), device, j.path);
+    co_await mount(j, command, hint);
+  }
+  const auto change_group = [&] { kubelet::give_to_group(j.path, *j.use); };
+  if (j.use->change != policies::node::group_change::none) co_await run_file_operation(*workers, j.path, change_group);
 }
 
-void mounter_state::finish(const job_ptr& j, const std::string& path) {
-  jobs.erase(j->at);
-  for (auto& answer : j->answers)
-    answer.deliver(path);
-  j->over();
+task<std::string> mounter_state::prepare_file_system(const job& j, const std::string& device, const std::string& type,
+                                                     bool read_only) {
+  const auto& pod = j.use->directory;
+  auto result = co_await programs.run(pod, volumes::probe_command(device), probe_limit);
+  if (result.code != 0 && result.code != nothing_there)
+    throw step_error(
+        fmt::format("cannot detect the file system on {}: {}: {}", device, result.status(), result.output));
+  const std::string found(volumes::format_in(result.output));
+  if (found.empty()) {
+    if (read_only)
+      throw step_error(
+          fmt::format("cannot mount unformatted disk {} as we are manipulating it in read-only mode", device));
+    result = co_await programs.run(pod, volumes::format_command(type, device), config.repair_limit);
+    if (result.code != 0)
+      throw step_error(
+          fmt::format("format of disk \"{}\" failed: type:(\"{}\") target:(\"{}\") errcode:({}) output:({})", device,
+                      type, j.path, result.status(), result.output));
+  } else if (!read_only) {
+    result = co_await programs.run(pod, volumes::check_command(device), config.repair_limit);
+    if (volumes::is_broken(result.code))
+      throw step_error(
+          fmt::format("'fsck' found errors on device {} but could not correct them: {}", device, result.output));
+    if (found != type) co_return fmt::format("\nThe disk has {}, not {}.", found, type);
+  }
+  co_return std::string();
 }
 
-void mounter_state::fail(const job_ptr& j, const std::string& why) {
-  jobs.erase(j->at);
-  for (auto& answer : j->answers)
-    answer.deliver(make_error(errc::runtime_failed, why));
-  j->over();
+task<> mounter_state::mount(const job& j, const volumes::command_line& command, const std::string& hint) {
+  std::error_code problem;
+  fs::create_directories(j.path, problem);
+  if (problem) throw step_error(fmt::format("mkdir {}: {}", j.path, problem.message()));
+  const auto result = co_await programs.run(j.use->directory, command, config.mount_limit);
+  if (result.code == 0) co_return;
+  fs::remove(j.path, problem);
+  throw step_error(volumes::mount_problem(command, result.view()) + hint);
+}
+
+task<> mounter_state::expand(shared<kubelet::volume_use> use) {
+  const auto all = table();
+  const auto mounted = std::ranges::find(all, mount_point_of(*use), &volumes::mount_entry::path);
+  if (mounted != all.end()) { // Otherwise the volume is a directory, whose file system belongs to the host.
+    const auto device = corev1::persistent_volume(*use->what.volume).spec().local().path();
+    const auto command = volumes::grow_command(mounted->type, device, mounted->path);
+    if (command.empty()) throw step_error(fmt::format("cannot expand a {} file system", mounted->type));
+    const auto result = co_await programs.run(use->directory, command, config.repair_limit);
+    if (result.code != 0)
+      throw step_error(fmt::format("{} failed: {}: {}", command.front(), result.status(), result.output));
+  }
+  auto status = policies::node::grown_status(use->what);
+  status["allocatedResourceStatuses"] = nullptr; // A merge patch removes a field by null.
+  const auto call = apiserver::merge_patch(api.user(), kubelet::api_paths::volume_claims, use->what.claim->key(),
+                                           {{"status", status}}, "status");
+  co_await api.execute_checked(call);
 }
 
 mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environment_ptr env,
                                      directory::directory_actor dir, mounter_config config) {
   auto& s = self->state;
-  s.env = std::move(env);
   s.config = std::move(config);
   if (!s.config.mounted) s.config.mounted = [] { return kubelet::text_of_file("/proc/self/mountinfo"); };
-  s.programs = std::make_unique<tools>(s.config.path, [self] { return self->clock().now(); });
-  s.pool = std::make_unique<runtime::worker_pool>(self, s.env);
-  dependencies(self, std::move(dir)).bind("apiserver", s.api);
+  s.workers = std::make_unique<kubelet::task_workers>(self, std::move(env));
+  s.api.bind(dependencies(self, std::move(dir)), s.config.node, s.config.call_timeout);
   tell_state(self, [self] {
     auto& state = self->state;
-    return api::json::object{{"programs", state.programs->running()},
-                             {"expectedDisks", state.expected.size()},
-                             {"work", state.pool->describe()}};
+    return api::json::object{{"programs", state.programs.running()},
+                             {"expectedDisks", state.iscsi.expected_disks()},
+                             {"work", state.workers->describe()}};
   });
   return {
       [](kubelet::prepare_atom, const shared<kubelet::volume_use>&) {},
       [self](kubelet::publish_atom, const shared<kubelet::volume_use>& use) { return self->state.publish(use); },
-      [self](kubelet::unpublish_atom, const std::string& directory) { return self->state.release(directory); },
-      [self](kubelet::grow_atom, const shared<kubelet::volume_use>& use) { return self->state.expand(use); },
-      [self](tick_atom) { self->state.woken(); },
+      [self](kubelet::unpublish_atom, const std::string& directory) {
+        return self->respond_with(self->state.release(directory));
+      },
+      [self](kubelet::grow_atom, const shared<kubelet::volume_use>& use) {
+        return self->respond_with(self->state.expand(use));
+      },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
-        self->state.pool->done(worker, lane, next);
+        self->state.workers->done(worker, lane, next);
       },
   };
 }

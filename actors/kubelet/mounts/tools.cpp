@@ -1,13 +1,15 @@
 #include "actors/kubelet/mounts/tools.hpp"
+#include <caf/scheduled_actor.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
-#include <vector>
 
 namespace troupe::actors::mounts {
 
 namespace {
 /// A program that hangs in the kernel does not even die.
 constexpr std::chrono::seconds dying_limit{1};
+constexpr std::chrono::milliseconds first_poll{2}, poll_max{100};
+constexpr std::string_view system_path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 } // namespace
 
 std::string tools::find(const std::string& program) const {
@@ -20,60 +22,47 @@ std::string tools::find(const std::string& program) const {
   return net::process::find_program(program);
 }
 
-void tools::run(std::string whose, const policies::volumes::command_line& what, std::chrono::milliseconds limit,
-                ended then) {
-  job j{std::move(whose), std::nullopt, {}, now_() + limit, false, false, std::move(then)};
-  auto words = what;
-  words.front() = find(what.front());
-  std::vector<std::string> env;
-  constexpr std::string_view usual = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  env.push_back(fmt::format("PATH={}{}{}", path_, path_.empty() ? "" : ":", usual));
-  if (words.front().empty()) {
-    j.problem = fmt::format("exec: \"{}\": executable file not found in $PATH", what.front());
-  } else if (auto started = net::process::background::start(std::move(words), std::move(env))) {
-    j.program.emplace(std::move(*started));
-  } else {
-    j.problem = started.error();
+task<command_result> tools::run(std::string owner, policies::volumes::command_line command,
+                                std::chrono::seconds timeout) {
+  command_result result;
+  const auto name = std::exchange(command.front(), find(command.front()));
+  if (command.front().empty()) {
+    result.output = fmt::format("exec: \"{}\": executable file not found in $PATH", name);
+    co_return result;
   }
-  jobs_.push_back(std::move(j));
-}
-
-void tools::stop(const std::string& whose) {
-  for (auto& j : jobs_)
-    if (j.whose == whose && j.program) {
-      j.program->kill();
-      if (!j.killed) j.until = now_() + dying_limit;
-      j.killed = true;
-    }
-}
-
-/// True if it is over; its owner is told.
-bool tools::settle(job& j) {
-  end how{-1, false, j.problem};
-  std::string text;
-  if (j.program) {
-    auto done = j.program->look();
-    if (!done && now_() < j.until) return false;
-    if (!done && !j.killed) {
-      j.program->kill();
-      j.killed = j.timed_out = true;
-      j.until = now_() + dying_limit;
-      return false;
-    }
-    if (done) text = std::move(done->out);
-    how = {done ? done->code : -1, j.timed_out || !done, text};
+  const auto path = fmt::format("PATH={}{}{}", path_, path_.empty() ? "" : ":", system_path);
+  auto started = net::process::background::start(std::move(command), std::vector<std::string>(1, path));
+  if (!started) {
+    result.output = started.error();
+    co_return result;
   }
-  j.then(how);
-  return true;
+  const auto& clock = self_.self().clock();
+  // Only this task erases the job, so the iterator stays valid.
+  const auto own = jobs_.insert(jobs_.end(), job{std::move(owner), std::move(*started), clock.now() + timeout});
+  for (auto delay = first_poll;; delay = std::min(2 * delay, poll_max)) {
+    co_await wait_for(self_, delay);
+    if (auto done = own->program.look()) {
+      result.code = done->code;
+      result.output = std::move(done->out);
+      break;
+    }
+    if (clock.now() < own->deadline) continue;
+    result.timed_out = true;
+    if (own->killed) break;
+    terminate(*own);
+  }
+  jobs_.erase(own);
+  co_return result;
 }
 
-bool tools::look() {
-  // Those who are told may run others.
-  std::list<job> now;
-  now.swap(jobs_);
-  now.remove_if([this](job& j) { return settle(j); });
-  jobs_.splice(jobs_.begin(), now);
-  return !jobs_.empty();
+void tools::terminate(job& running_job) const {
+  running_job.program.kill();
+  if (!std::exchange(running_job.killed, true)) running_job.deadline = self_.self().clock().now() + dying_limit;
+}
+
+void tools::stop(const std::string& owner) {
+  for (auto& each : jobs_)
+    if (each.owner == owner) terminate(each);
 }
 
 } // namespace troupe::actors::mounts

@@ -1,46 +1,45 @@
 #pragma once
+#include "actors/framework/base/response.hpp"
 #include "net/process/background.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
-#include <chrono>
-#include <functional>
 #include <list>
-#include <string>
 
 namespace troupe::actors::mounts {
 
-/// Programs of the host that run for one actor, as many at a time as there are. No thread waits for them, so that a
-/// server that does not answer holds up nobody but those who want it. The owner looks as long as some run.
+struct command_result {
+  int code = -1; ///< -1 if the program did not start; `output` then has the reason.
+  bool timed_out = false;
+  std::string output;
+
+  [[nodiscard]] policies::volumes::command_end view() const { return {code, timed_out, output}; }
+  [[nodiscard]] std::string status() const { return policies::volumes::end_text(view()); }
+};
+
+/// Runs programs of the host for one actor, without a limit on their number. No thread waits for them, so an
+/// unresponsive server delays only the pods that use it.
 class tools {
 public:
-  using end = policies::volumes::command_end;
-  using ended = std::function<void(const end& how)>;
-  using clock = std::function<std::chrono::steady_clock::time_point()>;
+  /// `path` is searched before PATH, and must outlive this object.
+  tools(actor_core& self, const std::string& path) : self_(self), path_(path) {}
 
-  /// `path`: where programs are looked for first, as in PATH.
-  tools(std::string path, clock now) : path_(std::move(path)), now_(std::move(now)) {}
-
-  /// `whose`: the directory of a pod. `then` is called by `look`, also when the program cannot be started.
-  void run(std::string whose, const policies::volumes::command_line& what, std::chrono::milliseconds limit, ended then);
-  /// Kills what runs for the pod, except what gives its volumes back.
-  void stop(const std::string& whose);
-  /// Calls those whose programs have ended. False: none runs any more.
-  bool look();
+  /// `owner` is the directory of a pod, or empty for a command that `stop` must not kill.
+  task<command_result> run(std::string owner, policies::volumes::command_line command, std::chrono::seconds timeout);
+  void stop(const std::string& owner);
   [[nodiscard]] std::size_t running() const noexcept { return jobs_.size(); }
   [[nodiscard]] bool has(const std::string& program) const { return !find(program).empty(); }
 
 private:
   struct job {
-    std::string whose;
-    std::optional<net::process::background> program; ///< none: it did not start, and `problem` says why
-    std::string problem;
-    std::chrono::steady_clock::time_point until;
-    bool killed = false, timed_out = false;
-    ended then;
+    std::string owner;
+    net::process::background program;
+    std::chrono::steady_clock::time_point deadline;
+    bool killed = false;
   };
   [[nodiscard]] std::string find(const std::string& program) const;
-  [[nodiscard]] bool settle(job& j);
-  std::string path_;
-  clock now_;
+  void terminate(job& running_job) const;
+
+  actor_core& self_;
+  const std::string& path_;
   std::list<job> jobs_;
 };
 

@@ -1,4 +1,5 @@
 #include "actors/kubelet/offline/offline_state.hpp"
+#include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -61,9 +62,9 @@ struct offline_state_state {
   state_log log;
   offline::tables known;     ///< Live objects, or saved ones until their type is listed
   offline::tables published; ///< What the current informers were last given
-  std::map<api::group_resource, caf::actor> informers;
+  std::map<api::group_resource, informer::dated_informer_actor> informers;
   std::set<api::group_resource> live;
-  caf::actor api_server;
+  apiserver::apiserver_actor api_server;
   caf::timespan waited{0};
   std::string write_error;
   bool restoring = false, dirty = false;
@@ -71,8 +72,7 @@ struct offline_state_state {
 };
 
 void offline_state_state::start(const directory::directory_actor& directory) {
-  self->send(directory, offer_atom::value, std::string(offline_state_role),
-             caf::actor_cast<caf::strong_actor_ptr>(self));
+  directory::offer(directory, roles::checkpoint_store, self);
   auto saved_types = config.types;
   saved_types.push_back(offline::checkpoints_type);
   log = state_log(config.parts.disk, config.owner);
@@ -81,11 +81,11 @@ void offline_state_state::start(const directory::directory_actor& directory) {
   if (known.size() > 1) self->delayed_send(self, config.restore_delay, load_atom::value);
   schedule_erase();
   const dependencies needs(self, directory);
-  needs.bind("apiserver", api_server);
+  needs.bind(roles::api_server, api_server);
   for (const auto& type : config.types)
     needs.follow(type.text(), type == offline::pods_type ? config.node_name : std::string(),
-                 [this, type](const caf::strong_actor_ptr& provider) {
-                   informers[type] = caf::actor_cast<caf::actor>(provider);
+                 [this, type](const informer::dated_informer_actor& provider) {
+                   informers[type] = provider;
                    published.erase(type);
                    live.erase(type);
                    publish();
@@ -249,11 +249,11 @@ caf::behavior discard(stateful<discard_state>* self, const std::shared_ptr<state
 
 supervisor::child_spec offline_state(const environment_ptr& env, const directory::directory_actor& directory,
                                      offline_config config) {
-  supervisor::child_spec out{.name = std::string(offline_state_role), .make = nullptr};
+  supervisor::child_spec out{.name = roles::checkpoint_store.name(), .make = nullptr};
   for (const auto& type : config.types)
     out.variant += type.text() + " ";
   out.make = [env, directory, config = std::move(config)](caf::event_based_actor* parent) {
-    return caf::actor_cast<caf::actor>(spawn_blocking(*parent, *env, offline_state_actor, directory, config));
+    return spawn_blocking(*parent, *env, offline_state_actor, directory, config);
   };
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/message.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
@@ -8,10 +9,8 @@
 
 namespace troupe::actors::kubelet {
 
-/// The actor in this role handles two messages from the kubelet:
-///   (watch_atom, actor)          It sends the saved pod checkpoints once, as an informer update.
-///   (write_atom, object_handle)  It saves a pod checkpoint.
-inline constexpr std::string_view offline_state_role = "offline_state";
+/// Sends a subscriber the saved pod checkpoints once, as an informer update. `write_atom` saves a checkpoint.
+using checkpoint_store_actor = publisher_actor::extend<caf::reacts_to<write_atom, object_handle>>;
 
 struct offline_parts {
   std::shared_ptr<state_disk> disk = nullptr; ///< If null, nothing is saved or restored.
@@ -39,3 +38,7 @@ struct offline_config {
 [[nodiscard]] supervisor::child_spec discard_offline_state(std::shared_ptr<state_disk> disk);
 
 } // namespace troupe::actors::kubelet
+
+namespace troupe::actors::roles {
+inline const typed_role<kubelet::checkpoint_store_actor> checkpoint_store{"offline_state"};
+} // namespace troupe::actors::roles

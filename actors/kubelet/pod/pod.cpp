@@ -41,7 +41,7 @@ pod_state::pod_state(self_pointer self)
   start_gradually(*self);
 }
 
-void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle object,
+void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
                       const std::vector<runtime::sandbox_status>& sandboxes,
                       const std::vector<runtime::container_status>& runs, const std::optional<node::refusal>& misfit,
                       const api::object_table& checkpoints) {
@@ -119,7 +119,7 @@ void pod_state::sync() {
     context_.record_of(container).replacing = true;
     containers_.stop(container, node::grace_seconds(*context_.pod), node::changed_text(container));
   }
-  if (plan.kills.empty() && plan.finished && context_.record.sandbox_ready) sandbox_.stop();
+  if (plan.kills.empty() && plan.finished && context_.record.sandbox_ready) start_task(sandbox_.stop());
   // Until the API has the final phase, the pod may start again after a reboot. An eviction cannot wait for that.
   const bool is_final = api::is_terminal(*context_.pod) || context_.record.reason == node::evicted_reason;
   if (is_final && plan.finished && plan.kills.empty() && !context_.record.sandbox_ready &&
@@ -190,9 +190,7 @@ caf::result<caf::actor> pod_state::open(const shared<streams::request>& request,
   auto session = session_for(*request, *context_.pod, context_.record, context_.config().logs_dir);
   if (!session) return session.error();
   auto promise = context_.self->make_promise<caf::actor>();
-  context_
-      .request(context_.config().runtime.sessions, context_.config().call_timeout, open_atom::value,
-               share(std::move(*session)), client)
+  context_.cri().with_timeout(context_.config().call_timeout).open_session(std::move(*session), client)
       .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
             [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
   return promise;
@@ -233,14 +231,14 @@ caf::behavior pod_state::handlers() {
       },
       [this](tick_atom, std::uint64_t generation) { context_.on_wake(generation); },
       [this](tick_atom, const std::string& run_id, std::uint32_t kind) {
-        prober_.on_timer(run_id, static_cast<node::probe_kind>(kind));
+        start_task(prober_.run_probe(run_id, static_cast<node::probe_kind>(kind)));
       },
       [this](status_atom) {
         if (status_.on_settle_timer()) sync();
       },
       [this](tick_atom) { volumes_.on_token_timer(); },
       [this](retry_atom) { volumes_.refresh(); },
-      [this](stats_atom) { eviction_.measure_disk_usage(); },
+      [this](stats_atom) { start_task(eviction_.measure_disk_usage()); },
       [this](write_atom) {
         status_.on_backoff_expired();
         // After the cleanup, no sync would repeat the final status.
@@ -251,7 +249,7 @@ caf::behavior pod_state::handlers() {
         containers_.on_post_start_done(container, id, true);
       },
       [this](stop_atom, const std::string& container, const runtime::container_id& id, std::int64_t grace) {
-        containers_.kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(2, grace)));
+        start_task(containers_.kill_container(container, id, std::max<std::int64_t>(2, grace)));
       },
       [this](stop_atom, const std::string& why) { eviction_.evict(node::evicted_reason, why); },
       [this](stop_atom, const std::string& reason, const std::string& message) { eviction_.evict(reason, message); },
@@ -259,7 +257,7 @@ caf::behavior pod_state::handlers() {
   };
 }
 
-caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,
+caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
                   std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
                   std::optional<policies::node::refusal> misfit, const api::object_table& checkpoints) {
   self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit, checkpoints);

@@ -37,7 +37,7 @@ public:
   explicit pod_state(self_pointer self);
 
   /// `sandboxes` and `runs` are what an earlier kubelet left. `misfit` says why the pod does not fit on the node.
-  void start(node_context_ptr ctx, caf::actor kubelet, object_handle object,
+  void start(node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
              const std::vector<runtime::sandbox_status>& sandboxes, const std::vector<runtime::container_status>& runs,
              const std::optional<policies::node::refusal>& misfit, const api::object_table& checkpoints);
   caf::behavior handlers();
@@ -72,7 +72,7 @@ private:
                                  sources_, images_,          claims_,  containers_};
 };
 
-caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,
+caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
                   std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
                   std::optional<policies::node::refusal> misfit, const api::object_table& checkpoints);
 

@@ -49,7 +49,7 @@ volume_plugin_actor pod_claims::plugin_of(const volume_use& use) const {
   const auto& volume = *use.what.volume;
   if (config.drivers && (policies::volumes::has_driver(volume) || policies::volumes::is_mounted_by_host(volume)))
     return config.drivers;
-  return caf::actor_cast<volume_plugin_actor>(config.directories);
+  return config.directories;
 }
 
 task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
@@ -68,14 +68,13 @@ task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
 
 task<> pod_claims::publish_one(shared<volume_use> use) {
   const auto& volume = *use->what.volume;
-  const auto plugin = plugin_of(*use);
-  const auto timeout = context_.config().runtime_timeout;
+  const auto plugin = context_.volume_plugin(plugin_of(*use));
   const bool block = policies::volumes::is_block(volume);
   const bool remote = policies::volumes::is_remote(volume);
   std::string path;
   try {
-    co_await context_.request(plugin, timeout, prepare_atom::value, use);
-    path = co_await context_.request(plugin, timeout, publish_atom::value, use);
+    co_await plugin.prepare(use);
+    path = co_await plugin.publish(use);
   } catch (const request_error& error) {
     reject_at_attach_limit(user_text(error.cause()));
     const char* step = block ? "MapVolume.SetUpDevice" : "MountVolume.SetUp";
@@ -134,7 +133,7 @@ task<> pod_claims::expand_one(shared<volume_use> use) {
   const auto& config = context_.config();
   const auto name = use->what.volume->name();
   try {
-    co_await context_.request(config.drivers, config.runtime_timeout, grow_atom::value, use);
+    co_await context_.volume_plugin(config.drivers).expand(use);
     next_expansion_.erase(use->what.name);
     context_.event(false, "FileSystemResizeSuccessful",
                    fmt::format("MountVolume.NodeExpandVolume succeeded for volume \"{}\" {}", name, config.facts.name));
@@ -161,7 +160,7 @@ task<> pod_claims::unpublish() {
   if (!uses_drivers()) co_return;
   // The request names the pod's directory, because only the plugin knows what an earlier kubelet has published.
   const auto& config = context_.config();
-  co_await context_.request(config.drivers, config.runtime_timeout, unpublish_atom::value, context_.directory());
+  co_await context_.volume_plugin(config.drivers).unpublish(context_.directory());
   for (const auto& each : published_)
     context_.ctx->claims->erase(std::string(context_.pod->uid()), each.first);
 }

@@ -78,7 +78,7 @@ void pod_containers::on_running(const std::string& container, node::container_ru
   state.waiting_message.clear();
   state.hold_until = {};
   if (state.hooked)
-    run_post_start(container);
+    start_task(run_post_start(container));
   else
     prober_.container_started(container);
   // A start that is still in progress syncs when it ends.
@@ -118,44 +118,42 @@ void pod_containers::on_sandbox_removed() {
   stopping_.clear();
 }
 
-void pod_containers::refresh(const std::string& container, const runtime::container_id& id) {
+task<> pod_containers::refresh(std::string container, runtime::container_id id) {
   // If an event reports the exit first, the next start may be in progress, and the response must not interrupt it.
   const bool was_running = is_running(container, id) && !context_.record.of(container).busy;
-  context_.request(context_.config().runtime.pods, context_.config().runtime_timeout, status_atom::value, id)
-      .then(
-          [this, container, id, was_running](const shared<runtime::container_status>& status) {
-            if (was_running && !is_running(container, id)) return;
-            context_.record_of(container).busy = false;
-            if (status->state == runtime::container_state::running) on_running(container, run_of(*status));
-            if (status->state == runtime::container_state::exited) on_exited(container, run_of(*status));
-            context_.sync();
-          },
-          [this, container, id, was_running](caf::error& error) {
-            if (was_running && !is_running(container, id)) return;
-            // The container may still run. The pod's next actor adopts it from the runtime's list.
-            if (code_of(error) != errc::not_found) return context_.self->quit(error);
-            auto& state = context_.record_of(container);
-            state.busy = state.holds_next = false;
-            if (!is_running(container, id)) return context_.sync();
-            auto lost = *state.current;
-            lost.mark_lost();
-            lost.finished = context_.now();
-            on_exited(container, std::move(lost));
-          });
+  const auto response = co_await context_.cri().inspect_container(id).or_error();
+  if (was_running && !is_running(container, id)) co_return;
+  if (response) {
+    const auto& status = *response;
+    context_.record_of(container).busy = false;
+    if (status->state == runtime::container_state::running) on_running(container, run_of(*status));
+    if (status->state == runtime::container_state::exited) on_exited(container, run_of(*status));
+    co_return context_.sync();
+  }
+  // The container may still run. The pod's next actor adopts it from the runtime's list.
+  if (code_of(response.error()) != errc::not_found) co_return context_.self->quit(response.error());
+  auto& state = context_.record_of(container);
+  state.busy = state.holds_next = false;
+  if (!is_running(container, id)) co_return context_.sync();
+  auto lost = *state.current;
+  lost.mark_lost();
+  lost.finished = context_.now();
+  on_exited(container, std::move(lost));
 }
 
-void pod_containers::run_post_start(const std::string& container) {
+task<> pod_containers::run_post_start(std::string container) {
   auto& state = context_.record_of(container);
   state.started = state.ready = false;
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().post_start();
   const runtime::container_id id{state.current->id};
-  if (!hook) return on_post_start_done(container, id, true);
+  if (!hook) co_return on_post_start_done(container, id, true);
   if (hook.sleep())
-    return context_.set_timer(std::chrono::seconds(hook.sleep().seconds()), start_atom::value, container, id);
-  prober_.run_check(
-      node::hook_check(hook, spec), id.value, hook.exec() ? hook_command_timeout : hook_request_timeout,
-      [this, container, id](bool success, bool, const std::string&) { on_post_start_done(container, id, success); });
+    co_return context_.set_timer(std::chrono::seconds(hook.sleep().seconds()), start_atom::value, container, id);
+  const auto action = node::hook_check(hook, spec);
+  const auto timeout = hook.exec() ? hook_command_timeout : hook_request_timeout;
+  const auto result = co_await prober_.run_check(action, id.value, timeout);
+  on_post_start_done(container, id, result.success);
 }
 
 void pod_containers::on_post_start_done(const std::string& container, const runtime::container_id& id, bool success) {
@@ -177,32 +175,30 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   const runtime::container_id id{state.current->id};
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().pre_stop();
-  if (!hook || grace <= 0)
-    return kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
+  if (!hook || grace <= 0) return start_task(kill_container(container, id, std::max<std::int64_t>(0, grace)));
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
     return context_.set_timer(std::chrono::seconds(delay), stop_atom::value, container, id, grace - delay);
   }
-  prober_.run_check(node::hook_check(hook, spec), id.value, std::chrono::seconds(grace),
-                    [this, container, id, grace, started = context_.now()](bool success, bool, const std::string&) {
-                      if (!success) context_.event(true, "FailedPreStopHook", "PreStopHook failed", container);
-                      kill_container(container, id, node::stop_grace(grace, context_.now() - started));
-                    });
+  start_task(run_pre_stop(container, id, node::hook_check(hook, spec), grace));
 }
 
-void pod_containers::kill_container(const std::string& container, const runtime::container_id& id,
-                                    std::uint32_t grace) {
-  const auto timeout = context_.config().runtime_timeout + std::chrono::seconds(grace);
-  context_.request(context_.config().runtime.pods, timeout, stop_atom::value, id, grace)
-      .then(
-          [this, container, id] {
-            if (is_running(container, id)) refresh(container, id);
-          },
-          [this, container](caf::error& error) {
-            context_.event(true, "FailedKillPod", "error killing pod: " + user_text(error), container);
-            stopping_.erase(container);
-            context_.wake_in(kill_backoff);
-          });
+task<> pod_containers::run_pre_stop(std::string container, runtime::container_id id, node::check hook,
+                                    std::int64_t grace) {
+  const auto started = context_.now();
+  const auto result = co_await prober_.run_check(hook, id.value, std::chrono::seconds(grace));
+  if (!result.success) context_.event(true, "FailedPreStopHook", "PreStopHook failed", container);
+  co_await kill_container(container, id, node::stop_grace(grace, context_.now() - started));
+}
+
+task<> pod_containers::kill_container(std::string container, runtime::container_id id, std::int64_t grace) {
+  const auto stopped = co_await context_.cri().stop_container(id, static_cast<std::uint32_t>(grace)).or_error();
+  if (!stopped) {
+    context_.event(true, "FailedKillPod", "error killing pod: " + user_text(stopped.error()), container);
+    stopping_.erase(container);
+    co_return context_.wake_in(kill_backoff);
+  }
+  if (is_running(container, id)) co_await refresh(container, id);
 }
 
 } // namespace troupe::actors::kubelet

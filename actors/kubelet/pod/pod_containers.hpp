@@ -15,7 +15,7 @@ public:
   void adopt(const std::vector<runtime::container_status>& runs);
   void on_event(const runtime::container_event& event);
   /// Asks the runtime for the state of a run. The container is not busy afterwards.
-  void refresh(const std::string& container, const runtime::container_id& id);
+  task<> refresh(std::string container, runtime::container_id id);
   void on_post_start_done(const std::string& container, const runtime::container_id& id, bool success);
   /// Marks all containers as never started, so that init containers run again in the next sandbox.
   void on_sandbox_removed();
@@ -23,14 +23,15 @@ public:
   [[nodiscard]] bool is_stopping(const std::string& container) const { return stopping_.contains(container); }
   /// Runs the preStop hook, then calls `kill_container`. Does nothing if the container is already stopping.
   void stop(const std::string& container, std::int64_t grace, std::string message);
-  void kill_container(const std::string& container, const runtime::container_id& id, std::uint32_t grace);
+  task<> kill_container(std::string container, runtime::container_id id, std::int64_t grace);
 
 private:
   void resume_probes();
   [[nodiscard]] bool is_running(const std::string& container, const runtime::container_id& id) const;
   void on_running(const std::string& container, policies::node::container_run run);
   void on_exited(const std::string& container, policies::node::container_run run);
-  void run_post_start(const std::string& container);
+  task<> run_post_start(std::string container);
+  task<> run_pre_stop(std::string container, runtime::container_id id, policies::node::check hook, std::int64_t grace);
 
   pod_context& context_;
   pod_prober& prober_;

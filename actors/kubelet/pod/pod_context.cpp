@@ -64,7 +64,7 @@ api::object_ptr pod_context::pod_with_used_volumes() const { return node::withou
 apiserver::user pod_context::node_user() const { return apiserver::node(config().facts.name); }
 
 response_of<shared<apiserver::reply>> pod_context::call_api(const shared<apiserver::call>& call) const {
-  return self->request(kubelet, config().call_timeout, call_atom::value, call).as<shared<apiserver::reply>>();
+  return apiserver::client(self->core(), kubelet, config().call_timeout).execute(call);
 }
 
 void pod_context::event(bool warning, std::string_view reason, std::string message, std::string_view container) const {

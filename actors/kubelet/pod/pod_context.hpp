@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/context.hpp"
+#include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
 #include "policies/kubelet/pod/downward.hpp"
@@ -45,6 +46,10 @@ public:
     self->delayed_send(self, delay, std::forward<Ts>(fields)...);
   }
   [[nodiscard]] runtime::client cri() const { return {self->core(), config().runtime, config().runtime_timeout}; }
+  [[nodiscard]] disk_client files() const { return {self->core(), config().disk, config().runtime_timeout}; }
+  [[nodiscard]] volume_plugin_client volume_plugin(const volume_plugin_actor& plugin) const {
+    return {self->core(), plugin, config().runtime_timeout};
+  }
   [[nodiscard]] apiserver::user node_user() const;
   response_of<shared<apiserver::reply>> call_api(const shared<apiserver::call>& call) const;
   void event(bool warning, std::string_view reason, std::string message, std::string_view container = {}) const;
@@ -69,7 +74,7 @@ public:
   const std::function<void()> sync;   ///< Plans and starts the pod's next steps, then reports.
   const std::function<void()> report; ///< Writes the status if it has changed.
   node_context_ptr ctx;
-  caf::actor kubelet;
+  pod_parent_actor kubelet;
   object_handle pod; ///< The newest known version.
   policies::node::pod_record record;
   policies::offline::checkpoint checkpoint; ///< Stays empty unless `saves_checkpoints`.

@@ -26,7 +26,7 @@ task<> allocate_devices(pod_context& context) {
   if (!config.devices || !wants_devices(*context.pod)) co_return;
   try {
     const auto allocating = context.request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod);
-    co_await context.abandon_on_deletion(allocating.as<void>());
+    co_await context.abandon_on_deletion(allocating);
   } catch (const request_error& error) {
     const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
     context.record.reason = "UnexpectedAdmissionError";

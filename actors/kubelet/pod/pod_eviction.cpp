@@ -19,25 +19,22 @@ void pod_eviction::schedule(caf::timespan delay) {
   context_.set_timer(delay, stats_atom::value);
 }
 
-void pod_eviction::measure_disk_usage() {
+task<> pod_eviction::measure_disk_usage() {
   scheduled_ = false;
-  if (context_.record.ending || node::is_finished(*context_.pod, context_.record)) return;
+  if (context_.record.ending || node::is_finished(*context_.pod, context_.record)) co_return;
   const auto places = node::volume_places(*context_.pod, context_.directory());
-  if (!places) return;
+  if (!places) co_return;
   const auto& config = context_.config();
   auto limits =
       node::disk_limits(*context_.pod, context_.record, *places, node::log_directory(config.logs_dir, *context_.pod));
-  context_.request(config.disk, config.runtime_timeout, stats_atom::value, share(std::move(limits)))
-      .then(
-          [this, started = context_.now()](const std::string& exceeded) {
-            if (!exceeded.empty()) return evict(node::evicted_reason, exceeded);
-            schedule(
-                std::max(context_.config().usage_interval, caf::timespan(context_.now() - started) * idle_per_busy));
-          },
-          [this](caf::error& error) {
-            context_.event(true, "DiskUsageUnknown", "Storage limits are not enforced: " + user_text(error));
-            watch_disk_usage();
-          });
+  const auto started = context_.now();
+  const auto exceeded = co_await context_.files().check_limits(share(std::move(limits))).or_error();
+  if (!exceeded) {
+    context_.event(true, "DiskUsageUnknown", "Storage limits are not enforced: " + user_text(exceeded.error()));
+    co_return watch_disk_usage();
+  }
+  if (!exceeded->empty()) co_return evict(node::evicted_reason, *exceeded);
+  schedule(std::max(config.usage_interval, caf::timespan(context_.now() - started) * idle_per_busy));
 }
 
 void pod_eviction::evict(std::string_view reason, std::string message) {

@@ -10,7 +10,7 @@ public:
   explicit pod_eviction(pod_context& context) : context_(context) {}
 
   void watch_disk_usage() { schedule(context_.config().usage_interval); }
-  void measure_disk_usage();
+  task<> measure_disk_usage();
   void evict(std::string_view reason, std::string message);
   /// Enforces `activeDeadlineSeconds`.
   void check_deadline();

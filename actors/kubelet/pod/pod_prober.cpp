@@ -82,15 +82,15 @@ void pod_prober::schedule(const probe_job& job) const {
   context_.set_timer(caf::timespan(delay), tick_atom::value, job.run_id, static_cast<std::uint32_t>(job.kind));
 }
 
-void pod_prober::on_timer(const std::string& run_id, probe_kind kind) {
+task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {
   auto* job = find(run_id, kind);
-  if (!job || !context_.record.of(job->container).running()) return;
-  if (context_.record.ending && kind != probe_kind::readiness) return;
+  if (!job || !context_.record.of(job->container).running()) co_return;
+  if (context_.record.ending && kind != probe_kind::readiness) co_return;
   job->previous = context_.now();
-  run_check(job->spec.what, context_.record.of(job->container).current->id, job->spec.timeout,
-            [this, run_id, kind](bool success, bool errored, const std::string& output) {
-              if (auto* still_running = find(run_id, kind)) on_result(*still_running, success, errored, output);
-            });
+  const auto current = context_.record.of(job->container).current->id;
+  const auto result = co_await run_check(job->spec.what, current, job->spec.timeout);
+  if (auto* still_running = find(run_id, kind))
+    on_result(*still_running, result.success, result.errored, result.output);
 }
 
 void pod_prober::on_result(probe_job& job, bool success, bool errored, const std::string& output) {
@@ -141,30 +141,30 @@ void pod_prober::on_threshold(probe_job& job, bool passed) {
   context_.sync();
 }
 
-void pod_prober::run_check(const node::check& what, const std::string& run_id, api::duration timeout,
-                           const check_done& done) const {
-  if (auto* exec = std::get_if<node::exec_check>(&what)) {
-    auto milliseconds = static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
-    auto command = exec->command;
-    context_
-        .request(context_.config().runtime.pods, caf::timespan(timeout) + context_.config().call_timeout,
-                 exec_atom::value, runtime::container_id{run_id}, command, milliseconds)
-        .then(
-            [done, command](const runtime::exec_result& r) {
-              if (r.timed_out)
-                return done(false, false, fmt::format("command \"{}\" timed out", fmt::join(command, " ")));
-              done(r.exit_code == 0, false, r.exit_code == 0 ? "" : r.out + r.err);
-            },
-            [done](caf::error& e) { done(false, true, user_text(e)); });
-    return;
+task<pod_prober::check_outcome> pod_prober::run_check(node::check action, std::string run_id,
+                                                      api::duration timeout) const {
+  const auto request_timeout = caf::timespan(timeout) + context_.config().call_timeout;
+  check_outcome out;
+  try {
+    if (const auto* exec = std::get_if<node::exec_check>(&action)) {
+      const auto limit = static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
+      const auto result = co_await context_.cri().with_timeout(request_timeout).exec(run_id, exec->command, limit);
+      out.success = result.exit_code == 0 && !result.timed_out;
+      if (!out.success) out.output = result.out + result.err;
+      if (result.timed_out) out.output = fmt::format("command \"{}\" timed out", fmt::join(exec->command, " "));
+    } else if (std::holds_alternative<std::monostate>(action)) {
+      out.success = true;
+    } else {
+      const auto ip = context_.record.ips.empty() ? std::string() : context_.record.ips.front();
+      const auto check = share(network_of(action, ip, timeout));
+      const auto result = co_await context_.request(context_.config().prober, request_timeout, http_atom::value, check);
+      out.success = result.success;
+      if (!result.success || result.warning) out.output = result.output;
+    }
+  } catch (const request_error& error) {
+    out = {.errored = true, .output = user_text(error.cause())};
   }
-  if (std::holds_alternative<std::monostate>(what)) return done(true, false, "");
-  auto ip = context_.record.ips.empty() ? std::string() : context_.record.ips.front();
-  context_
-      .request(context_.config().prober, caf::timespan(timeout) + context_.config().call_timeout, http_atom::value,
-               share(network_of(what, ip, timeout)))
-      .then([done](const check_result& r) { done(r.success, false, r.success && !r.warning ? "" : r.output); },
-            [done](caf::error& e) { done(false, true, user_text(e)); });
+  co_return out;
 }
 
 } // namespace troupe::actors::kubelet

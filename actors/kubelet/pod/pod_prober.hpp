@@ -12,8 +12,11 @@ namespace troupe::actors::kubelet {
 class pod_prober {
 public:
   using stop_function = std::function<void(const std::string& container, std::int64_t grace, std::string message)>;
-  /// `errored` means that the check could not be run. After a success, `output` is empty or a warning.
-  using check_done = std::function<void(bool success, bool errored, const std::string& output)>;
+  struct check_outcome {
+    bool success = false;
+    bool errored = false; ///< The check could not be run.
+    std::string output;   ///< Empty or a warning after a success
+  };
 
   /// `stop_container` is called for a container that has failed its startup or liveness probe.
   pod_prober(pod_context& context, stop_function stop_container)
@@ -25,11 +28,10 @@ public:
   void stop_probes(const std::string& run_id);
   /// The same for all runs of a container.
   void stop_probes_of(const std::string& container);
-  void on_timer(const std::string& run_id, policies::node::probe_kind kind);
+  task<> run_probe(std::string run_id, policies::node::probe_kind kind);
 
   /// Runs the action of a probe or lifecycle hook once.
-  void run_check(const policies::node::check& what, const std::string& run_id, api::duration timeout,
-                 const check_done& done) const;
+  task<check_outcome> run_check(policies::node::check action, std::string run_id, api::duration timeout) const;
 
 private:
   struct probe_job {

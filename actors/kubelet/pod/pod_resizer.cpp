@@ -29,18 +29,22 @@ void pod_resizer::sync() {
   const auto generation = context_.pod->generation();
   if (const auto left = retry_at_ - context_.steady_now(); left > api::duration{} && generation == failed_generation_)
     return context_.wake_in(left);
+  start_task(resize(generation));
+}
+
+task<> pod_resizer::resize(std::int64_t generation) {
   busy_ = true;
-  context_.request(context_.kubelet, context_.config().call_timeout, runtime::resize_atom::value, context_.pod)
-      .then(
-          [this, generation](const std::string& reason, const std::string& message) {
-            if (reason.empty()) return start_task(apply());
-            if (context_.record.resize_reason != reason || failed_generation_ != generation)
-              context_.event(true, "Resize" + reason, node::resize_pending_text(*context_.pod, {reason, message}));
-            context_.record.resize_reason = reason;
-            context_.record.resize_message = message;
-            back_off(generation);
-          },
-          [this](caf::error&) { back_off(context_.pod->generation()); });
+  const auto timeout = context_.config().call_timeout;
+  const auto room =
+      co_await context_.request(context_.kubelet, timeout, runtime::resize_atom::value, context_.pod).or_error();
+  if (!room) co_return back_off(context_.pod->generation());
+  const auto reason = std::get<0>(*room), message = std::get<1>(*room);
+  if (reason.empty()) co_return start_task(apply());
+  if (context_.record.resize_reason != reason || failed_generation_ != generation)
+    context_.event(true, "Resize" + reason, node::resize_pending_text(*context_.pod, {reason, message}));
+  context_.record.resize_reason = reason;
+  context_.record.resize_message = message;
+  back_off(generation);
 }
 
 void pod_resizer::back_off(std::int64_t generation) {
@@ -70,7 +74,7 @@ task<> pod_resizer::apply() {
   }
   const auto request = share(std::move(limits));
   try {
-    co_await context_.request(config.runtime.pods, config.runtime_timeout, runtime::resize_atom::value, request);
+    co_await context_.cri().resize(request);
   } catch (const request_error& error) {
     context_.record.resize_error = user_text(error.cause());
     context_.event(true, "ResizeError", "Error resizing pod: " + context_.record.resize_error);

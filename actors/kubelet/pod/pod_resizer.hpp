@@ -15,6 +15,7 @@ public:
   void sync();
 
 private:
+  task<> resize(std::int64_t generation);
   task<> apply();
   void back_off(std::int64_t generation);
 

@@ -44,24 +44,25 @@ bool pod_resource_claims::ensure_released() {
   if (releasing_ || context_.record.sandbox_busy || std::ranges::any_of(context_.record.containers, in_use))
     return false;
   if (context_.record.sandbox_ready) { // A sandbox can use devices too, as network interfaces.
-    sandbox_.stop();
+    start_task(sandbox_.stop());
     return false;
   }
+  start_task(release());
+  return false;
+}
+
+task<> pod_resource_claims::release() {
   releasing_ = true;
   const auto& config = context_.config();
-  context_.request(config.resource_claims, config.runtime_timeout, remove_atom::value, std::string(context_.pod->uid()))
-      .then(
-          [this] {
-            released_ = true;
-            context_.sync();
-          },
-          [this](caf::error& error) {
-            context_.event(true, "FailedUnprepareDynamicResources",
-                           "Failed to unprepare dynamic resources: " + user_text(error));
-            releasing_ = false;
-            context_.wake_in(release_backoff);
-          });
-  return false;
+  const std::string uid(context_.pod->uid());
+  const auto done =
+      co_await context_.request(config.resource_claims, config.runtime_timeout, remove_atom::value, uid).or_error();
+  releasing_ = false;
+  released_ = done.has_value();
+  if (released_) co_return context_.sync();
+  context_.event(true, "FailedUnprepareDynamicResources",
+                 "Failed to unprepare dynamic resources: " + user_text(done.error()));
+  context_.wake_in(release_backoff);
 }
 
 } // namespace troupe::actors::kubelet

@@ -18,6 +18,7 @@ public:
 
 private:
   [[nodiscard]] bool has_claims() const;
+  task<> release();
 
   pod_context& context_;
   pod_sandbox& sandbox_;

@@ -85,21 +85,17 @@ task<> pod_sandbox::remove_broken() {
   context_.sync();
 }
 
-void pod_sandbox::stop() {
-  if (context_.record.sandbox_busy || context_.record.sandbox_id.empty()) return;
+task<> pod_sandbox::stop() {
+  if (context_.record.sandbox_busy || context_.record.sandbox_id.empty()) co_return;
   context_.record.sandbox_busy = true;
-  context_.cri()
-      .stop_sandbox(context_.record.sandbox_id)
-      .then(
-          [this] {
-            context_.record.sandbox_busy = context_.record.sandbox_ready = false;
-            context_.sync();
-          },
-          [this](caf::error& error) {
-            context_.event(true, "FailedKillPod", "error killing pod: " + user_text(error));
-            context_.record.sandbox_busy = false;
-            context_.wake_in(sandbox_backoff);
-          });
+  const auto stopped = co_await context_.cri().stop_sandbox(context_.record.sandbox_id).or_error();
+  context_.record.sandbox_busy = false;
+  if (!stopped) {
+    context_.event(true, "FailedKillPod", "error killing pod: " + user_text(stopped.error()));
+    co_return context_.wake_in(sandbox_backoff);
+  }
+  context_.record.sandbox_ready = false;
+  context_.sync();
 }
 
 } // namespace troupe::actors::kubelet

@@ -19,7 +19,7 @@ public:
   task<std::string> runtime_handler();
   /// Throws `request_error`.
   task<> run(std::string handler);
-  void stop();
+  task<> stop();
   /// Removes a broken sandbox with its containers. The next sync decides whether the pod gets another one.
   task<> remove_broken();
 

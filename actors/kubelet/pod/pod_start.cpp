@@ -100,7 +100,7 @@ private:
     auto source = source_of(sources);
     if (const auto files = node::env_files_of(spec()); !files.empty()) {
       const auto wanted = locate(files, places);
-      const auto texts = co_await context_.request(config_.disk, config_.runtime_timeout, read_atom::value, wanted);
+      const auto texts = co_await context_.files().read_env_files(wanted);
       source.files = *texts;
     }
     auto environment = checked(node::environment_of(*context_.pod, spec(), source, context_.facts()));
@@ -111,7 +111,7 @@ private:
 
   task<> resolve_mounts(const std::vector<node::volume_place>& places) {
     const auto order = files_to_create(places);
-    const auto resolving = context_.request(config_.disk, config_.runtime_timeout, start_atom::value, order);
+    const auto resolving = context_.files().prepare_container(order);
     const auto mounts = co_await context_.abandon_on_deletion(resolving);
     inputs_.mounts = *mounts;
     if (!order->hosts_file.empty()) inputs_.mounts.push_back({order->hosts_file, "/etc/hosts", false});
@@ -146,7 +146,7 @@ private:
       record().waiting_reason = "RunContainerError";
       record().waiting_message = user_text(error.cause());
       context_.event(true, "Failed", "Error: " + record().waiting_message, name_);
-      services_.containers.refresh(name_, id); // The run's exit starts the crash backoff.
+      start_task(services_.containers.refresh(name_, id)); // The run's exit starts the crash backoff.
       co_return;
     }
     context_.event(false, "Started", "Container started", name_);
@@ -154,7 +154,7 @@ private:
     if (const auto& run = record().current; run && run->id == id.value)
       record().busy = false;
     else
-      services_.containers.refresh(name_, id);
+      start_task(services_.containers.refresh(name_, id));
     context_.sync();
   }
 

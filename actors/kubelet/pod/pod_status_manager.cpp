@@ -75,7 +75,7 @@ void pod_status_manager::report() {
     context_.ctx->env->note({"", "pods"}, context_.pod->key(), policies::inspection::stage::ready, "kubelet");
   if (after.phase() == "Running" && before.phase() == "Pending")
     context_.ctx->pod_starts->observe(std::chrono::duration<double>(context_.now() - first_seen_).count());
-  write(std::move(patch), content);
+  start_task(write(patch_call(std::move(patch)), content));
 }
 
 /// Delays a write that only restores what another client keeps changing. A new status is never delayed.
@@ -111,8 +111,7 @@ bool pod_status_manager::on_settle_timer() {
   return settling_;
 }
 
-void pod_status_manager::write(api::json::object patch, std::uint64_t content) {
-  writing_ = true;
+shared<apiserver::call> pod_status_manager::patch_call(api::json::object patch) const {
   // Other components keep conditions in the same list, and this write must not undo their changes.
   constexpr std::size_t own_conditions = 5;
   api::json::object document{{"metadata", {{"uid", context_.pod->uid()}}}};
@@ -120,33 +119,30 @@ void pod_status_manager::write(api::json::object patch, std::uint64_t content) {
   if (corev1::pod_status(patch).conditions().size() > own_conditions)
     edit.metadata().set_resource_version(std::to_string(context_.pod->revision()));
   edit.status().document() = std::move(patch);
+  return apiserver::merge_patch(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), document, "status");
+}
+
+task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t content) {
+  writing_ = true;
   const apiserver::call_timer timer(apiserver::verb::patch);
-  context_
-      .call_api(
-          apiserver::merge_patch(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), document, "status"))
-      .then(
-          [this, timer, content](const shared<apiserver::reply>& reply) {
-            timer.finish(reply->code);
-            // The informer will report that the Pod was deleted, or that another one has its name.
-            const bool missing =
-                reply->code == 404 || (reply->code == 409 && context_.view().status().conditions().empty());
-            if (!missing && !reply->ok()) {
-              back_off();
-              return report_rejection(fmt::format("status {}: {}", reply->code, reply->message()));
-            }
-            report_rejection("");
-            writing_ = false;
-            if (missing) return on_written_(false);
-            backoff_ = {};
-            if (std::exchange(written_, content) == content) repeats_.repeat(context_.self->clock().now());
-            checkpoint_status();
-            if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
-            on_written_(true);
-          },
-          [this, timer](caf::error&) {
-            timer.finish(0);
-            back_off();
-          });
+  const auto response = co_await context_.call_api(call).or_error();
+  timer.finish(response ? (*response)->code : 0);
+  if (!response) co_return back_off();
+  const auto& reply = *response;
+  // The informer will report that the Pod was deleted, or that another one has its name.
+  const bool missing = reply->code == 404 || (reply->code == 409 && context_.view().status().conditions().empty());
+  if (!missing && !reply->ok()) {
+    back_off();
+    co_return report_rejection(fmt::format("status {}: {}", reply->code, reply->message()));
+  }
+  report_rejection("");
+  writing_ = false;
+  if (missing) co_return on_written_(false);
+  backoff_ = {};
+  if (std::exchange(written_, content) == content) repeats_.repeat(context_.self->clock().now());
+  checkpoint_status();
+  if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
+  on_written_(true);
 }
 
 /// An empty `cause` clears the problem. The kubelet reports an unreachable API server once for all pods.

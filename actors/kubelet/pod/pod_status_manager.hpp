@@ -24,7 +24,8 @@ public:
 private:
   [[nodiscard]] bool wait_to_settle(std::string_view phase);
   [[nodiscard]] bool wait_for_other_writer(bool is_repeat);
-  void write(api::json::object patch, std::uint64_t content);
+  [[nodiscard]] shared<apiserver::call> patch_call(api::json::object patch) const;
+  task<> write(shared<apiserver::call> call, std::uint64_t content);
   void back_off();
   void report_rejection(std::string_view cause) const;
   void checkpoint_status();

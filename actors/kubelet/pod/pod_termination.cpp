@@ -34,8 +34,7 @@ void pod_termination::sync() {
   if (current_grace_ < 0 || shortened) current_grace_ = grace;
   for (const auto& container : stages.front())
     if (shortened && containers_.is_stopping(container))
-      containers_.kill_container(container, {context_.record.of(container).current->id},
-                                 static_cast<std::uint32_t>(grace));
+      start_task(containers_.kill_container(container, {context_.record.of(container).current->id}, grace));
     else
       containers_.stop(container, grace, node::stopping_text(container));
   context_.report();
@@ -60,7 +59,7 @@ task<> pod_termination::clean_up() {
     co_await volumes_.unpublish();
     if (config.disk) {
       const auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *context_.pod);
-      co_await context_.request(config.disk, config.runtime_timeout, remove_atom::value, context_.directory(), logs);
+      co_await context_.files().remove_pod(context_.directory(), logs);
     }
   } catch (const request_error& error) {
     if (sandbox_removed)

@@ -89,11 +89,10 @@ void pod_volumes::release() {
 task<> pod_volumes::run_release() {
   static constexpr health::problem_kind not_released{"PodCleanupFailed", "Check the pod's volume drivers.",
                                                      std::chrono::seconds(60)};
-  const auto& config = context_.config();
   const std::string directory = context_.directory(), no_logs;
   try {
     co_await claims_.unpublish();
-    co_await context_.request(config.disk, config.runtime_timeout, remove_atom::value, directory, no_logs);
+    co_await context_.files().remove_pod(directory, no_logs);
     not_released.set(*context_.self, context_.subject(), "");
   } catch (const request_error& error) {
     not_released.set(*context_.self, context_.subject(), user_text(error.cause()));
@@ -136,7 +135,7 @@ task<> pod_volumes::update() {
     require_trust_bundles();
     const auto order = share(files_to_write(found, errors));
     if (!mounted_ && !errors.empty()) throw volume_error(errors.front());
-    const auto writing = context_.request(config.disk, config.runtime_timeout, write_atom::value, order);
+    const auto writing = context_.files().write_volumes(order);
     if (mounted_)
       co_await writing;
     else

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
 #include "policies/kubelet/volumes/claimed_volume.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -40,3 +41,16 @@ using volume_plugin_actor = caf::typed_actor<
 // Only sent inside of a process.
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::volume_use)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::volume_use>)
+
+namespace troupe::actors::kubelet {
+
+class volume_plugin_client : public basic_client<volume_plugin_actor> {
+public:
+  using basic_client::basic_client;
+  auto prepare(const shared<volume_use>& use) const { return request(prepare_atom::value, use); }
+  auto publish(const shared<volume_use>& use) const { return request(publish_atom::value, use); }
+  auto unpublish(const std::string& pod_directory) const { return request(unpublish_atom::value, pod_directory); }
+  auto expand(const shared<volume_use>& use) const { return request(grow_atom::value, use); }
+};
+
+} // namespace troupe::actors::kubelet

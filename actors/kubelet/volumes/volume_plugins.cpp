@@ -8,6 +8,11 @@ namespace troupe::actors::kubelet {
 namespace {
 /// Longer than those who ask wait.
 constexpr std::chrono::minutes release_limit{5};
+
+task<> unpublish_all(volume_plugin_client host, volume_plugin_client drivers, std::string directory) {
+  co_await host.unpublish(directory);
+  co_await drivers.unpublish(directory);
+}
 } // namespace
 
 volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state, volume_plugin_actor::base>* self,
@@ -19,14 +24,9 @@ volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state,
   return {
       [=](prepare_atom a, const shared<volume_use>& use) { return self->delegate(whose(*use), a, use); },
       [=](publish_atom a, const shared<volume_use>& use) { return self->delegate(whose(*use), a, use); },
-      [=](unpublish_atom a, const std::string& directory) -> caf::result<void> {
-        auto answer = self->make_promise<void>();
-        auto fail = [answer](caf::error& e) mutable { answer.deliver(std::move(e)); };
-        self->request(host, release_limit, a, directory)
-            .then(
-                [=] { self->request(drivers, release_limit, a, directory).then([answer] { answer.deliver(); }, fail); },
-                fail);
-        return answer;
+      [=](unpublish_atom, const std::string& directory) {
+        return self->respond_with(
+            unpublish_all({self->core(), host, release_limit}, {self->core(), drivers, release_limit}, directory));
       },
       [=](grow_atom a, const shared<volume_use>& use) { return self->delegate(whose(*use), a, use); },
   };

@@ -29,7 +29,7 @@ caf::behavior silent_informer(stateful<stub_state>*) {
 struct offline_pods_test : world {
   offline_pods_test() {
     actors.push_back(sys.spawn(checkpoint_store, &checkpoints));
-    offer(std::string(offline_state_role), actors.back());
+    offer(roles::checkpoint_store.name(), actors.back());
     actors.push_back(silent);
   }
   void offer(const std::string& role, const caf::actor& provider) {

@@ -81,7 +81,7 @@ struct offline_state_test : actor_fixture {
     return out;
   }
   void checkpoint(api::json::object status) {
-    const auto saver = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string(offline_state_role));
+    const auto saver = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, roles::checkpoint_store.name());
     actors::notify(caf::actor_cast<caf::actor>(saver.value_or(nullptr)), write_atom::value,
                    object_handle(policies::offline::to_object("u1", {{}, {}, std::move(status)})));
     pass(100ms);

@@ -3,7 +3,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "actors/framework/informer/state.hpp"
-#include "actors/kubelet/kubelet.hpp"
+#include "actors/kubelet/agent/pod_manager.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/kubelet/volumes/trust_bundle_files.hpp"
 
@@ -25,28 +25,27 @@ struct trust_bundles_state {
 
   void start_informer() {
     // In the host's directory, this informer would replace the one that controllers use and that outlives it.
-    own_directory = caf::actor_cast<caf::actor>(self->spawn<caf::linked>(directory::directory));
+    own_directory = self->spawn<caf::linked>(directory::directory);
     const informer::informer_config config{.type = policies::trust::bundles_type};
-    bundles = caf::actor_cast<caf::actor>(self->spawn<caf::linked>(
-        informer::informer, config, caf::actor_cast<directory::directory_actor>(own_directory)));
-    dependencies(self, host_directory).watch(cache_role, [this](const caf::strong_actor_ptr& cache) {
-      actors::notify(own_directory, offer_atom::value, cache_role, cache);
+    bundles = self->spawn<caf::linked>(informer::informer, config, own_directory);
+    dependencies(self, host_directory).watch(cache_role, [this](const auto& cache) {
+      directory::offer(own_directory, cache_role, cache);
     });
   }
 
   void on_pod_down() {
     if (--pods > 0) return;
     dependencies(self, host_directory).forget(cache_role);
-    for (const auto& child : {std::exchange(bundles, nullptr), std::exchange(own_directory, nullptr)}) {
-      self->unlink_from(child);
-      self->send_exit(child, caf::exit_reason::user_shutdown);
+    for (const auto& child : {any_actor(std::exchange(bundles, {})), any_actor(std::exchange(own_directory, {}))}) {
+      self->unlink_from(child.handle());
+      self->send_exit(child.handle(), caf::exit_reason::user_shutdown);
     }
   }
 
   self_pointer self;
-  std::string cache_role = "watch_cache/" + policies::trust::bundles_type.text();
-  directory::directory_actor host_directory;
-  caf::actor own_directory, bundles;
+  typed_role<watch_cache::watch_cache_actor> cache_role = roles::watch_cache_of(policies::trust::bundles_type.text());
+  directory::directory_actor host_directory, own_directory;
+  informer::dated_informer_actor bundles;
   std::size_t pods = 0;
 };
 
@@ -60,10 +59,10 @@ caf::behavior trust_bundles_actor(trust_bundles_state::self_pointer self, const 
 
 } // namespace
 
-void kubelet_state::subscribe_to_trust_bundles(const entry& pod) {
-  if (!ctx->config.disk || !policies::node::uses_trust_bundles(*pod.pod)) return;
-  if (!trust_bundles) trust_bundles = self->spawn<caf::linked>(trust_bundles_actor, host_directory);
-  actors::notify(trust_bundles, watch_atom::value, pod.actor);
+void pod_manager::subscribe_to_trust_bundles(const entry& pod) {
+  if (!context_.config().disk || !policies::node::uses_trust_bundles(*pod.pod)) return;
+  if (!trust_bundles_) trust_bundles_ = context_.self->spawn<caf::linked>(trust_bundles_actor, context_.host_directory);
+  actors::notify(trust_bundles_, watch_atom::value, pod.actor);
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,0 +1,46 @@
+#pragma once
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/health/problem_kind.hpp"
+#include "actors/kubelet/context.hpp"
+#include "actors/kubelet/messages.hpp"
+#include "actors/runtime/interface/client.hpp"
+
+namespace troupe::actors::kubelet {
+
+/// What all parts of the kubelet's actor share. A part receives the other parts that it uses in its constructor.
+class kubelet_context {
+public:
+  explicit kubelet_context(inspectable<kubelet_inside::base>* actor) : self(actor) {}
+
+  [[nodiscard]] const kubelet_config& config() const { return ctx->config; }
+  [[nodiscard]] api::time_point now() const { return ctx->env->now(); }
+  [[nodiscard]] bool is_offline() const { return ctx->offline->uses_saved_pods; }
+  [[nodiscard]] apiserver::user node_user() const { return apiserver::node(config().facts.name); }
+  [[nodiscard]] std::string node_subject() const { return "nodes/" + config().facts.name; }
+  [[nodiscard]] apiserver::client api_client() const { return {self->core(), api_server, config().call_timeout}; }
+  [[nodiscard]] runtime::client cri() const { return {self->core(), config().runtime, config().runtime_timeout}; }
+  [[nodiscard]] disk_client files() const { return {self->core(), config().disk, config().runtime_timeout}; }
+
+  /// Schedules another attempt at registration, adoption and admission, with the backoff of a Kubernetes kubelet.
+  void retry_later() {
+    if (std::exchange(retry_scheduled_, true)) return;
+    backoff_ = std::clamp<api::duration>(2 * backoff_, std::chrono::milliseconds(100), std::chrono::seconds(7));
+    self->delayed_send(self, backoff_, retry_atom::value);
+  }
+  void on_retry() { retry_scheduled_ = false; }
+  void reset_backoff() { backoff_ = {}; }
+
+  inspectable<kubelet_inside::base>* const self;
+  const health::reporter problems{*self};
+  node_context_ptr ctx;
+  directory::directory_actor host_directory;
+  apiserver::apiserver_actor api_server; ///< Null while there is none
+  bool adopted = false;                  ///< The list of pods has been matched with the runtime's inventory.
+
+private:
+  api::duration backoff_{};
+  bool retry_scheduled_ = false;
+};
+
+} // namespace troupe::actors::kubelet

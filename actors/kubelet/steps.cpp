@@ -1,0 +1,111 @@
+#include "actors/kubelet/steps.hpp"
+#include "actors/framework/base/error.hpp"
+
+namespace troupe::actors::kubelet {
+
+namespace {
+
+struct suspended_task {
+  ~suspended_task() {
+    if (frame) frame->abandon();
+  }
+  internal::task_frame* frame = nullptr;
+  bool resumed = false;
+};
+
+struct resume_awaiter {
+  [[nodiscard]] bool await_ready() const noexcept { return false; }
+  bool await_suspend(std::coroutine_handle<task<>::promise_type> waiting) const {
+    const auto state = std::make_shared<suspended_task>();
+    keep([state] {
+      state->resumed = true;
+      if (state->frame) std::exchange(state->frame, nullptr)->resume();
+    });
+    if (!state->resumed) state->frame = &waiting.promise();
+    return !state->resumed;
+  }
+  void await_resume() const noexcept {}
+
+  const std::function<void(const resume_function&)>& keep;
+};
+
+std::exception_ptr exception_of(const std::function<void()>& step) {
+  try {
+    step();
+    return nullptr;
+  } catch (...) {
+    return std::current_exception();
+  }
+}
+
+task<> discard_error(task<std::string> error) { co_await error; }
+
+} // namespace
+
+step_error::step_error(std::string message)
+    : request_error(make_error(errc::runtime_failed, message)), message_(std::move(message)) {}
+
+task<std::string> error_of(task<> steps) {
+  try {
+    co_await steps;
+  } catch (const step_error& error) {
+    co_return std::string(error.what());
+  }
+  co_return std::string();
+}
+
+void start_repeated(task<> steps) { start_task(discard_error(error_of(std::move(steps)))); }
+
+task<> suspend_task(std::function<void(const resume_function&)> keep) {
+  const resume_awaiter resumed{keep};
+  co_await resumed;
+}
+
+task<> task_workers::run(std::string lane, std::function<void()> prepare, std::function<void()> work) {
+  std::exception_ptr failure;
+  auto finished = suspend_task(std::bind_front(&task_workers::enqueue, this, lane, prepare, work, &failure));
+  co_await finished;
+  if (failure) std::rethrow_exception(failure);
+}
+
+void task_workers::enqueue(const std::string& lane, const std::function<void()>& prepare,
+                           const std::function<void()>& work, std::exception_ptr* failure,
+                           const resume_function& resume) {
+  submit(lane, [=, this]() -> std::function<resume_function()> {
+    *failure = exception_of(prepare);
+    if (*failure) {
+      resume();
+      return nullptr;
+    }
+    running_[lane] = resume;
+    return [=, this] {
+      *failure = exception_of(work);
+      return [this, lane, resume] {
+        running_.erase(lane);
+        resume();
+      };
+    };
+  });
+}
+
+void node_api_caller::bind(const dependencies& needs, const std::string& node, caf::timespan timeout) {
+  user_ = apiserver::node(node);
+  timeout_ = timeout;
+  needs.bind(roles::api_server, server_);
+}
+
+task<shared<apiserver::reply>> node_api_caller::execute(apiserver::call_ptr call) const {
+  if (!server_) throw step_error("the API server is not available");
+  const apiserver::client client(self_, server_, timeout_);
+  const auto response = co_await client.execute(call).or_error();
+  if (!response) throw step_error(text_of(response.error()));
+  co_return *response;
+}
+
+task<api::object_ptr> node_api_caller::execute_checked(apiserver::call_ptr call) const {
+  const auto reply = co_await execute(call);
+  if (!reply->ok()) throw step_error(apiserver::failure_text(reply));
+  co_return reply->object.pointer();
+}
+
+} // namespace troupe::actors::kubelet
