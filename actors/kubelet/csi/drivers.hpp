@@ -37,7 +37,6 @@ struct drivers_state {
   /// Tells the API which volumes the node may have mounted.
   task<> report_use();
 
-  // publish.cpp
   task<std::string> publish_volume(shared<kubelet::volume_use> use);
   task<std::string> call_publish(shared<kubelet::volume_use> use);
   void renew();

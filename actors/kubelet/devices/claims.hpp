@@ -40,7 +40,6 @@ struct claims_state {
   };
   using driver_map = std::map<std::string, driver>; ///< by name
 
-  // claims.cpp
   void load();
   task<shared<kubelet::device_grant>> prepare(object_handle pod, std::string container);
   task<> prepare_claim(const held_claim& wanted);
@@ -49,7 +48,6 @@ struct claims_state {
   task<> release(std::string pod);
   task<> release_claim(std::string pod, std::string uid);
 
-  // claim_drivers.cpp
   void offered(const std::string& socket, bool there);
   task<> greet(std::string socket);
   void look();

@@ -5,11 +5,11 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/kubelet/offline/state_log.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
 #include "policies/kubelet/offline/local_addresses.hpp"
 #include "policies/kubelet/offline/saved_objects.hpp"
+#include "policies/kubelet/offline/state_file.hpp"
 #include <algorithm>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -38,6 +38,77 @@ bool same_objects(const api::object_table& a, const api::object_table& b) {
   return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](const auto& x, const auto& y) {
            return x == y || x->body() == y->body();
          });
+}
+
+/// Keeps the offline state file equal to a set of tables. It appends the differences, and rewrites the file when that
+/// has doubled in size. All calls block.
+class state_log {
+public:
+  using tables = policies::offline::tables;
+
+  state_log() = default;
+  state_log(std::shared_ptr<state_disk> disk, std::string owner) : disk_(std::move(disk)), owner_(std::move(owner)) {}
+
+  /// Returns the saved objects of `types`. A file that cannot be used is reported, and the next write replaces it.
+  [[nodiscard]] tables load(const std::vector<api::group_resource>& types, const health::reporter& problems);
+  /// After a failure, removes the file if it is outdated, because it could start pods that were deleted.
+  [[nodiscard]] state_disk::outcome save(tables state);
+  /// Makes the next `save` rewrite the file.
+  void request_rewrite() { appendable_ = false; }
+
+  [[nodiscard]] bool has_obsolete_secret() const { return obsolete_secret_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+private:
+  std::shared_ptr<state_disk> disk_;
+  std::string owner_;
+  tables written_;
+  std::size_t bytes_ = 0, bytes_after_rewrite_ = 0;
+  bool appendable_ = false, obsolete_secret_ = false;
+};
+
+/// A file of up to this size is not worth a rewrite.
+constexpr std::size_t rewrite_min_bytes = std::size_t{256} << 10;
+state_log::tables state_log::load(const std::vector<api::group_resource>& types, const health::reporter& problems) {
+  const auto bytes = disk_->read();
+  if (bytes && bytes->empty()) return {};
+  auto file = bytes.and_then([&](const std::string& content) { return offline::decode_file(owner_, content); });
+  if (!file) {
+    problems.record({"OfflineStateIgnored", std::string(offline_state_file), file.error(),
+                     "Connect the node to the control plane. It then replaces the file."});
+    return {};
+  }
+  if (file->torn) spdlog::warn("offline: incomplete_write_skipped file={}", offline_state_file);
+  written_ = std::move(file->state);
+  const auto dropped =
+      std::erase_if(written_, [&](const auto& each) { return std::ranges::find(types, each.first) == types.end(); });
+  bytes_ = bytes->size();
+  bytes_after_rewrite_ = file->first_batch_bytes;
+  appendable_ = !file->torn && dropped == 0;
+  obsolete_secret_ = file->obsolete_secret;
+  return written_;
+}
+
+state_disk::outcome state_log::save(tables state) {
+  auto bytes = appendable_ ? offline::encode_changes(written_, state) : std::string();
+  const bool rewrite = !appendable_ || bytes_ + bytes.size() > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes);
+  if (rewrite) bytes = offline::encode_file(owner_, state);
+  state_disk::outcome done;
+  if (!bytes.empty()) done = rewrite ? disk_->replace(bytes) : disk_->append(bytes);
+  appendable_ = done.has_value();
+  if (done) {
+    bytes_ = rewrite ? bytes.size() : bytes_ + bytes.size();
+    if (rewrite) bytes_after_rewrite_ = bytes_;
+    obsolete_secret_ = !rewrite && (obsolete_secret_ || offline::has_obsolete_secret(written_, state));
+    written_ = std::move(state);
+  } else if (!offline::may_keep_saved(written_, std::move(state))) {
+    if (const auto removed = disk_->remove(); !removed)
+      return tl::unexpected(done.error() + "; the outdated file cannot be removed: " + removed.error());
+    written_.clear();
+    bytes_ = 0;
+    obsolete_secret_ = false;
+  }
+  return done;
 }
 
 struct offline_state_state {

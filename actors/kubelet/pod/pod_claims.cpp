@@ -9,7 +9,6 @@
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include "policies/kubelet/volumes/node_drivers.hpp"
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {

@@ -116,7 +116,7 @@ backend::outcome sandbox_network::keep_ports(const sandbox_record& s) {
   for (const auto family : policies::services::families_in(s.pod_cidr)) {
     const std::string program = family == text::ip_family::ipv6 ? "ip6tables" : "iptables";
     const auto rules = net::process::run({.argv = {program, "-w", "5", "-t", "nat", "-S"}});
-    if (!rules.ok()) return tl::unexpected(program + ": " + rules.err);
+    if (!rules.ok()) return tl::unexpected(fmt::format("{}: {}", program, rules.err));
     complete = complete && rules.out.find(s.status.id) != std::string::npos;
   }
   if (complete) return {};
