@@ -6,8 +6,6 @@
 
 namespace troupe::actors::cloud {
 
-inline constexpr const char* provider_role = "cloud_provider";
-
 /// Knows about load balancers, instances and routes. Its messages hold nothing but text, so that they can be carried to
 /// another process as they are; docs/reference/cloud-providers.md has the operations.
 using provider_actor = caf::typed_actor<

@@ -33,9 +33,6 @@ using granted_components = std::shared_ptr<const std::atomic<policies::cluster::
 /// Offers an actor to the node under a role. A null actor withdraws the offer.
 using offer_function = std::function<void(const std::string& role, const caf::strong_actor_ptr& provider)>;
 
-/// The role of an actor that replies to `read_atom` with the serialized `types::type_set`, as a string.
-inline constexpr std::string_view type_set_role = "type_set";
-
 /// Responds with the serialized `types::type_set`.
 using type_set_actor = caf::typed_actor<caf::replies_to<read_atom>::with<std::string>>;
 

@@ -14,8 +14,6 @@ using placement_actor = caf::typed_actor<
     /// for `known_components`. A generation counts as applied when the new components have their data.
     caf::replies_to<status_atom>::with<std::uint64_t, std::string>>;
 
-[[nodiscard]] inline std::string placement_role(std::uint64_t node) { return "placement/" + std::to_string(node); }
-
 class placement_client : public basic_client<placement_actor> {
 public:
   using basic_client::basic_client;

@@ -17,9 +17,6 @@ using hello_atom = caf::atom_constant<caf::atom("hello")>;
 using met_atom = caf::atom_constant<caf::atom("met")>;
 using renew_atom = caf::atom_constant<caf::atom("renew")>;
 
-/// The role of the links actor for `watch_atom`. Without a store or an API server, it also provides "membership".
-inline constexpr std::string_view roster_role = "roster";
-
 /// Holds the links of a process to other nodes: who is there, whom to dial, and what each may see. Directory: it offers
 /// "node/<own id>" to others, so that everybody can watch the life of this process, and puts what they offer into the
 /// own directory. Never reachable from outside; what peers talk to are gateways.

@@ -10,7 +10,6 @@ using changed_atom = caf::atom_constant<caf::atom("changed")>;
 using close_atom = caf::atom_constant<caf::atom("close")>;
 using credit_atom = caf::atom_constant<caf::atom("credit")>;
 using data_atom = caf::atom_constant<caf::atom("data")>;
-using enqueue_atom = caf::atom_constant<caf::atom("enqueue")>;
 using event_atom = caf::atom_constant<caf::atom("event")>;
 using exec_atom = caf::atom_constant<caf::atom("exec")>;
 using exited_atom = caf::atom_constant<caf::atom("exited")>;

@@ -142,8 +142,6 @@ bool wake(const caf::actor& of) {
   return true;
 }
 
-bool is_paused(std::uint64_t actor) { return paused_actors().contains(actor); }
-
 std::set<std::uint64_t> paused_actors() {
   std::set<std::uint64_t> out;
   std::lock_guard guard(held().mutex);

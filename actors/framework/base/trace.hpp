@@ -72,7 +72,6 @@ void read_objects(const std::type_info& type, object_reader reader);
 [[nodiscard]] bool slow(const caf::actor& of, std::chrono::nanoseconds each, std::chrono::nanoseconds lease);
 /// False if it was not paused.
 [[nodiscard]] bool wake(const caf::actor& of);
-[[nodiscard]] bool is_paused(std::uint64_t actor);
 [[nodiscard]] std::set<std::uint64_t> paused_actors();
 
 inline constexpr std::size_t drain_room = 2'048; ///< messages that are taken out and wait to be fetched

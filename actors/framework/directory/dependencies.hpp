@@ -54,26 +54,6 @@ public:
   /// Removes a declaration.
   template <class Provider> void forget(const typed_role<Provider>& role) const { forget_name(role.name()); }
 
-  // BEGIN untyped roles, which remain until every component is converted.
-  template <class Handle> void bind(std::string_view role, Handle& handle, callback changed = {}) const {
-    bind(typed_role<Handle>(std::string(role)), handle, std::move(changed));
-  }
-  void follow(std::string_view type, std::string node, std::invocable<caf::strong_actor_ptr> auto changed) const {
-    follow(type, std::move(node), [changed](const informer::dated_informer_actor& provider) {
-      changed(caf::actor_cast<caf::strong_actor_ptr>(provider));
-    });
-  }
-  void subscribe(std::string_view role, actor_core::provider_callback changed = {}) const {
-    subscribe_name(std::string(role), [changed](const auto& provider) {
-      if (changed) changed(provider);
-    });
-  }
-  void watch(std::string_view role, actor_core::provider_callback changed) const {
-    watch_name(std::string(role), std::move(changed));
-  }
-  void forget(std::string_view role) const { forget_name(std::string(role)); }
-  // END untyped roles
-
 private:
   template <class Provider> static actor_core::provider_callback untyped(provider_callback<Provider> changed) {
     return [changed = std::move(changed)](const caf::strong_actor_ptr& provider) {

@@ -7,7 +7,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
-#include <caf/actor_cast.hpp>
 
 namespace troupe::actors::events {
 
@@ -95,11 +94,6 @@ caf::actor spawn_node_conditions(caf::local_actor& parent, const directory::dire
 
 void node_condition::bind(const dependencies& needs) {
   needs.bind(roles::condition_writer, writer_, [this] { send(); });
-}
-
-void node_condition::connect(const caf::strong_actor_ptr& writer) {
-  writer_ = caf::actor_cast<node_conditions_actor>(writer);
-  send();
 }
 
 void node_condition::set(std::string reason, std::string_view message) {

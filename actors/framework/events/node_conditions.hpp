@@ -7,7 +7,6 @@ namespace troupe::actors::events {
 
 /// Accepts the type, reason and message of a condition.
 using node_conditions_actor = caf::typed_actor<caf::reacts_to<status_atom, std::string, std::string, std::string>>;
-inline constexpr const char* node_conditions_role = "node_conditions";
 
 /// Starts the actor that writes the failures of this node's components into the conditions of its Node.
 [[nodiscard]] caf::actor spawn_node_conditions(caf::local_actor& parent, const directory::directory_actor& directory,
@@ -20,7 +19,6 @@ public:
 
   /// Sends the condition to each new writer. This object must be part of the actor's state.
   void bind(const dependencies& needs);
-  void connect(const caf::strong_actor_ptr& writer);
   /// Only the first line of the message is shown. An empty reason clears the condition.
   void set(std::string reason, std::string_view message);
   void clear() { set({}, {}); }

@@ -7,9 +7,6 @@
 
 namespace troupe::actors::types {
 
-/// A subscriber of this role receives `(changed_atom, type_set)` immediately and after each change.
-inline constexpr const char* types_role = "types";
-
 /// All resource types of the cluster at one time.
 struct type_set {
   policies::schema::registry_ptr types;

@@ -39,7 +39,4 @@ using member_actor = peer_actor::extend<
 /// Told to a shard by its transport: where that member can be reached; null when it is gone.
 using peer_listener_actor = caf::typed_actor<caf::reacts_to<peer_atom, std::uint64_t, member_actor>>;
 
-/// "store/0/member/<id>".
-[[nodiscard]] std::string member_role(std::uint64_t id);
-
 } // namespace troupe::actors::store

@@ -52,8 +52,6 @@ using shards_actor = caf::typed_actor<
   /// The map with the state of each member. Fails with `unavailable` before the map is known.
   caf::replies_to<status_atom>::with<shared<shards_status>>>;
 
-inline constexpr std::string_view shards_role = "shards";
-
 class client : public basic_client<shards_actor> {
 public:
   using basic_client::basic_client;

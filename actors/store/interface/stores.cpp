@@ -2,8 +2,6 @@
 
 namespace troupe::actors::shards {
 
-std::string store_role(std::uint32_t shard) { return roles::store_shard(shard).name(); }
-
 void stores::bind(const dependencies& needs, callback on_change) {
   needs_.emplace(needs);
   on_change_ = std::move(on_change);

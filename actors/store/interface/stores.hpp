@@ -28,9 +28,6 @@ private:
   std::map<std::uint32_t, store::store_actor> known_;
 };
 
-/// "store/<shard>".
-[[nodiscard]] std::string store_role(std::uint32_t shard);
-
 /// Where shard 0 keeps the map.
 [[nodiscard]] store::mvcc::range_request map_range();
 struct stored_map {

@@ -27,8 +27,6 @@ void transport_state::watch_member(std::uint64_t id) {
   });
 }
 
-std::string member_role(std::uint32_t shard, std::uint64_t id) { return fmt::format("store/{}/member/{}", shard, id); }
-
 namespace {
 
 api::json::object describe(const transport_state& s) {

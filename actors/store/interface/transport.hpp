@@ -29,9 +29,6 @@ struct transport_state {
   std::map<std::uint64_t, member_actor> others; ///< null: watched, but not there now
 };
 
-/// "store/<shard>/member/<id>".
-[[nodiscard]] std::string member_role(std::uint32_t shard, std::uint64_t id);
-
 /// `transport(self, directory, shard)`. Spawned before its member, for the whole life of the process.
 transport_actor::behavior_type transport(transport_state::self_pointer self, directory::directory_actor directory,
                                          std::uint32_t shard);

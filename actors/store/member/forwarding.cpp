@@ -5,8 +5,6 @@
 
 namespace troupe::actors::store {
 
-std::string member_role(std::uint64_t id) { return fmt::format("store/0/member/{}", id); }
-
 namespace {
 
 /// Whether the error proves that the write was not applied and never will be.

@@ -1,3 +1,4 @@
+#include "actors/store/interface/client.hpp"
 #include "policies/framework/election/lease.hpp"
 #include "policies/framework/election/term.hpp"
 #include "tests/actors/store/shards/scene.hpp"
@@ -105,7 +106,7 @@ TEST_F(term_fence_test, a_fence_request_spares_the_current_term_and_lists_unreac
   EXPECT_EQ(write_in(first), 200);
   EXPECT_TRUE(request_fence().warnings.empty());
   EXPECT_EQ(write_in(first), 200);
-  notify(dir, offer_atom::value, shards::store_role(1), caf::strong_actor_ptr());
+  notify(dir, offer_atom::value, roles::store_shard(1).name(), caf::strong_actor_ptr());
   run();
   const auto partial = request_fence();
   EXPECT_EQ(partial.code, 200);

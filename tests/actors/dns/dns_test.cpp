@@ -85,7 +85,7 @@ caf::behavior dns_peer(stateful<dns_peer_state>*, std::shared_ptr<std::vector<st
 TEST_F(dns_test, reports_a_failure_then_its_port_and_its_recovery) {
   auto received = std::make_shared<std::vector<std::string>>();
   auto peer = caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(dns_peer, received)));
-  for (auto* role : {"service_proxy", events::node_conditions_role})
+  for (auto* role : {"service_proxy", "node_conditions"})
     actors::notify(dir, offer_atom::value, std::string(role), peer);
   failures = 2;
   start();

@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/membership.hpp"
 #include "actors/proxy/cleanup.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "tests/actors/store/shards/scene.hpp"
 #include "tests/support/problems.hpp"
@@ -32,7 +33,7 @@ struct cluster_problems_test : shards::sharded<actor_fixture> {
   }
   void start_autopilot(const caf::actor& own_member) {
     own(sys.spawn(membership, env, dir, membership_config{{.id = 1, .name = "a", .control_plane = true}, true}));
-    offer(store::member_role(1), own_member);
+    offer(roles::store_member(0, 1).name(), own_member);
     own(sys.spawn(store::autopilot, dir, store::autopilot_settings{}));
   }
   bool listed(std::string_view reason) { return lists_problem(sys, reason); }
@@ -82,7 +83,7 @@ TEST_F(cluster_problems_test, members_that_cannot_be_changed) {
   skip(80s);
   EXPECT_TRUE(listed("MembershipChangeFailing"));
   caf::anon_send_exit(broken, caf::exit_reason::kill);
-  offer(store::member_role(1), member(0));
+  offer(roles::store_member(0, 1).name(), member(0));
   skip(10s);
   EXPECT_FALSE(listed("MembershipChangeFailing"));
 }

@@ -1,4 +1,5 @@
 #include "actors/framework/base/send.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
 
@@ -60,7 +61,7 @@ TEST_F(nodes_test, a_control_plane_node_stays_while_nobody_does_its_work) {
   EXPECT_NE(message(alone).find("no other control-plane node is reachable (host2)"), std::string::npos) << alone.body;
   // Now it can be reached, but its member of the store never takes the vote over.
   auto member = own(sys.spawn([](caf::event_based_actor*) -> caf::behavior { return {[](tick_atom) {}}; }));
-  actors::notify(dir, offer_atom::value, store::member_role(0, two.id), caf::actor_cast<caf::strong_actor_ptr>(member));
+  directory::offer(dir, roles::store_member(0, two.id), member);
   actors::notify(it, nodes_atom::value, share(node_list{{.id = 1, .name = "host1", .control_plane = true}, two}));
   run();
   self->send(caf::actor_cast<caf::actor>(it), call_atom::value,

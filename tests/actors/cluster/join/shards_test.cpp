@@ -1,4 +1,5 @@
 #include "actors/framework/base/send.hpp"
+#include "actors/store/interface/client.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/shards/shards.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
@@ -21,7 +22,7 @@ struct join_shards : join_fixture {
     run();
   }
   void offer_member(std::uint64_t id) {
-    actors::notify(dir, offer_atom::value, store::member_role(0, id), caf::actor_cast<caf::strong_actor_ptr>(shard));
+    directory::offer(dir, roles::store_member(0, id), shard);
     run();
   }
   json::object told(const answer& a) {

@@ -60,7 +60,7 @@ caf::behavior change_map(stateful<operator_state>* self, directory::directory_ac
 caf::behavior ask_shards(stateful<operator_state>* self, directory::directory_actor directory,
                          std::function<void(shared<shards::shards_status>)> done) {
   auto fail = [=](caf::error&) { done({}), self->quit(); };
-  self->request(directory, caf::timespan{1s}, lookup_atom::value, std::string(shards::shards_role))
+  self->request(directory, caf::timespan{1s}, lookup_atom::value, roles::shard_manager.name())
     .then(
       [=](const caf::strong_actor_ptr& player) {
         self->request(caf::actor_cast<shards::shards_actor>(player), caf::timespan{5s}, status_atom::value)

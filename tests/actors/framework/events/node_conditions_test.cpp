@@ -8,6 +8,10 @@
 namespace troupe::actors::events {
 namespace {
 
+struct condition_owner_state {
+  static inline const char* name = "condition_owner";
+};
+
 struct node_conditions_test : actor_fixture {
   api_log log;
   caf::actor writer;
@@ -17,7 +21,11 @@ struct node_conditions_test : actor_fixture {
     actors::notify(dir, offer_atom::value, std::string("apiserver"),
                    caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(fake_api, &log))));
     writer = own(spawn_node_conditions(*self.ptr(), dir, "n1", [] { return api::time_point{}; }));
-    condition.connect(caf::actor_cast<caf::strong_actor_ptr>(writer));
+    own(sys.spawn([this](stateful<condition_owner_state>* owner) -> caf::behavior {
+      condition.bind(dependencies(owner, dir));
+      return {[](tick_atom) {}};
+    }));
+    run();
   }
   void node_shows(const std::string& conditions) {
     auto node = api::object::parse(R"({"metadata": {"name": "n1"}, "status": {"conditions": [)" + conditions + "]}}");
