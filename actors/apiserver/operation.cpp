@@ -1,5 +1,5 @@
 #include "actors/apiserver/operation.hpp"
-#include "actors/apiserver/completion.hpp"
+#include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "policies/api/schema/decode.hpp"

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/apiserver/completion.hpp"
 #include "actors/apiserver/worker.hpp"
+#include "actors/framework/base/completion.hpp"
 #include <caf/actor_clock.hpp>
 #include <functional>
 #include <map>

@@ -1,33 +1,10 @@
 #include "actors/kubelet/steps.hpp"
+#include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
 
 namespace troupe::actors::kubelet {
 
 namespace {
-
-struct suspended_task {
-  ~suspended_task() {
-    if (frame) frame->abandon();
-  }
-  internal::task_frame* frame = nullptr;
-  bool resumed = false;
-};
-
-struct resume_awaiter {
-  [[nodiscard]] bool await_ready() const noexcept { return false; }
-  bool await_suspend(std::coroutine_handle<task<>::promise_type> waiting) const {
-    const auto state = std::make_shared<suspended_task>();
-    keep([state] {
-      state->resumed = true;
-      if (state->frame) std::exchange(state->frame, nullptr)->resume();
-    });
-    if (!state->resumed) state->frame = &waiting.promise();
-    return !state->resumed;
-  }
-  void await_resume() const noexcept {}
-
-  const std::function<void(const resume_function&)>& keep;
-};
 
 std::exception_ptr exception_of(const std::function<void()>& step) {
   try {
@@ -57,7 +34,8 @@ task<std::string> error_of(task<> steps) {
 void start_repeated(task<> steps) { start_task(discard_error(error_of(std::move(steps)))); }
 
 task<> suspend_task(std::function<void(const resume_function&)> keep) {
-  const resume_awaiter resumed{keep};
+  completion<> resumed;
+  keep(resumed.callback());
   co_await resumed;
 }
 

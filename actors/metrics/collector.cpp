@@ -1,4 +1,5 @@
 #include "actors/metrics/collector.hpp"
+#include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/client.hpp"
@@ -65,48 +66,38 @@ caf::behavior usage_reader(stateful<usage_reader_state>* self, const directory::
 
 } // namespace
 
-caf::result<shared<figures>> collector_state::read(const std::vector<std::string>& wanted) {
-  struct gathering {
-    figures all;
-    std::size_t missing = 0;
-  };
-  auto g = std::make_shared<gathering>();
-  auto answer = self->make_promise<shared<figures>>();
-  g->missing = wanted.size() + 1;
-  auto one_done = [=]() mutable {
-    if (--g->missing == 0) answer.deliver(share(std::move(g->all)));
-  };
-  for (auto& node : wanted)
-    ask(node, [=](const node_ptr& told) mutable {
-      if (told) g->all.emplace(node, told);
-      one_done();
-    });
-  one_done(); // Those that are known answer at once: the last word is here.
-  return answer;
+task<shared<figures>> collector_state::read(shared<std::vector<std::string>> wanted) {
+  figures all;
+  std::vector<task<>> reads;
+  for (const auto& node : *wanted)
+    reads.push_back(add_usage(node, all));
+  co_await when_all(std::move(reads));
+  co_return share(std::move(all));
 }
 
-void collector_state::ask(const std::string& node, std::function<void(const node_ptr&)> then) {
+task<> collector_state::add_usage(const std::string& node, figures& all) {
   auto& e = nodes[node];
-  auto now = self->clock().now();
-  if (e.ever && e.waiting.empty() && now - e.asked < config.fresh) return then(e.known);
-  e.waiting.push_back(std::move(then));
-  if (e.waiting.size() > 1) return;
-  e.asked = now;
-  const auto reader = caf::actor(self->spawn(usage_reader, directory, node, config));
-  // The handler keeps the reader alive.
-  self->request(reader, 2 * (config.find_timeout + config.node_timeout), run_atom::value)
-      .then(
-          [this, node, reader](const std::string& text) {
-            auto usage = parse(text);
-            if (!usage) node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object");
-            arrived(node, std::move(usage));
-          },
-          [this, node](caf::error& error) {
-            // An unreachable node is reported as NotReady, but a failing runtime may affect only the metrics.
-            if (nodes[node].known)
-              spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, actors::text_of(error));
-            arrived(node, nullptr);
-          });
+  auto usage = e.known;
+  if (!e.ever || !e.waiting.empty() || self->clock().now() - e.asked >= config.fresh) {
+    completion<node_ptr> refreshed;
+    e.waiting.emplace_back(refreshed.callback());
+    if (e.waiting.size() == 1) start_task(refresh(node));
+    usage = co_await refreshed;
+  }
+  if (usage) all.emplace(node, usage);
+}
+
+task<> collector_state::refresh(std::string node) {
+  nodes[node].asked = self->clock().now();
+  const caf::actor reader = self->spawn(usage_reader, directory, node, config);
+  const auto timeout = 2 * (config.find_timeout + config.node_timeout);
+  const auto text = co_await self->request(reader, timeout, run_atom::value).as<std::string>().or_error();
+  auto usage = text ? parse(*text) : nullptr;
+  if (text && !usage) node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object");
+  // An unreachable node is reported as NotReady, but a failing runtime may affect only the metrics.
+  if (!text && nodes[node].known)
+    spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, actors::text_of(text.error()));
+  arrived(node, std::move(usage));
 }
 
 void collector_state::arrived(const std::string& node, node_ptr answer) {
@@ -141,7 +132,9 @@ metrics_actor::behavior_type collector(collector_state::self_pointer self, const
   self->state.config = config;
   directory::offer(directory, roles::metrics_collector, self);
   tell_state(self, [self] { return describe(self->state); });
-  return {[=](read_atom, const shared<std::vector<std::string>>& wanted) { return self->state.read(*wanted); }};
+  return {[=](read_atom, const shared<std::vector<std::string>>& wanted) {
+    return self->respond_with(self->state.read(wanted));
+  }};
 }
 
 } // namespace troupe::actors::metrics

@@ -27,8 +27,9 @@ struct collector_state {
     bool ever = false;
     std::vector<std::function<void(const node_ptr&)>> waiting;
   };
-  caf::result<shared<figures>> read(const std::vector<std::string>& wanted);
-  void ask(const std::string& node, std::function<void(const node_ptr&)> then);
+  task<shared<figures>> read(shared<std::vector<std::string>> wanted);
+  task<> add_usage(const std::string& node, figures& all);
+  task<> refresh(std::string node);
   void arrived(const std::string& node, node_ptr answer);
 
   self_pointer self;

@@ -1,5 +1,5 @@
-#include "actors/apiserver/completion.hpp"
 #include "actors/apiserver/watch_cache/state.hpp"
+#include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
 #include <algorithm>
 #include <caf/send.hpp>

@@ -1,7 +1,7 @@
-#include "actors/apiserver/completion.hpp"
+#include "actors/framework/base/completion.hpp"
 #include <gtest/gtest.h>
 
-namespace troupe::actors::apiserver {
+namespace troupe::actors {
 namespace {
 
 struct completion_test : testing::Test {
@@ -39,4 +39,4 @@ TEST_F(completion_test, dropping_the_callback_destroys_the_waiting_task) {
 }
 
 } // namespace
-} // namespace troupe::actors::apiserver
+} // namespace troupe::actors

@@ -4,7 +4,7 @@
 #include <memory>
 #include <variant>
 
-namespace troupe::actors::apiserver {
+namespace troupe::actors {
 
 /// Lets a task wait for an event in its own actor, such as its turn in a queue. Pass `callback()` to the source of the
 /// event, then await this once. The callback owns the waiting task, so an actor that stops destroys both.
@@ -43,4 +43,4 @@ private:
   slot* slot_ = owner_.get();
 };
 
-} // namespace troupe::actors::apiserver
+} // namespace troupe::actors
