@@ -1,8 +1,18 @@
 #include "actors/proxy/services/proxy.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/annotator.hpp"
+#include "actors/framework/events/recorder.hpp"
+#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "actors/proxy/services/kernel.hpp"
+#include "policies/api/services/serving_hosts.hpp"
+#include "policies/proxy/services/proxy_health.hpp"
+#include <algorithm>
+#include <charconv>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::proxy {
 
@@ -19,6 +29,44 @@ api::json::object describe(const proxy_state& s) {
           {"kernelKnown", s.known},
           {"writing", s.writing},
           {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};
+}
+
+constexpr health::problem_kind health_check_port_closed{
+    "HealthCheckPortClosed", "Stop the process that uses the healthCheckNodePort.", std::chrono::seconds(30)};
+constexpr health::problem_kind service_rules_not_written{
+    "ServiceRulesNotWritten", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
+
+namespace services_policy = policies::services;
+namespace nft = net::nftables;
+
+/// 0 if the URL has no port.
+std::uint16_t port_in_url(std::string_view url) {
+  std::uint16_t port = 0;
+  url.remove_prefix(url.rfind(':') + 1);
+  std::from_chars(url.data(), url.data() + url.size(), port);
+  return port;
+}
+
+/// Returns the unspecified address if the list has no such item.
+text::ip_address address_at(std::string_view list, std::size_t index) {
+  const auto items = services_policy::comma_separated(list);
+  return services_policy::parse_address(index < items.size() ? items[index] : "").value_or(text::ip_address());
+}
+
+std::map<nft::frontend, nft::balance>
+to_kernel(const std::map<services_policy::frontend, services_policy::route_ptr>& routes) {
+  std::map<nft::frontend, nft::balance> out;
+  for (auto& [f, r] : routes) {
+    nft::balance b{{}, r->sticky_seconds, r->masquerade, r->otherwise == services_policy::when_empty::drop,
+                   r->sources};
+    b.endpoints.reserve(r->endpoints.size());
+    for (auto& e : r->endpoints)
+      b.endpoints.push_back({e.address, e.port});
+    out.emplace(nft::frontend{f.proto == services_policy::protocol::udp, f.from == services_policy::client::inside,
+                              f.address, f.port},
+                std::move(b));
+  }
+  return out;
 }
 
 } // namespace
@@ -61,6 +109,232 @@ caf::actor spawn_proxy(caf::local_actor& parent, const environment_ptr& env,
                        const directory::directory_actor& directory, const proxy_config& config) {
   auto k = spawn_kernel(parent, *env, config);
   return parent.spawn(proxy, env, directory, config, k);
+}
+
+void proxy_state::touch_service(const informer::change& c) { dirty.insert((c.after ? c.after : c.before)->key()); }
+
+void proxy_state::touch_slice(const informer::change& c) {
+  if (c.before) {
+    auto service = services_policy::service_of_slice(*c.before);
+    auto at = slices_of.find(service);
+    if (at != slices_of.end()) {
+      at->second.erase(c.before->key());
+      if (at->second.empty()) slices_of.erase(at);
+    }
+    dirty.insert(service);
+  }
+  if (c.after) {
+    auto service = services_policy::service_of_slice(*c.after);
+    if (service.name.empty() || c.after->labels().contains("service.kubernetes.io/headless")) return;
+    slices_of[service].insert(c.after->key());
+    dirty.insert(service);
+  }
+}
+
+void proxy_state::nodes_changed(const informer::update& u) {
+  informer::apply(nodes, u);
+  auto reserved_by = [](const object_handle& node) {
+    services_policy::reserved_addresses out;
+    if (node) out.add_node(*node);
+    return out;
+  };
+  // Most updates of a Node only report its health.
+  auto matters = [&](const informer::change& c) { return reserved_by(c.before) != reserved_by(c.after); };
+  auto is_local = [&](const informer::change& c) { return (c.after ? c.after : c.before)->name() == local_node; };
+  const bool addresses_changed = u.replace || std::ranges::any_of(u.changes, matters);
+  if (addresses_changed || std::ranges::any_of(u.changes, is_local)) update_local_node();
+  if (!addresses_changed) return;
+  nodes_synced = true;
+  reserved_stale = true;
+  settle();
+}
+
+void proxy_state::update_local_node() {
+  const auto node = config.has_node
+                        ? nodes.find({"", config.node_name})
+                        : services_policy::node_on_machine(nodes, services_policy::primary_item(config.node_ip));
+  status->set_node_eligible(node ? services_policy::is_eligible_for_traffic(*node) : !config.has_node);
+  const std::string_view found = node ? node->name() : config.has_node ? config.node_name : std::string_view();
+  const auto zone = node ? api::string_map(node->labels())["topology.kubernetes.io/zone"] : std::string_view();
+  if (found == local_node && zone == local_zone) return;
+  local_node = found;
+  local_zone = zone;
+  for (auto& service : services)
+    dirty.insert(service->key());
+  settle();
+}
+
+void proxy_state::members_changed(const node_list& now) {
+  members = now;
+  reserved_stale = true;
+  settle();
+}
+
+void proxy_state::dns_port_changed(std::uint16_t port) {
+  auto address = services_policy::parse_address(config.dns_address);
+  if (!address) return;
+  // No Service has an empty namespace.
+  local_dns = port != 0;
+  routes.replace({"", "dns"},
+                 local_dns ? services_policy::dns_routes(*address, port) : services_policy::service_routes{});
+  for (auto& service : services)
+    if (corev1::service(*service).spec().cluster_ip() == config.dns_address) dirty.insert(service->key());
+  settle();
+}
+
+void proxy_state::changed(const informer::update& u) {
+  if (u.type.resource == "nodes") return nodes_changed(u);
+  bool is_services = u.type.resource == "services";
+  auto& table = is_services ? services : slices;
+  auto touch = [&](const informer::change& c) { is_services ? touch_service(c) : touch_slice(c); };
+  if (u.replace)
+    for (auto& object : table)
+      touch({object, {}});
+  informer::apply(table, u);
+  for (auto& c : u.changes)
+    touch(c);
+  if (!is_services && !u.replace) status->endpoints_changed();
+  (is_services ? services_synced : slices_synced) = true;
+  settle();
+}
+
+void proxy_state::settle() {
+  status->change_queued();
+  if (armed || writing || !services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
+  armed = true;
+  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+}
+
+void proxy_state::update_reserved() {
+  for (auto& key : dirty)
+    outlying.set(key, services.find(key).get());
+  services_policy::reserved_addresses next;
+  next.cluster_ips = outlying.all();
+  if (!std::exchange(reserved_stale, false) && next.cluster_ips == reserved.cluster_ips) return;
+  for (auto& list : {config.service_cidr, config.cluster_cidr})
+    for (const auto cidr : services_policy::comma_separated(list))
+      if (auto range = services_policy::parse_span(cidr)) next.ranges.push_back(*range);
+  auto add_address = [&](std::string_view text) {
+    if (auto address = services_policy::parse_address(text)) next.nodes.insert(*address);
+  };
+  std::ranges::for_each(services_policy::comma_separated(config.node_ip), add_address);
+  next.tcp_ports.insert(config.own_ports.begin(), config.own_ports.end());
+  for (auto& member : members) {
+    if (member.removed) continue;
+    add_address(member.address);
+    next.tcp_ports.insert({member.api_port, member.link_port, port_in_url(member.etcd_url)});
+  }
+  for (auto& node : nodes)
+    next.add_node(*node);
+  if (next == reserved) return;
+  reserved = std::move(next);
+  for (auto& service : services)
+    if (service->spec().contains("externalIPs") || services_policy::is_balanced(*service)) dirty.insert(service->key());
+}
+
+/// Returns the number of kernel entries that the Service needs.
+std::size_t proxy_state::plan_service(const api::object_key& key) {
+  const services_policy::routes_view view{local_node, address_at(config.dns_address, 0), address_at(config.node_ip, 0),
+                                          &reserved, local_dns, local_zone, address_at(config.node_ip, 1)};
+  services_policy::service_routes next;
+  std::optional<services_policy::health_check> check;
+  auto service = services.find(key);
+  if (service) {
+    std::vector<api::object_ptr> of_service;
+    if (auto all = slices_of.find(key); all != slices_of.end())
+      for (auto& slice : all->second)
+        of_service.push_back(slices.find(slice));
+    next = services_policy::routes_of(*service, of_service, view);
+    if (config.answers_health_checks) check = services_policy::health_check_of(*service, of_service, view.node);
+  }
+  if (next.problems.empty()) {
+    problems.erase(key);
+  } else if (recorder && std::exchange(problems[key], next.problems) != next.problems) {
+    report_problems(key);
+  }
+  std::size_t entries = 0;
+  for (auto& [front, route] : next.routes)
+    entries += 1 + route.endpoints.size();
+  health.set(key, std::move(check));
+  routes.replace(key, std::move(next));
+  return entries;
+}
+
+void proxy_state::report_problems(const api::object_key& key) {
+  const auto service = services.find(key);
+  if (!service) return;
+  for (const auto& [reason, message] : problems.at(key))
+    events::record(recorder, events::host_identity{config.node_name, config.has_node}.user(), "service-proxy",
+                   config.node_name, *service, true, reason, message);
+}
+
+void proxy_state::flush() {
+  armed = false;
+  status->sync_started();
+  update_reserved();
+  // nft needs memory in proportion to a transaction. A whole new table is split by the script writer instead.
+  for (std::size_t entries = 0; !dirty.empty() && (!known || entries < services_policy::service_entries_max);)
+    entries += plan_service(dirty.extract(dirty.begin()).value());
+  write(!known);
+  if (!dirty.empty()) settle();
+}
+
+void proxy_state::write(bool replace) {
+  auto change = replace ? routes.take_all() : routes.take();
+  auto now = outlying.all(), before = std::exchange(outlying_taken, now);
+  if (change.empty() && !replace && now == before) return status->sync_finished();
+  writing = true;
+  auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed), to_kernel(change.added),
+                                                              std::move(change.hairpins_removed),
+                                                              std::move(change.hairpins_added),
+                                                              {before.begin(), before.end()},
+                                                              {now.begin(), now.end()}});
+  self->request(kernel, config.kernel_timeout, write_atom::value, kernel_job{what, replace})
+      .then(
+          [this, replace](std::uint64_t) {
+            if (replace) spdlog::info("proxy: table_written frontends={}", routes.size());
+            writing = false;
+            known = true;
+            retry_after = caf::timespan{0};
+            unavailable.clear();
+            if (replace) service_rules_not_written.set(*self, config.node_name, "");
+            status->sync_finished();
+            if (!dirty.empty() || reserved_stale || routes.changed()) settle();
+          },
+          [this](caf::error& e) { failed(e); });
+}
+
+/// Somebody may have flushed the packet filter, as a restart of nftables.service does.
+void proxy_state::check() {
+  health_check_port_closed.set(*self, config.node_name, health.open_missing());
+  status->open_ports();
+  if (reminder.is_due_after(config.check))
+    for (const auto& entry : problems)
+      report_problems(entry.first);
+  if (!known || writing) return;
+  self->request(kernel, config.kernel_timeout, status_atom::value)
+      .then(
+          [this](bool there) {
+            if (there || !known || writing) return;
+            spdlog::warn("proxy: table_lost table={}", nft::table_name(config.instance));
+            known = false;
+            settle();
+          },
+          [this](caf::error& e) {
+            if (!writing) failed(e);
+          });
+}
+
+void proxy_state::failed(const caf::error& e) {
+  retry_after = std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  spdlog::error("proxy: table_failed error=\"{}\" retry_ms={}", text_of(e),
+                std::chrono::duration_cast<std::chrono::milliseconds>(retry_after).count());
+  service_rules_not_written.set(*self, config.node_name, text_of(e));
+  // An incremental change also fails when the table was just flushed, and the next write repairs that.
+  if (!known) unavailable.set("RulesNotWritten", "Services and the cluster DNS may be unreachable: " + text_of(e));
+  writing = false;
+  known = false;
+  settle();
 }
 
 } // namespace troupe::actors::proxy

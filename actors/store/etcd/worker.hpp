@@ -77,7 +77,7 @@ private:
   /// Requests of this client time out no later than the call does.
   template <class Call> [[nodiscard]] store::client store_for(const Call& c) const;
   template <class Call> void change(const Call& c);
-  /// Sends what was gathered to the store (gathering.cpp).
+  /// Sends what was gathered to the store.
   void flush();
   template <class Group> void ask(Group& group, std::vector<net::etcd::any_call>& calls);
   void answered(const net::etcd::any_call& c, const caf::message& answer);

@@ -28,7 +28,7 @@ private:
   [[nodiscard]] bool apply(const raft::entries& committed);
   void send(const std::vector<raft::envelope>& messages);
 
-  // Events (shard.cpp).
+  // Events.
   void tick();
   void maintain();
   void report_quorum();
@@ -40,7 +40,7 @@ private:
   /// Fails all pending requests and stops the actor.
   void stop(caf::error reason);
 
-  // Messages (behavior.cpp).
+  // Messages.
   shard_actor::behavior_type make_behavior();
   template <class Handler> auto with_turn(Handler handle);
   template <class Response, class Handler> caf::result<shared<Response>> serve(Handler handle);

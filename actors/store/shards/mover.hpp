@@ -34,7 +34,6 @@ struct mover_state {
   /// Thrown when another writer has changed the map. The mover starts over at once.
   struct map_conflict {};
 
-  // mover.cpp
   void map_told(const shared<shard_map>& m);
   void look();
   void again();
@@ -48,7 +47,6 @@ struct mover_state {
   task<> check_map();
   task<> write_map(const shared<shard_map>& next);
 
-  // copy.cpp
   task<> copy(const policies::cluster::shard_step& step, const std::string& prefix);
   task<std::int64_t> copy_keys(const policies::cluster::shard_step& step, const std::string& prefix);
   task<> forget(std::uint32_t shard, const std::string& prefix);

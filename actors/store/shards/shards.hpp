@@ -145,7 +145,7 @@ private:
   void open_files(const policies::cluster::shard& s, std::uint64_t member);
   void mark_closed(std::uint32_t shard);
 
-  // Members of volatile shards (lives.cpp).
+  // Members of volatile shards.
   void mind_life(std::uint32_t shard);
   task<> begin_life(std::uint32_t shard);
   void pause_life(std::uint32_t shard, caf::timespan time);

@@ -67,6 +67,12 @@ private:
   void plan_faults();
   void come_to_rest();
   void order(node_order what, const std::string& text, std::uint64_t until_ms);
+  [[nodiscard]] done find_cluster();
+  [[nodiscard]] done make_room();
+  [[nodiscard]] done clear_room();
+  [[nodiscard]] reply ask(std::size_t server, request what);
+  [[nodiscard]] bool ask_until(const request& what, int code);
+  [[nodiscard]] bool containers() const { return scenario_.cluster.pods == policies::chaos::pod_kind::embedded; }
 
   // load.cpp
   void prepare_load();
@@ -85,21 +91,14 @@ private:
   void post(const std::string& path, const json::object& object, std::function<void(const reply&)> then = {});
   /// Returns the only container of a pod, which differs for each revision.
   [[nodiscard]] json::object container_of(const std::string& app, std::uint64_t revision) const;
-
-  // find_cluster.cpp
-  [[nodiscard]] done find_cluster();
-  [[nodiscard]] done make_room();
-  [[nodiscard]] done clear_room();
-  [[nodiscard]] reply ask(std::size_t server, request what);
-  [[nodiscard]] bool ask_until(const request& what, int code);
-  [[nodiscard]] bool containers() const { return scenario_.cluster.pods == policies::chaos::pod_kind::embedded; }
-
-  // services.cpp
   [[nodiscard]] done load_image(std::uint64_t node);
   void place_services();
   void look_at_services();
 
-  // watches.cpp
+  // leaders.cpp
+  void ask_who_leads();
+
+  // verify.cpp
   void watch_all();
   void attend();
   void list_for(watcher& w);
@@ -110,10 +109,6 @@ private:
   void recover();
   void list_past();
 
-  // leaders.cpp
-  void ask_who_leads();
-
-  // verify.cpp
   void look();
   [[nodiscard]] std::string waiting() const;
   [[nodiscard]] std::vector<std::string> containers_waiting() const;
