@@ -41,12 +41,10 @@ binding policy_status(environment_ptr env) {
   using controllers::validating_policies_type;
   return {.name = "validatingadmissionpolicy-status",
           .types = {validating_policies_type},
-          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
-                     const enqueue& add) { own_key(c, add); },
-          .plan =
-              [env = std::move(env)](const tables& view, const api::object_key& key, api::time_point) {
-                return controllers::plan_policy_status(view.of(validating_policies_type).find(key), *env->types());
-              }};
+          .keys = changed_key,
+          .plan = [env = std::move(env)](const tables& view, const api::object_key& key, api::time_point) {
+            return controllers::plan_policy_status(view.of(validating_policies_type).find(key), *env->types());
+          }};
 }
 
 binding definition_names() {

@@ -11,6 +11,10 @@ inline const api::group_resource nodes{"", "nodes"}, pods{"", "pods"};
 
 /// Keys of a change: of the object itself.
 void own_key(const informer::change& c, const enqueue& add);
+/// The `keys` of a controller that plans each object independently.
+inline void changed_key(const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
+  own_key(c, add);
+}
 /// Dependents concern their owner, before and after the change; orphans concern all who might adopt them.
 void owners_of_change(const informer::change& c, std::string_view kind, const api::object_table& owners,
                       const enqueue& add);

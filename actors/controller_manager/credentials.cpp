@@ -23,6 +23,10 @@ void tokens_of_change(const api::group_resource& type, const informer::change& c
       add(secret->key());
 }
 
+void existing_key(const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
+  if (c.after) own_key(c, add);
+}
+
 } // namespace
 
 binding account_tokens(std::string certificate, token_maker make) {
@@ -61,26 +65,20 @@ binding bootstrap_tokens() {
 binding signing_requests(controllers::certificate_maker maker) {
   return {.name = "certificatesigningrequest",
           .types = {controllers::signing_requests_type},
-          .keys =
-              [](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
-                if (c.after) own_key(c, add);
-              },
-          .plan =
-              [maker = std::move(maker)](const tables& view, const api::object_key& key, api::time_point now) {
-                return controllers::plan_signing_request(view.of(controllers::signing_requests_type), maker, key, now);
-              }};
+          .keys = existing_key,
+          .plan = [maker = std::move(maker)](const tables& view, const api::object_key& key, api::time_point now) {
+            return controllers::plan_signing_request(view.of(controllers::signing_requests_type), maker, key, now);
+          }};
 }
 
 binding node_ttl() {
   auto time = std::make_shared<controllers::cache_time>();
   return {.name = "ttl",
           .types = {nodes},
-          .keys =
-              [](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
-                if (c.after) own_key(c, add);
-              },
-          .plan = [time](const tables& view, const api::object_key& key,
-                         api::time_point) { return controllers::plan_node_ttl(view.of(nodes), key, *time); }};
+          .keys = existing_key,
+          .plan = [time](const tables& view, const api::object_key& key, api::time_point) {
+            return controllers::plan_node_ttl(view.of(nodes), key, *time);
+          }};
 }
 
 } // namespace troupe::actors::controller

@@ -132,8 +132,7 @@ binding resource_quota() {
 binding event_expiry() {
   return {.name = "event-ttl",
           .types = {controllers::events_type},
-          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
-                     const enqueue& add) { own_key(c, add); },
+          .keys = changed_key,
           .plan =
               [](const tables& view, const api::object_key& key, api::time_point now) {
                 return controllers::plan_event_expiry(view.of(controllers::events_type), key, now);

@@ -114,22 +114,20 @@ binding volume_protection() {
   static const api::group_resource volumes{"", "persistentvolumes"};
   return {.name = "pv-protection",
           .types = {volumes},
-          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
-                     const enqueue& add) { own_key(c, add); },
-          .plan = [](const tables& view, const api::object_key& key,
-                     api::time_point) { return controllers::plan_volume_protection(view.of(volumes), key); }};
+          .keys = changed_key,
+          .plan = [](const tables& view, const api::object_key& key, api::time_point) {
+            return controllers::plan_volume_protection(view.of(volumes), key);
+          }};
 }
 
 /// Its keys are those of claims, and of volumes, which have no namespace.
 binding local_class(bool local_storage) {
   return {.name = "local-storage-class",
           .types = {volumes::classes_type},
-          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
-                     const enqueue& add) { own_key(c, add); },
-          .plan =
-              [local_storage](const tables& view, const api::object_key& key, api::time_point) {
-                return controllers::plan_local_class(view.of(volumes::classes_type), key, local_storage);
-              }};
+          .keys = changed_key,
+          .plan = [local_storage](const tables& view, const api::object_key& key, api::time_point) {
+            return controllers::plan_local_class(view.of(volumes::classes_type), key, local_storage);
+          }};
 }
 
 binding persistent_volumes(bool local_storage) {

@@ -132,9 +132,8 @@ void administrator::add_node() {
   joining::token_wish wish;
   wish.control_plane = true;
   ask({"POST", "tokens", joining::encode(wish)}, [this, number = ++keys_](const actors::join::answer& a) {
-    boost::system::error_code error;
-    auto document = api::json::parse(a.body, error);
-    auto token = joining::parse_join_string(error ? std::string_view() : api::string_at(document, {"joinString"}));
+    const auto document = body_of(a);
+    auto token = joining::parse_join_string(api::string_at(document, {"joinString"}));
     if (!token) return run_.hold("members", fmt::format("cannot create a token: {}", a.body));
     join_as(number, token->id, token->secret);
   });

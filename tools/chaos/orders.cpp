@@ -40,14 +40,6 @@ std::string time_left(std::int64_t ms) {
   return rules::duration_text((static_cast<std::uint64_t>(ms) + 999) / 1'000 * 1'000);
 }
 
-std::vector<json::object> nodes_in(const json::object& answer) {
-  std::vector<json::object> out;
-  if (auto* all = api::array_at(answer, {"nodes"}))
-    for (auto& each : *all)
-      if (each.is_object()) out.push_back(each.get_object());
-  return out;
-}
-
 struct node_report {
   std::string text;
   int status = 0;
@@ -55,7 +47,7 @@ struct node_report {
 
 node_report fault_table(const json::object& response, const std::string& /*node*/) {
   std::vector<std::vector<std::string>> rows{{"NODE", "FAULT", "LEFT", "BY"}};
-  for (auto& each : nodes_in(response)) {
+  for (auto& each : objects_at(response, "nodes")) {
     auto* faults = api::array_at(each, {"faults"});
     if (!faults || faults->empty()) {
       rows.push_back({cell(each, "name"), cell(each, "error", "none")});
@@ -70,7 +62,7 @@ node_report fault_table(const json::object& response, const std::string& /*node*
 
 node_report heal_results(const json::object& response, const std::string& node) {
   node_report out;
-  for (auto& each : nodes_in(response)) {
+  for (auto& each : objects_at(response, "nodes")) {
     auto error = cell(each, "error");
     // A node that does not allow faults has none to heal.
     if (!error.empty() && (error != not_allowed || !node.empty())) out.status = 1;

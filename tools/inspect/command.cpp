@@ -65,20 +65,6 @@ CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
   return c;
 }
 
-CLI::App* add_components(CLI::App& to, const settings_ptr& s) {
-  auto* c = add(to, s, "components", "Show each node's components; * marks the active holder of an elected one",
-                "  troupe inspect components\n  troupe inspect components --direct host2 -o json");
-  add_node(c, s);
-  return c;
-}
-
-CLI::App* add_problems(CLI::App& to, const settings_ptr& s) {
-  auto* c = add(to, s, "problems", "Show the health problems of all nodes, with their causes and fixes",
-                "  troupe inspect problems\n  troupe inspect problems --direct host2 -o json");
-  add_node(c, s);
-  return c;
-}
-
 CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
                     const std::string& example_flags = "") {
   auto* c = add(to, s, name, what,
@@ -150,8 +136,14 @@ command_runner declare(CLI::App& app) {
                   "  troupe inspect tree\n"
                   "  troupe inspect top\n"
                   "  troupe inspect store");
-  auto* components = add_components(*inspect, s);
-  auto* problems = add_problems(*inspect, s);
+  auto* components =
+      add(*inspect, s, "components", "Show each node's components; * marks the active holder of an elected one",
+          "  troupe inspect components\n  troupe inspect components --direct host2 -o json");
+  add_node(components, s);
+  auto* problems =
+      add(*inspect, s, "problems", "Show the health problems of all nodes, with their causes and fixes",
+          "  troupe inspect problems\n  troupe inspect problems --direct host2 -o json");
+  add_node(problems, s);
   auto* tree = add_tree(*inspect, s);
   auto* top = add_top(*inspect, s);
   auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");

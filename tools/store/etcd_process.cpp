@@ -3,6 +3,7 @@
 #include "actors/store/member/shard_files.hpp"
 #include "actors/store/member/store.hpp"
 #include "net/etcd/space_quota.hpp"
+#include "policies/api/schema/fingerprint.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/store/etcd_service.hpp"
 #include "tools/store/pem.hpp"
@@ -65,18 +66,12 @@ store_config config_of(const serve_settings& s) {
   return c;
 }
 
-/// Stable over restarts, as clients may remember them.
-std::uint64_t id_of(const std::string& text) {
-  std::uint64_t h = 14695981039346656037u; // FNV-1a
-  for (unsigned char c : text) h = (h ^ c) * 1099511628211u;
-  return h;
-}
-
 actors::etcd::worker_config front_of(const serve_settings& s, const std::string& url) {
   actors::etcd::worker_config c;
   auto dir = fs::canonical(s.data_dir).string();
-  c.cluster_id = id_of("cluster " + s.name + " " + dir);
-  c.member_id = id_of("member " + s.name + " " + dir);
+  // The IDs must be stable across restarts, because clients may remember them.
+  c.cluster_id = policies::schema::fingerprint("cluster " + s.name + " " + dir);
+  c.member_id = policies::schema::fingerprint("member " + s.name + " " + dir);
   c.name = s.name;
   c.client_urls = {url};
   c.operations_max = s.operations_max;
