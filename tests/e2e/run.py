@@ -12,7 +12,7 @@ Every *_test.py says in RUNS where it belongs:
   alone       as containers, one after another at the end: these disturb the node or the whole cluster
   clusters    with 1.32; they start clusters of their own
   plain       without anything: the tools of other tests
-  hosts       with 1.32 and several hosts made of namespaces, two modules at a time at the end; they get a `Bench`
+  hosts       with 1.32 and several hosts made of namespaces, --host-jobs modules at a time at the end; they get a `Bench`
   machine     as hosts, but one at a time and last: these compare the whole machine before and after a test
 """
 import argparse
@@ -39,6 +39,11 @@ from hosts import HostFailure
 HOLLOW_NODES = 20
 # In these modules, old clients use other protocols or APIs: SPDY, OpenAPI v2, legacy discovery and beta versions.
 OLDEST_CLIENT = ("apply", "change", "crd", "create", "describe", "discovery", "exec", "node", "ownership", "run")
+# These modules write as fast as they can or check tight time limits, so they never run beside each other.
+ONE_AT_A_TIME = ("api_vip", "etcd", "load_balancer", "multi_host_failure", "placement", "power", "rotation", "shards", "upgrade",
+                 "upgrade_command")
+# Long modules start first, so that none of them runs alone at the end.
+LONG = ("app_chaos", "inspect", "local_cluster", "long_run", "multi_host", "real_images", "tutorial")
 # All nodes of the tests share the machine with the builds and with whatever else is on its disk. They keep their pods
 # and images however full it is; a test of eviction says otherwise with flags.
 NODE_SETTINGS = {"TROUPE_EVICTION_HARD": "none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD": "100"}
@@ -104,6 +109,7 @@ def parse():
                         help="what runs the containers of the tests: embedded, or the socket of a runtime, as "
                              "tests/support/containerd.py prints it")
     parser.add_argument("--jobs", type=int, default=2 * (os.cpu_count() or 1), help="test modules that run at once")
+    parser.add_argument("--host-jobs", type=int, default=3, help="Number of multi-host modules that run at once")
     parser.add_argument("--max-failures", type=int, default=6, help="begin no test after so many have failed; 0: no limit")
     return parser.parse_args()
 
@@ -222,7 +228,10 @@ class Run:
             for name, function in tests:
                 self.results.run(name, function, *bench)
 
-        self.in_parallel([lambda m=module: job(m) for module in modules() if module.RUNS == what], at_once)
+        selected = sorted((m for m in modules() if m.RUNS == what), key=lambda m: short_name(m) not in LONG)
+        serial = [m for m in selected if short_name(m) in ONE_AT_A_TIME]
+        groups = [serial, *([m] for m in selected if m not in serial)]
+        self.in_parallel([lambda g=group: [job(m) for m in g] for group in groups], at_once)
 
     def jobs(self, few, one):
         """What runs in parallel, and what runs alone: pairs of the cluster and a function."""
@@ -267,7 +276,7 @@ class Run:
         if self.root:
             self.stop()  # What they take is missed by the hosts.
             bench = Bench(self.options.troupe, one, self.home, self.options.previous)
-            self.by_themselves("hosts", 2, bench)
+            self.by_themselves("hosts", self.options.host_jobs, bench)
             self.by_themselves("machine", 1, bench)
         else:
             self.results.skip("hosts", "namespaces need root")

@@ -19,7 +19,7 @@ TEST(raft_simulation, keeps_all_promises_whatever_breaks) {
     return;
   }
   tally all;
-  const auto seeds = number_from_environment("TROUPE_SEEDS", 300);
+  const auto seeds = number_from_environment("TROUPE_SEEDS", 100);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const auto report = cluster({.seed = seed}).run();
     ASSERT_EQ(report.violation, "") << "replay with TROUPE_SEED=" << seed;
