@@ -102,7 +102,7 @@ void watch_cache_state::ask_revision() {
 task<> watch_cache_state::read_shard_revision(std::uint64_t round) {
   const auto moves = here.moves;
   const bool in_first_shard = here.shard == 0; // The map comes with the revision of that shard.
-  apiserver::completion<std::int64_t> own_revision;
+  completion<std::int64_t> own_revision;
   if (!in_first_shard)
     member_client().committed_revision().then([done = own_revision.callback()](std::int64_t found) { done(found); },
                                               [this, round, done = own_revision.callback()](const caf::error& error) {
