@@ -12,6 +12,7 @@
 #include "actors/proxy/services/masquerade.hpp"
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/proxy/wireguard/mesh_actor.hpp"
+#include "net/cni/config.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 
 namespace troupe::actors::proxy {
