@@ -188,12 +188,12 @@ task<> controller_state::run_batch(const api::object_key& key, controllers::batc
         concurrent.push_back(run_on_api(key, *next));
     }
     co_await when_all(std::move(concurrent));
-    j.open = 0;
   }
 }
 
 task<> controller_state::run_on_api(const api::object_key& key, const controllers::step& s) {
   if (!api) {
+    --jobs.at(key).open;
     jobs.at(key).api_unreachable = true;
     co_return step_failed(key, s, "the API server is not available");
   }
@@ -202,6 +202,7 @@ task<> controller_state::run_on_api(const api::object_key& key, const controller
   const auto sent = env->now();
   const apiserver::client server(self->core(), api, config.call_timeout);
   const auto response = co_await server.execute(std::move(call)).or_error();
+  --jobs.at(key).open;
   timer.finish(response ? (*response)->code : 0);
   if (!response) {
     jobs.at(key).api_unreachable = true;
@@ -222,6 +223,7 @@ task<> controller_state::run_on_node(const api::object_key& key, const controlle
   } catch (const request_error& error) {
     step_failed(key, s, handle ? told_by_node(error.cause()) : "node " + s.node + " is not connected");
   }
+  --jobs.at(key).open;
 }
 
 void controller_state::note(const api::object_key& key, const controllers::step& s, const apiserver::reply& r,

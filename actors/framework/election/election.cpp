@@ -154,7 +154,11 @@ task<> election_state::write(election_step step) {
     problems.clear_all(stuck_reason);
     elector->written((*response)->object, self->clock().now());
   } else {
-    spdlog::debug("election: write_failed lease={} error=\"{}\"", config.rules.lease, failure);
+    if (response)
+      spdlog::debug("election: refused lease={} code={} message=\"{}\"", config.rules.lease, (*response)->code,
+                    failure);
+    else
+      spdlog::debug("election: no_answer lease={} error=\"{}\"", config.rules.lease, failure);
     report_stuck("cannot write the Lease: " + failure);
     elector->failed(self->clock().now());
   }
