@@ -13,7 +13,7 @@ RUNS = "clusters"
 
 def test_a_full_disk_is_named_as_the_cause(k: Kubectl) -> None:
     with k.folder() as folder:
-        full, own = beside(k, folder, "full", "--eviction-hard", "nodefs.available<100%")
+        full, own = beside(k, folder, "full", "--eviction-hard", "nodefs.available<99.999%")
 
         def told(about: str) -> bool:
             said = run_command([full.troupe, "inspect", "why", about, "--data-dir", full.dir]).stdout
