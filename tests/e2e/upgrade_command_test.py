@@ -70,7 +70,7 @@ def test_a_rollout_stops_at_a_failure_rolls_back_and_resumes(c):
         old = home / "old"
         expect_equal(run_command(["strip", "-o", str(old), c.troupe]).returncode, 0)
         good = write_binary(home / "good", old.read_bytes() + b"another build")
-        bad = write_binary(home / "bad", old.read_bytes().replace(b"--allow-chaos", b"--allow-xxxxx"))
+        bad = write_binary(home / "bad", old.read_bytes().replace(b"allow-chaos", b"allow-xxxxx"))
         fleet = start_cluster(c, hosts, old.read_bytes())
         k = fleet.kubectl(hosts[0])
         before = workload_identity(k, hosts)
