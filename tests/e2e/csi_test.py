@@ -32,6 +32,8 @@ def driver(k: Kubectl, **spec: Any) -> Iterator[str]:
         finally:
             process.terminate()
             process.wait(30)
+            # For a registered driver without a CSIDriver, the next test's pod would wait for an attachment.
+            wait_for("its removal", lambda: DRIVER not in k.run("get", "csinodes", "-o", "yaml"))
             k.run("delete", "csidriver", DRIVER)
 
 
