@@ -49,7 +49,7 @@ struct client_state {
 };
 using client_actor = caf::typed_actor<caf::replies_to<run_atom, int, int, int>::with<int>>; // first, count, in flight
 
-client_actor::behavior_type client(stateful<client_state, client_actor::base>* self, store_actor to) {
+client_actor::behavior_type caller(stateful<client_state, client_actor::base>* self, store_actor to) {
   auto issue = std::make_shared<std::function<void(int)>>();
   *issue = [=](int end) {
     auto& s = self->state;
@@ -81,7 +81,7 @@ double cpu_seconds() {
 
 void durable_creates(benchmark::State& s) {
   cluster c;
-  auto driver = c.system.spawn(client, store_actor(c.shard));
+  auto driver = c.system.spawn(caller, store_actor(c.shard));
   caf::scoped_actor self(c.system);
   auto in_flight = static_cast<int>(s.range(0));
   int batch = std::max(200, in_flight * 40), first = 0;

@@ -33,7 +33,7 @@ struct client_state {
   int number = 0;
 };
 
-caf::behavior client(stateful<client_state>* self, store_actor to, int cycle, int id) {
+caf::behavior writer(stateful<client_state>* self, store_actor to, int cycle, int id) {
   return {[=](run_atom) {
     auto n = self->state.number++;
     auto key = work::write_key(cycle, id, n);
@@ -119,6 +119,6 @@ int main(int argc, char** argv) {
     return 0;
   }
   for (int i = 0; i < work::clients; ++i)
-    notify(system.spawn(client, store_actor(shard), std::atoi(argv[2]), i), run_atom::value);
+    notify(system.spawn(writer, store_actor(shard), std::atoi(argv[2]), i), run_atom::value);
   for (;;) ::pause();
 }

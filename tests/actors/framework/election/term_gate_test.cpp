@@ -35,7 +35,7 @@ struct term_gate_test : actor_fixture {
     own(sys.spawn([this](stateful<gate_peer_state>* controller) -> caf::behavior {
       const dependencies needs(controller, caf::actor_cast<directory::directory_actor>(gate));
       for (const auto& role : all_roles)
-        needs.watch(role, [this, role](const caf::strong_actor_ptr& provider) {
+        needs.watch(typed_role<caf::actor>(role), [this, role](const caf::actor& provider) {
           if (provider) visible.insert(role);
         });
       return {[](tick_atom) {}};
