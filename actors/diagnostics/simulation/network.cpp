@@ -117,7 +117,16 @@ void network::send(wire& w, int to, std::vector<char> bytes) {
   auto& target = w.ends[to];
   auto late = sent_again(w.ends[1 - to].process->node, target.process->node, resend_min);
   target.last = std::max(target.last, now_ + delay() + late);
-  if (lost_ > 0 && !bytes.empty() && chance_.below(1'000) < lost_) return;
+  if (lost_ > 0 && !bytes.empty() && chance_.below(1'000) < lost_) {
+    // TLS closes a connection with a gap, and links rely on that because they offer each role once. The delay still
+    // exposes both ends to the loss.
+    const auto damaged = std::ranges::find(wires_, &w, [](const auto& each) { return each.get(); });
+    if (damaged != wires_.end())
+      after(std::chrono::seconds(10), [this, weak = std::weak_ptr(*damaged)] {
+        if (const auto open = weak.lock()) shut(*open, 0), shut(*open, 1);
+      });
+    return;
+  }
   target.arriving.push_back({target.last, std::move(bytes)});
   auto n = target.arriving.size();
   if (swapped_ > 0 && n > 1 && chance_.below(1'000) < swapped_ && !target.arriving[n - 1].bytes.empty())
