@@ -106,19 +106,19 @@ void controller_state::pump() {
 task<> controller_state::describe_provider(work_item t) {
   const auto response = co_await call_provider(rules::operation::describe);
   if (!response.ok()) co_return retry(t, response.error);
-  facts = rules::facts_of(response.body);
-  spdlog::debug("cloud: provider name=\"{}\"", facts->name);
+  const auto& described = facts.emplace(rules::facts_of(response.body));
+  spdlog::debug("cloud: provider name=\"{}\"", described.name);
   // It may be another one, or have forgotten everything.
   for (auto& [key, unused] : balancers)
     ask_again(key);
   for (auto& service : services)
     if (policies::services::is_balanced(*service) || rules::has_cleanup_finalizer(*service))
       queue.add({work_item::kind::balancer, service->key()});
-  if (facts->instances)
+  if (described.instances)
     for (auto& node : nodes)
       queue.add({work_item::kind::instance, node->key()});
-  if (facts->balancers && facts->resync.count() > 0) queue.add({work_item::kind::all_balancers});
-  if (facts->routes) queue.add({work_item::kind::routes});
+  if (described.balancers && described.resync.count() > 0) queue.add({work_item::kind::all_balancers});
+  if (described.routes) queue.add({work_item::kind::routes});
   done(t);
 }
 

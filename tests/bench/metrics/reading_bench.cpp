@@ -42,6 +42,7 @@ public:
   recovered recover() override { return all; }
   std::vector<runtime::condition> conditions() override { return {}; }
   outcome keep_ports(const runtime::sandbox_record&) override { return {}; }
+  outcome update_qos(const policies::oci::limits_by_cgroup&) override { return {}; }
   outcome set_pod_cidr(const std::string&) override { return {}; }
   result<runtime::sandbox_record> make_sandbox(runtime::sandbox_record wanted) override { return wanted; }
   outcome stop_sandbox(const runtime::sandbox_record&) override { return {}; }
