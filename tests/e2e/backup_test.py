@@ -160,3 +160,13 @@ def test_types_in_two_shards_go_back_into_the_same_directory(c):
         k.run("rollout", "status", "deploy/web", "--timeout=120s")
         fleet.of(host, "store", "move", "pods", "--to", "0")
         expect_equal(len(k.names("pods")), 4)
+
+
+def test_a_backup_works_after_the_store_actor_has_restarted(c):
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts)
+        fleet.up(host)
+        fleet.of(host, "inspect", "restart", "store")
+        file = f"{hosts.home}/cluster.backup"
+        wait_for("a backup", lambda: host.call(c.troupe, "store", "snapshot", "save", file, "--data-dir", host.data).returncode == 0, 30)
+        expect_equal(len(state_of(c, host, file)["shards"]), 1)

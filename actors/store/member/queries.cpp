@@ -51,6 +51,7 @@ caf::result<shard_view> view_of(const replica& member, bool installing_snapshot)
   auto all = std::move(*seen);
   auto* contents = all.get();
   auto group = member.files()->looking;
+  group->recalled = false; // The files outlive a member that restarts, and its recall must not.
   ++group->open;
   // The view keeps the files open, even if the member stops.
   auto release = [all = std::move(all), files = member.files(), group](const storage::engine::view*) mutable {
