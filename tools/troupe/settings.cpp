@@ -80,6 +80,11 @@ void declare_flag(CLI::App& app, const actors::settings::setting& row) {
   if (row.normalization) option->transform(CLI::Validator(row.normalization, ""));
   if (row.limits)
     option->check(range_validator(row.limits->first, row.limits->second, !std::holds_alternative<double*>(row.target)));
+  // CLI11 wraps a negative number around, and NaN passes its range checks.
+  if (std::holds_alternative<std::uint64_t*>(row.target) || std::holds_alternative<double*>(row.target))
+    option->check([](const std::string& input) {
+      return std::strtod(input.c_str(), nullptr) >= 0 ? std::string() : input + " is not a number of at least 0";
+    });
   if (row.ignores_case)
     option->transform(CLI::IsMember(row.choices, CLI::ignore_case));
   else if (!row.choices.empty())

@@ -95,6 +95,8 @@ TEST_F(settings_test, what_is_out_of_bounds_or_unknown_is_refused) {
   // Signs of life come every half second: less would take a living node for gone.
   for (const std::string bad : {"1000", "60001", "-1", "2s", ""})
     EXPECT_THROW((void)read({"--link-silence-ms", bad}), CLI::ParseError) << bad;
+  for (const std::string bad : {"--large-cluster-size-threshold=-1", "--node-eviction-rate=nan"})
+    EXPECT_THROW((void)read({bad}), CLI::ParseError) << bad;
   EXPECT_THROW((void)read({"--config", file("link-silence-ms: 10")}), CLI::ParseError);
   EXPECT_THROW((void)read({"--config", file("link-silence: 3000")}), CLI::ParseError);
   EXPECT_THROW((void)read({"--config", file("hollow-nodes: [1]")}), CLI::ParseError);
