@@ -40,7 +40,12 @@ public:
               201);
     informer = *ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("informer/leases.coordination.k8s.io"));
   }
-  ~election_test() override { informer = nullptr; }
+  ~election_test() override {
+    // The children refer to `nodes`, which is destroyed before the base class stops the actors.
+    for (auto& n : nodes) caf::anon_send_exit(n->election, caf::exit_reason::kill);
+    run();
+    informer = nullptr;
+  }
 
   node& add(std::uint64_t id) {
     auto& n = *nodes.emplace_back(std::make_unique<node>());

@@ -28,6 +28,12 @@ struct supervisor_test : testing::Test {
   std::vector<std::string> ended;
   caf::actor top;
 
+  /// The children write to `ended`, so they must stop before it is destroyed.
+  ~supervisor_test() override {
+    if (top) caf::anon_send_exit(top, caf::exit_reason::kill);
+    for (auto& each : made) caf::anon_send_exit(each, caf::exit_reason::kill);
+    run();
+  }
   void run() { while (sched.try_run_once()) {} }
   child_spec spec(std::string name) {
     return {.name = name, .make = [this, name](caf::event_based_actor* parent) {
