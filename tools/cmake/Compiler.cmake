@@ -66,6 +66,8 @@ endif()
 if(TROUPE_SANITIZE)
   target_compile_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
   target_link_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE})
+  target_compile_options(troupe_flags INTERFACE
+    $<$<CXX_COMPILER_ID:Clang>:-fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/support/ubsan_ignore.txt>)
 endif()
 
 # Cold code mostly passes work on and waits. It gets inlining of small functions, but not the slowest passes.
