@@ -169,7 +169,7 @@ outcome run(const command& what) {
     result.err = started.error();
     return result;
   }
-  in_r.reset();
+  // `in_r` stays open, because a write would raise SIGPIPE if the child exited without reading its input.
   out_w.reset();
   err_w.reset();
   for (int n : {in_w.number(), out_r.number(), err_r.number()}) set_nonblocking(n);

@@ -1,4 +1,5 @@
 #include "net/process/process.hpp"
+#include <csignal>
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <poll.h>
@@ -20,6 +21,13 @@ TEST(process, output_input_and_exit_code_come_through) {
 TEST(process, large_input_and_output_do_not_lock_each_other) {
   std::string text(3'000'000, 'x');
   EXPECT_EQ(run({.argv = {"cat"}, .input = text}).out.size(), text.size());
+}
+
+TEST(process, unread_input_does_not_raise_sigpipe) {
+  const auto previous = std::signal(SIGPIPE, SIG_DFL);
+  const std::string text(3'000'000, 'x');
+  EXPECT_EQ(run({.argv = {"sh", "-c", "exec <&-; exit 5"}, .input = text}).code, 5);
+  std::signal(SIGPIPE, previous);
 }
 
 TEST(process, output_beyond_the_limit_is_dropped_but_the_program_ends) {
