@@ -35,7 +35,8 @@ troupe_library(policies COLD SOURCES policies ${cold_api} EXCEPT policies/text $
   SEPARATE policies/apiserver/authorization/default_roles.cpp
   LINKS hot_policies text Boost::json OpenSSL::Crypto re2 PkgConfig::YAML)
 
-troupe_library(storage SOURCES storage LINKS text troupe_rocksdb OpenSSL::Crypto)
+troupe_library(files COLD SOURCES storage/files LINKS text)
+troupe_library(storage SOURCES storage EXCEPT storage/files LINKS files text troupe_rocksdb OpenSSL::Crypto)
 
 set(hot_net net/asio net/dns net/http net/link net/tls)
 set(grpc_clients net/cri net/csi net/devices net/etcd)
@@ -44,7 +45,7 @@ troupe_library(hot_net SOURCES ${hot_net} SEPARATE net/asio/asio.cpp LINKS net)
 troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adapters}
   SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp
   LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
-        netfilter_conntrack)
+        netfilter_conntrack files)
 # These use policies, which the thread sanitizer's tests then need not build.
 troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
 troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)

@@ -78,7 +78,7 @@ void finish_network_switch(const embedded_config& config) {
   log_switch_error(published_network(config).withdraw(true));
   for (auto& error : pod_network(config, {}).remove())
     log_switch_error(tl::make_unexpected(std::move(error)));
-  log_switch_error(files::write(fmt::format("{}/{}", config.data_dir, external_marker), ""));
+  log_switch_error(files::write_durably(fmt::format("{}/{}", config.data_dir, external_marker), ""));
 }
 
 } // namespace troupe::actors::runtime

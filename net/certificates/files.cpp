@@ -1,11 +1,10 @@
 #include "net/certificates/files.hpp"
+#include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstring>
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fstream>
 #include <sys/stat.h>
-#include <unistd.h>
 
 namespace troupe::net::certificates {
 
@@ -18,25 +17,8 @@ failure file_failure(std::string_view verb, const std::filesystem::path& file) {
 }
 
 result<void> save_with_mode(const std::filesystem::path& file, std::string_view text, mode_t mode) {
-  auto temporary = file;
-  temporary += ".new";
-  ::unlink(temporary.c_str());
-  const int out = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  if (out < 0) return file_failure("create", temporary);
-  // The mode of `open` is cut by the umask, which must not decide about certificates that others need to read.
-  bool ok = ::fchmod(out, mode) == 0;
-  while (ok && !text.empty()) {
-    const auto n = ::write(out, text.data(), text.size());
-    ok = n > 0;
-    if (ok) text.remove_prefix(static_cast<std::size_t>(n));
-  }
-  ok = ok && ::fsync(out) == 0;
-  ::close(out);
-  if (!ok || ::rename(temporary.c_str(), file.c_str()) != 0) {
-    auto why = file_failure("write", file);
-    ::unlink(temporary.c_str());
-    return why;
-  }
+  const auto saved = storage::files::replace(file, text, storage::files::durability::power_failure, {.mode = mode});
+  if (!saved) return failure(error{errc::file, saved.error().message});
   return {};
 }
 

@@ -4,8 +4,7 @@
 
 namespace troupe::net::certificates {
 
-/// Writes a file so that it is there whole or not at all, and readable by its owner only (0600); certificates and
-/// public keys by everybody (0644).
+/// These replace a file atomically and durably, with mode 0600 and 0644 respectively.
 [[nodiscard]] result<void> save_private(const std::filesystem::path& file, std::string_view text);
 [[nodiscard]] result<void> save_public(const std::filesystem::path& file, std::string_view text);
 /// At most 1 MiB.

@@ -1,6 +1,7 @@
 #include "net/cni/plugin_copies.hpp"
 #include "net/cni/plugin.hpp"
 #include "net/owned/directory.hpp"
+#include "storage/files/replace.hpp"
 #include <chrono>
 #include <filesystem>
 
@@ -33,7 +34,9 @@ tl::expected<void, std::string> copy_plugins(std::string_view from, std::string_
     if (!needs_copy(plugin, copy)) continue;
     fs::copy_file(plugin, temporary, fs::copy_options::overwrite_existing);
     fs::last_write_time(temporary, std::chrono::file_clock::from_sys(std::chrono::sys_seconds(copy_mark)));
-    fs::rename(temporary, copy);
+    // The next start replaces a copy that a power failure has truncated, because its size differs.
+    if (const auto done = storage::files::commit(temporary, copy, storage::files::durability::process_crash); !done)
+      return storage::files::with_message(done);
   }
   return {};
 } catch (const fs::filesystem_error& error) {

@@ -48,15 +48,8 @@ result<int> read_format(const std::string& path) {
   return version;
 }
 
-/// Writes a small file so that after a crash it is there whole or not at all.
 result<void> write_file(const std::string& dir, const char* name, std::string_view text) {
-  auto path = dir + "/" + name, fresh = path + ".new";
-  int fd = ::open(fresh.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
-  if (fd < 0) return io_error("create", fresh);
-  bool ok = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-  ok = ::close(fd) == 0 && ok;
-  if (!ok || ::rename(fresh.c_str(), path.c_str()) != 0) return io_error("write", path);
-  return sync_directory(dir);
+  return to_result(files::replace(dir + "/" + name, text, files::durability::power_failure));
 }
 
 result<void> remove_creating_marker(const std::string& path) {
@@ -82,8 +75,8 @@ result<void> refuse_foreign(const std::string& path) {
 
 result<directory> directory::open(const std::string& path) {
   std::error_code ec;
-  fs::create_directories(path, ec);
-  if (ec) return failure(error{errc::io, fmt::format("create {}: {}", path, ec.message())});
+  if (auto ok = to_result(files::create_directories(path, 0777, files::durability::power_failure)); !ok)
+    return tl::unexpected(ok.error());
   if (auto ok = refuse_foreign(path); !ok) return tl::unexpected(ok.error());
   fs::permissions(path, fs::perms::owner_all, ec); // It holds secrets.
   if (ec) return failure(error{errc::io, fmt::format("restrict the permissions of {}: {}", path, ec.message())});
@@ -121,15 +114,13 @@ directory::~directory() {
   if (lock_ >= 0) ::close(lock_);
 }
 
-result<void> sync_directory(const std::string& path) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return io_error("open", path);
-  bool ok = ::fsync(fd) == 0;
-  auto why = io_error("sync", path);
-  ::close(fd);
-  if (!ok) return why;
-  return {};
+result<void> to_result(const files::result& outcome) {
+  if (outcome) return {};
+  const auto& [number, message] = outcome.error();
+  return failure(error{number == ENOSPC || number == EDQUOT ? errc::no_space : errc::io, message});
 }
+
+result<void> sync_directory(const std::string& path) { return to_result(files::sync(path)); }
 
 result<void> directory::complete() {
   if (!fresh_ && format_ == directory_format) return {};

@@ -1,5 +1,6 @@
 #pragma once
 #include "storage/engine/error.hpp"
+#include "storage/files/replace.hpp"
 
 namespace troupe::storage::engine {
 
@@ -36,6 +37,8 @@ private:
   bool fresh_ = false;
   int format_ = directory_format;
 };
+
+[[nodiscard]] result<void> to_result(const files::result& outcome);
 
 /// Makes new, changed and removed names of a directory durable.
 [[nodiscard]] result<void> sync_directory(const std::string& path);

@@ -1,6 +1,7 @@
 #include "storage/log/journal_file.hpp"
 #include "storage/engine/directory.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -43,11 +44,9 @@ engine::result<std::shared_ptr<journal_file>> journal_file::create(const std::st
     return why;
   }
   if (auto ok = self->write(0, beginning); !ok) return tl::unexpected(ok.error());
-  if (::fsync(fd) != 0) return io_error("sync", unfinished);
-  if (::rename(unfinished.c_str(), path.c_str()) != 0) return io_error("rename", path);
+  if (auto ok = engine::to_result(files::commit(unfinished, path, files::durability::power_failure)); !ok)
+    return tl::unexpected(ok.error());
   self->path_ = path;
-  auto folder = std::filesystem::path(path).parent_path();
-  if (auto ok = engine::sync_directory(folder); !ok) return tl::unexpected(ok.error());
   return self;
 }
 

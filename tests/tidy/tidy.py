@@ -85,7 +85,24 @@ def unowned_calls():
         ("actors/runtime/images/layer_writer.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
         ("actors/kubelet/mounts/release.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
     }
-    found = [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith("net/owned/")]
+    return calls_outside("net/owned/", calls, allowed)
+
+
+def raw_renames():
+    """Renames that bypass storage/files, and so do not state which failures they survive."""
+    allowed = {
+        ("actors/apiserver/audit/writer.cpp", "rename(path_"): "rotates a log",
+        ("actors/runtime/embedded/log_rotation.cpp", "rotated.c_str()"): "rotates a log",
+        ("actors/runtime/images/layer_store.cpp", "work.path()"): "hides a layer before it is deleted",
+        ("actors/kubelet/pod/pod_files.cpp", "::renameat2("): "exchanges a link and a directory",
+        ("tools/upgrade/installation.cpp", "::renameat2("): "exchanges two installations",
+    }
+    return calls_outside("storage/files/", r"(?<![\w.>])rename(at2?)?\(|SYS_rename", allowed)
+
+
+def calls_outside(home, calls, allowed):
+    """Calls outside the directory `home` that have no exception, and exceptions that are unused."""
+    found = [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith(home)]
     permitted = {key: [x for x in found if x.startswith(key[0] + ":") and key[1] in x] for key in allowed}
     unused = [f"{f} no longer needs its exception for {call}" for (f, call), uses in permitted.items() if not uses]
     return [x for x in found if not any(x in uses for uses in permitted.values())] + unused
@@ -117,6 +134,7 @@ held = [
     rule("clock or chance in policies/", list(matching(pure, r"system_clock::now|steady_clock::now|random_device|std::thread\b"))),
     rule("RocksDB outside storage/", list(matching(("policies/", "net/", "actors/", "tools/"), r"#include\s*<rocksdb"))),
     rule("use net/owned for this call", unowned_calls()),
+    rule("use storage/files to replace or move a file", raw_renames()),
     rule("sleep in tests", list(matching(("tests/",), r"sleep_for|sleep_until|\busleep\("))),
     rule("detached spawn outside actors/framework/base", [x for x in matching(("actors/", "tools/"), r"spawn<caf::detached") if not x.startswith("actors/framework/base/")]),
     rule("test of its name", [f for f in cpp if f.startswith(("policies/", "storage/")) and f.endswith(".cpp") and pathlib.Path(f).stem not in test_names]),

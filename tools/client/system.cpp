@@ -2,6 +2,7 @@
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/cli/tab_writer.hpp"
+#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cstring>
 #include <ctime>
@@ -111,17 +112,15 @@ void write_file(const std::string& path, std::string_view bytes) {
   const auto target = fs::weakly_canonical(fs::absolute(path), error); // A link stays one.
   if (fs::exists(target, error) && !fs::is_regular_file(target, error)) fail("{} is not a regular file", path);
   if (::access(target.c_str(), W_OK) != 0 && errno == EACCES) fail("write {}: permission denied", path);
-  fs::create_directories(target.parent_path(), error);
-  auto draft = target.string() + ".XXXXXX";
-  const net::process::fd file(mkostemp(draft.data(), O_CLOEXEC));
+  storage::files::options options{.parent_mode = 0777, .concurrent_writers = true};
   // Keep the owner and the mode, so that `sudo kubectl config` does not lock users out of their kubeconfig.
-  if (struct stat old{};
-      file && ::stat(target.c_str(), &old) == 0 && ::fchown(file.number(), old.st_uid, old.st_gid) == 0)
-    ::fchmod(file.number(), old.st_mode & 0777);
-  if (file.number() >= 0 && write_all(file.number(), bytes) && ::rename(draft.c_str(), target.c_str()) == 0) return;
-  const auto why = lower(std::strerror(errno));
-  if (file.number() >= 0) ::unlink(draft.c_str());
-  fail("write {}: {}", path, why);
+  if (struct stat old{}; ::stat(target.c_str(), &old) == 0) {
+    options.owner = storage::files::ownership{old.st_uid, old.st_gid};
+    options.mode = old.st_mode & 0777;
+  }
+  if (const auto done = storage::files::replace(target, bytes, storage::files::durability::power_failure, options);
+      !done)
+    fail("write {}: {}", path, lower(std::strerror(done.error().number)));
 }
 
 scratch_folder::scratch_folder(const std::string& prefix) : path(fs::temp_directory_path() / (prefix + "XXXXXX")) {

@@ -20,6 +20,8 @@ LAYERS = {
     "actors": ("policies", "storage", "net"),
     "tools": ("policies", "storage", "net", "actors"),
 }
+# net/ may include this part of storage/, which is a library of its own.
+FILES = "storage/files/"
 LAYERS_WITH_COMPONENTS = ("policies", "actors")
 # Everything in these components is public.
 SHARED = ("text", "api", "framework")
@@ -41,7 +43,7 @@ def is_public(path: str) -> bool:
 def violation(file: str, header: str) -> str | None:
     """Returns the reason why `file` must not include `header`, if there is one."""
     layer, target = file.split("/")[0], header.split("/")[0]
-    if target != layer and target not in LAYERS[layer]:
+    if target != layer and target not in LAYERS[layer] and not (layer == "net" and header.startswith(FILES)):
         return f"{layer}/ must not depend on {target}/"
     if is_public(header) or file.startswith(ASSEMBLY):
         return None

@@ -8,6 +8,7 @@
 #include "policies/store/interface/shard_map_format.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/directory.hpp"
+#include "storage/files/replace.hpp"
 #include "storage/mvcc/command.hpp"
 #include "storage/raft/encoding.hpp"
 #include "tools/options/command_error.hpp"
@@ -137,9 +138,7 @@ void installation::stage(const std::string& sha256) const {
   remove_entry(path(slot::next));
   if (tarball_) return unpack(sha256);
   unwrap(net::owned::directory(root_.parent_path()).set_mode(upload().filename().string(), 0755));
-  const net::process::fd file(::open(upload().c_str(), O_RDONLY | O_CLOEXEC));
-  check_call(::fsync(file.number()) == 0, "sync", upload());
-  fs::rename(upload(), path(slot::next));
+  unwrap(storage::files::commit(upload(), path(slot::next), storage::files::durability::power_failure));
 }
 
 void installation::discard() const {
@@ -151,8 +150,7 @@ void installation::activate(slot s) const {
   const auto other = path(s == slot::next ? slot::previous : slot::next);
   remove_entry(other);
   check_call(::renameat2(AT_FDCWD, path(s).c_str(), AT_FDCWD, root_.c_str(), RENAME_EXCHANGE) == 0, "replace", root_);
-  fs::rename(path(s), other);
-  unwrap(storage::engine::sync_directory(root_.parent_path()));
+  unwrap(storage::files::move(path(s), other, storage::files::durability::power_failure));
 }
 
 } // namespace troupe::tools::upgrade

@@ -1,8 +1,8 @@
 #include "actors/cluster/backup/whole_file.hpp"
+#include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
-#include <filesystem>
 #include <fmt/format.h>
 #include <unistd.h>
 #include <utility>
@@ -46,12 +46,9 @@ tl::expected<void, std::string> whole_file::sync() {
 }
 
 tl::expected<void, std::string> whole_file::publish() {
-  if (::rename(part().c_str(), path_.c_str()) != 0) return file_error("rename to", path_);
-  fd_.reset();
-  auto parent = std::filesystem::path(path_).parent_path().string();
-  const net::process::fd directory(::open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory || ::fsync(directory.number()) != 0) return file_error("sync the directory of", path_);
-  return {};
+  const auto committed = storage::files::commit(part(), path_, storage::files::durability::power_failure);
+  if (committed) fd_.reset();
+  return storage::files::with_message(committed);
 }
 
 tl::expected<storage::backup::reader::source, std::string> read_from(const std::string& path) {

@@ -36,8 +36,7 @@ std::string claim_file(const std::string& home, const held_claim& claim) {
 
 /// These three block, and say what went wrong.
 std::string keep_claim(const std::string& home, const held_claim& claim) {
-  auto done = runtime::files::make_directories(home + "/claims", 0700);
-  if (done) done = runtime::files::write(claim_file(home, claim), api::json::serialize(claim.document()));
+  const auto done = runtime::files::write_durably(claim_file(home, claim), api::json::serialize(claim.document()));
   return done ? "" : done.error();
 }
 

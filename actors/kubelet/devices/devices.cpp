@@ -197,7 +197,7 @@ void manager_state::tell() {
 }
 
 void manager_state::save() const {
-  auto done = files::write(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
+  auto done = files::write_durably(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
   if (!done) device_allocations_not_saved.record(*self, config.home, done.error());
 }
 

@@ -1,8 +1,7 @@
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
-#include "storage/engine/directory.hpp"
+#include "storage/files/replace.hpp"
 #include <fcntl.h>
 #include <limits>
 #include <unistd.h>
@@ -26,11 +25,8 @@ public:
   }
 
   outcome replace(std::string_view bytes) override {
-    if (auto saved = net::certificates::save_private(path_, bytes); !saved)
-      return tl::unexpected(saved.error().message);
-    if (auto synced = storage::engine::sync_directory(directory_); !synced)
-      return tl::unexpected(synced.error().text());
-    return {};
+    return storage::files::with_message(
+        storage::files::replace(path_, bytes, storage::files::durability::power_failure));
   }
 
   outcome append(std::string_view bytes) override {
@@ -52,8 +48,7 @@ public:
     for (const auto& file : {name, name + ".new"}) {
       if (!files::exists(directory_ + "/" + file)) continue;
       if (auto removed = data.remove(file); !removed) return tl::unexpected(removed.error());
-      if (auto synced = storage::engine::sync_directory(directory_); !synced)
-        return tl::unexpected(synced.error().text());
+      if (const auto synced = storage::files::sync(directory_); !synced) return storage::files::with_message(synced);
     }
     return {};
   }

@@ -4,6 +4,7 @@
 #include "net/process/fd.hpp"
 #include "policies/kubelet/volumes/atomic_layout.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
+#include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -56,6 +57,11 @@ std::optional<volume_files> present_files(const fs::path& root) {
 
 void require(const net::owned::outcome& done) {
   if (!done) throw std::runtime_error(done.error());
+}
+
+/// The kubelet checks a pod's volumes again after a boot, so they need no sync.
+void commit_draft(const fs::path& draft, const fs::path& path) {
+  require(storage::files::with_message(storage::files::commit(draft, path, storage::files::durability::process_crash)));
 }
 
 /// Makes what is missing of a path that containers of any user walk, whatever the umask.
@@ -151,7 +157,7 @@ void replace_link(const fs::path& root, const fs::path& path) {
   }
   if (::renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD, (root / path).c_str(), RENAME_EXCHANGE) != 0) {
     fs::remove(root / path); // Some file systems cannot exchange names.
-    fs::rename(draft, root / path);
+    commit_draft(draft, root / path);
   }
   fs::remove(draft);
 }
@@ -239,7 +245,7 @@ void write_content(const std::string& root_path, const volume_files& files, std:
     auto fresh = root / "..data_tmp";
     fs::remove(fresh, ignored);
     fs::create_symlink(plan->directory, fresh);
-    fs::rename(fresh, root / "..data");
+    commit_draft(fresh, root / "..data");
   }
   settle_links(root, {}, root);
   remove_old_versions(root);
@@ -271,7 +277,7 @@ void make_volume(const volume_order& order, std::int64_t group, api::time_point 
     const fs::path path(place.path), draft = path.parent_path() / (".new-" + path.filename().string());
     fs::create_directories(draft);
     open_to_all(draft, group);
-    fs::rename(draft, path);
+    commit_draft(draft, path);
   }
   // An earlier release may have written the files to disk, where running containers use them.
   const bool needs_tmpfs = place.in_memory && !fs::exists(place.path + "/..data");

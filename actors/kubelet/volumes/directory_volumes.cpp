@@ -5,6 +5,7 @@
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -27,15 +28,8 @@ std::string place_of(const std::string& home, std::string_view volume) {
   return fmt::format("{}/{}", home, volume);
 }
 
-[[noreturn]] void failed(std::string_view what, const std::string& path) {
-  throw std::runtime_error(fmt::format("{} {}: {}", what, path, std::strerror(errno)));
-}
-
-/// What is in a directory lasts only when that is written, too.
-void sync_directory(const std::string& path) {
-  const net::process::fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory) failed("open", path);
-  if (::fsync(directory.number()) != 0) failed("sync", path);
+void throw_if_failed(const storage::files::result& outcome) {
+  if (!outcome) throw std::runtime_error(outcome.error().message);
 }
 
 /// A volume that is a device: a `local` one whose path leads to it.
@@ -81,15 +75,16 @@ void create_directory_volume(const std::string& home, const std::string& volume,
   auto path = place_of(home, volume), fresh = fmt::format("{}/.new-{}", home, volume);
   std::error_code ignored;
   if (!fs::is_directory(path, ignored)) {
-    fs::create_directories(home);
+    throw_if_failed(storage::files::create_directories(home, 0755, storage::files::durability::power_failure));
     fs::create_directory(fresh);
     // Containers see the mount, not the path to it. Every user may write to the volume, as to an emptyDir.
     const net::owned::directory volumes_home(home);
     auto done = volumes_home.set_mode(0700).and_then([&] { return volumes_home.set_mode(".new-" + volume, 0777); });
     if (!done) throw std::runtime_error(done.error());
-    fs::rename(fresh, path);
+    throw_if_failed(storage::files::commit(fresh, path, storage::files::durability::power_failure));
+  } else {
+    throw_if_failed(storage::files::sync(home)); // An earlier attempt may have crashed right after the rename.
   }
-  sync_directory(home); // An earlier attempt may have crashed between the rename and this call.
   limit_directory(path, bytes);
 }
 
@@ -105,9 +100,10 @@ void delete_directory_volume(const std::string& home, const std::string& volume)
   erase(".new-" + volume);
   // The rename comes first, so that a partly deleted volume is never mounted.
   std::error_code ignored;
-  if (fs::is_directory(path, ignored)) fs::rename(path, home + "/" + old);
+  if (fs::is_directory(path, ignored))
+    throw_if_failed(storage::files::move(path, home + "/" + old, storage::files::durability::power_failure));
   erase(old);
-  if (fs::is_directory(home, ignored)) sync_directory(home);
+  if (fs::is_directory(home, ignored)) throw_if_failed(storage::files::sync(home));
 }
 
 void use_directory(const std::string& path, const volume_use& use) {

@@ -26,14 +26,7 @@ api::json::object read_saved(const std::string& path) {
 
 /// Plugins keep their leases on disk, so the request must survive a power failure too.
 backend::outcome save_request(const std::string& directory, const api::json::object& request) {
-  const auto file = directory + "/request.json";
-  if (auto made = files::make_directories(directory, 0700); !made) return made;
-  if (auto written = files::write(file, api::json::serialize(request)); !written) return written;
-  for (const auto& path : {file, directory, directory + "/.."}) {
-    const net::process::fd handle(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!handle || ::fsync(handle.number()) != 0) return files::failure("sync " + path);
-  }
-  return {};
+  return files::write_durably(directory + "/request.json", api::json::serialize(request));
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "actors/runtime/embedded/log_rotation.hpp"
 #include "policies/runtime/log_rotation.hpp"
+#include "storage/files/replace.hpp"
 #include <array>
 #include <cerrno>
 #include <fcntl.h>
@@ -41,7 +42,7 @@ files::outcome compress_file(const std::string& path) {
     ::unlink(temporary.c_str());
     return out;
   }
-  if (::rename(temporary.c_str(), (path + ".gz").c_str()) != 0) return files::failure("rename " + temporary);
+  if (const auto done = storage::files::commit(temporary, path + ".gz", storage::files::durability::power_failure); !done) return storage::files::with_message(done);
   ::unlink(path.c_str());
   return {};
 }

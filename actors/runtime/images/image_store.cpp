@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/json_codec.hpp"
 #include "net/owned/directory.hpp"
+#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -59,25 +60,11 @@ namespace {
 /// The second file is a copy. Images that were loaded from archives cannot be pulled again if the index is lost.
 constexpr std::array index_files{"/index.json", "/index.backup.json"};
 
-outcome sync_path(const std::string& path) {
-  const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file || ::fsync(file.number()) != 0) return files::failure("sync " + path);
-  return {};
-}
-
 std::set<std::string> layer_names(const std::vector<stored_image>& all) {
   std::set<std::string> out;
   for (auto& image : all)
     for (auto& layer : image.layers) out.insert(image_store::layer_name(layer));
   return out;
-}
-
-/// After a power failure, the file has its old or its new content.
-outcome replace_durably(const std::string& path, const std::string& content) {
-  const auto draft = path + ".new";
-  if (auto done = files::write(draft, content).and_then([&] { return sync_path(draft); }); !done) return done;
-  if (::rename(draft.c_str(), path.c_str()) != 0) return files::failure("replace " + path);
-  return {};
 }
 
 } // namespace
@@ -99,11 +86,11 @@ bool image_store::has_lost_index() const {
 
 outcome image_store::write_index(const std::vector<stored_image>& all) {
   // The names of new layers must be durable before an index refers to them.
-  if (auto done = sync_path(layer_root()); !done) return done;
+  if (auto done = storage::files::with_message(storage::files::sync(layer_root())); !done) return done;
   const auto text = to_json(all);
   for (auto* name : index_files)
-    if (auto done = replace_durably(directory_ + name, text); !done) return done;
-  return sync_path(directory_);
+    if (auto done = files::write_durably(directory_ + name, text); !done) return done;
+  return {};
 }
 
 std::optional<stored_image> image_store::find(const std::string& text) const {

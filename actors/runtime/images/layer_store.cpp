@@ -3,6 +3,7 @@
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "policies/runtime/layer.hpp"
+#include "storage/files/replace.hpp"
 #include <charconv>
 #include <fcntl.h>
 #include <sstream>
@@ -84,9 +85,9 @@ layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_i
   // The layer must be whole on disk before it has its name: a name is trusted after a crash.
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory || ::syncfs(directory.number()) != 0) return files::failure("sync layer " + diff_id);
-  auto final = root() + "/" + name;
-  if (::rename(fresh.c_str(), final.c_str()) != 0) return files::failure("rename layer to " + final);
-  return {};
+  // The image store syncs the new name before its index refers to it.
+  return storage::files::with_message(
+      storage::files::commit(fresh, root() + "/" + name, storage::files::durability::process_crash));
 }
 
 void layer_store::sweep(const std::set<std::string>& names) {

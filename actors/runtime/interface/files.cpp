@@ -1,5 +1,6 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
+#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -41,24 +42,11 @@ std::optional<std::string> read(const std::string& path, std::size_t limit) {
 }
 
 outcome write(const std::string& path, std::string_view content, unsigned mode) {
-  // The name is unique for this process: two writers of one file would be a bug elsewhere, but not a torn file.
-  auto temporary = fmt::format("{}.tmp{}", path, ::gettid());
-  fd file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
-  // The mode of `open` is cut by the umask, which must not decide about files that containers see.
-  if (!file || ::fchmod(file.number(), mode) != 0) return failure("create " + temporary);
-  while (!content.empty()) {
-    auto n = ::write(file.number(), content.data(), content.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) {
-      auto out = failure("write " + path);
-      ::unlink(temporary.c_str());
-      return out;
-    }
-    content.remove_prefix(static_cast<std::size_t>(n));
-  }
-  file.reset();
-  if (::rename(temporary.c_str(), path.c_str()) != 0) return failure("replace " + path);
-  return {};
+  return storage::files::with_message(storage::files::replace(path, content, storage::files::durability::process_crash, {.mode = mode, .concurrent_writers = true}));
+}
+
+outcome write_durably(const std::string& path, std::string_view content) {
+  return storage::files::with_message(storage::files::replace(path, content, storage::files::durability::power_failure, {.parent_mode = 0700}));
 }
 
 outcome put(const std::string& path, std::string_view content) {

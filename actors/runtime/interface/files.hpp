@@ -13,8 +13,10 @@ namespace troupe::actors::runtime::files {
 using outcome = tl::expected<void, std::string>;
 
 [[nodiscard]] std::optional<std::string> read(const std::string& path, std::size_t limit = 64 * 1024 * 1024);
-/// Replaces the file so that readers see the old or the new content, never a part.
+/// Atomically replaces a file that is rebuilt after a boot. A power failure can leave it empty.
 [[nodiscard]] outcome write(const std::string& path, std::string_view content, unsigned mode = 0600);
+/// Atomically replaces a private file that the next boot needs, and creates its directory.
+[[nodiscard]] outcome write_durably(const std::string& path, std::string_view content);
 /// Writes to an existing control file in one call.
 [[nodiscard]] outcome put(const std::string& path, std::string_view content);
 /// What is missing of the path is made with that mode, whatever the umask.

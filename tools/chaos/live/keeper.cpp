@@ -5,6 +5,7 @@
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
+#include "storage/files/replace.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
 #include <cerrno>
@@ -73,15 +74,7 @@ std::string instance_in(const std::string& data_dir) {
 std::string state_file(const std::string& id) { return fmt::format("{}/{}.json", state_folder, id); }
 
 tl::expected<void, std::string> write_state(const run_state& s) {
-  std::error_code error;
-  files::create_directories(state_folder, error);
-  auto file = state_file(s.id), fresh = file + ".new";
-  std::ofstream out(fresh, std::ios::trunc);
-  out << text_of(s);
-  out.close();
-  if (!out || ::rename(fresh.c_str(), file.c_str()) != 0)
-    return failure(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
-  return {};
+  return storage::files::with_message(storage::files::replace(state_file(s.id), text_of(s), storage::files::durability::process_crash, {.mode = 0644, .parent_mode = 0755}));
 }
 
 process_mark own_mark() { return {::getpid(), start_in_stat(read_or_empty("/proc/self/stat"))}; }
