@@ -67,7 +67,7 @@ def nodes_are_initialized(k: Any, cloud: ExampleCloud) -> None:
 
 
 def test_a_cloud_that_goes_wrong_has_everything_once_and_nothing_at_the_end(c: Any) -> None:
-    with Hosts(2) as hosts:
+    with Hosts(2, disks=True) as hosts:
         cloud = ExampleCloud(hosts)
         fleet = Fleet(c, hosts)
         fleet.up(hosts[0], *cloud.flags)

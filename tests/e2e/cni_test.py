@@ -159,7 +159,7 @@ def test_a_daemon_set_installs_the_network(c):
 
 def test_failures_leak_no_addresses(c):
     require_nightly()
-    with Hosts(1) as hosts:
+    with Hosts(1, disks=True) as hosts:
         (host,) = hosts
         fleet = Fleet(c, hosts, "embedded")
         # This plugin runs after the bridge has leased an address, and does what the file "step" says.

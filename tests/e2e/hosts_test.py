@@ -171,19 +171,21 @@ def test_processes(c):
 
 
 def test_crash_and_boot(c):
-    with Hosts(2) as hosts:
+    with Hosts(2, disks=True) as hosts:
         a, b = hosts
         listener(a)
         boots = lambda: a.run("nsenter", f"--target={a.pid}", "--mount", "cat", "/proc/sys/kernel/random/boot_id")
         first = boots()
         os.makedirs(a.data)
-        a.start("sh", "-c", f"echo kept >{a.data}/file; touch /run/lost; setsid sleep 1000 & wait")
-        wait_for("the file", lambda: os.path.exists(f"{a.data}/file") and os.path.getsize(f"{a.data}/file"))
+        a.start("sh", "-c", f"echo kept >{a.data}/file; sync -f {a.data}; touch /run/lost; echo synced; setsid sleep 1000 & wait").says("synced")
+        unsynced = pathlib.Path(a.data, "unsynced")
+        unsynced.write_text("lost")
         a.crash()
         expect(not any(a.folder in line for _, line in cluster.processes()), "its processes are gone")
         a.boot(address="10.77.0.99")
         expect(first != boots(), "another boot")
         expect_equal(pathlib.Path(a.data, "file").read_text(), "kept\n")
+        expect(not unsynced.exists() or not unsynced.read_text(), "unsynced data has survived")
         expect_equal(a.start("ls", "/run/lost").wait(), 2)
         listener(a)
         expect_equal(answer(b, a), "host1")
@@ -197,14 +199,15 @@ def leaves_nothing(home, network):
                 numbers.add(os.stat(entry / "ns/net").st_ino)
             except OSError:
                 continue
-        return not numbers & network and not os.path.exists(home)
+        devices = subprocess.run(["losetup", "--list"], capture_output=True, text=True).stdout
+        return not numbers & network and not os.path.exists(home) and home not in devices
     wait_for("the end of everything", gone)
 
 
 def in_another_process(end):
     """Hosts of a process of its own, which ends as told; returns what they were."""
     script = ("import sys, json, os; sys.path.insert(0, sys.argv[1]); sys.dont_write_bytecode = True\n"
-              "from hosts import Hosts\nhosts = Hosts(2)\nhosts[0].start('sleep', '1000')\n"
+              "from hosts import Hosts\nhosts = Hosts(2, disks=True)\nhosts[0].start('sleep', '1000')\n"
               "numbers = [os.stat(f'/proc/{h.pid}/ns/net').st_ino for h in hosts]\n"
               "print(json.dumps([hosts.home, numbers, hosts.keeper.pid]), flush=True)\n" + end)
     child = subprocess.Popen([sys.executable, "-c", script, SUPPORT], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True)

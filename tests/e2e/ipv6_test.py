@@ -149,7 +149,7 @@ def requests_to(client, address, port):
 
 
 def test_a_dual_stack_cluster_serves_both_families(c):
-    with Hosts(3, subnets=2, families=BOTH) as hosts:
+    with Hosts(3, subnets=2, families=BOTH, disks=True) as hosts:
         one, far, worker = hosts
         clean = ipv6_state(far)
         fleet = Fleet(c, hosts, "embedded", ["--load-balancer-pool", "10.77.0.200,fd77:1::200"])

@@ -222,7 +222,7 @@ def at_rest(fleet: Fleet) -> None:
 
 
 def test_workloads_survive_what_happens_to_their_hosts(c: Any) -> None:
-    with Hosts(3) as hosts:
+    with Hosts(3, disks=True) as hosts:
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(hosts[0])
         fleet.join(hosts[1])

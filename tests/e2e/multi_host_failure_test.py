@@ -194,7 +194,7 @@ class Nemesis:
 
 def test_registers_are_linearizable_under_faults(c):
     for seed in SEEDS:
-        with Hosts(3) as hosts:
+        with Hosts(3, disks=True) as hosts:
             fleet = three(c, hosts)
             nemesis = Nemesis(fleet, seed)
             load = RegisterLoad(fleet, list(hosts), seed)

@@ -164,7 +164,7 @@ def test_a_token_that_is_used_up_and_a_name_that_is_taken(c):
 
 
 def test_nodes_come_back_with_new_addresses(c):
-    with Hosts(4) as hosts:
+    with Hosts(4, disks=True) as hosts:
         one, two, three, worker = hosts
         fleet = Fleet(c, hosts)
         fleet.up(one)
@@ -192,7 +192,7 @@ def test_nodes_come_back_with_new_addresses(c):
 
 
 def test_all_hosts_lose_power_at_once(c):
-    with Hosts(3) as hosts:
+    with Hosts(3, disks=True) as hosts:
         fleet = three(c, hosts)
         with Writers(fleet, list(hosts), "dark") as load:
             for host in hosts:

@@ -68,7 +68,7 @@ def web_pod(name, host, **spec):
     script = """
         mkdir -p /tmp/www; cd /tmp/www
         echo $(hostname) $(cat /secret/key /config/key) $(wc -c </var/run/secrets/kubernetes.io/serviceaccount/token) >index.html
-        if [ -d /data ]; then echo start >>/data/starts; cp /data/starts .; fi
+        if [ -d /data ]; then echo start >>/data/starts; sync /data/starts; cp /data/starts .; fi
         httpd -p 8080
         while :; do
           for s in daemon movable closed; do timeout 1 wget -qO- http://$s.default/ >/dev/null 2>&1 && echo $s; done >next
@@ -120,7 +120,7 @@ def create_workload(k, worker):
 
 def test_pods_services_and_policies_survive_reboots(c):
     require_nightly()
-    with Hosts(2) as hosts:
+    with Hosts(2, disks=True) as hosts:
         server, worker = hosts
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(server)

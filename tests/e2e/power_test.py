@@ -1,17 +1,19 @@
 """One node on a host of its own: power failures, kills and pauses. What was acknowledged is there, and pods run again."""
+import pathlib
 import time
 
 from fleet import Fleet
 from harness import deployment, expect, expect_equal, service, wait_for
 from hosts import Hosts
 from register_load import RegisterLoad, Writers
+from rotation_test import rotated, secret_text
 from watch_load import Watcher
 
 RUNS = "hosts"
 
 
 def test_pods_run_again_after_a_power_failure(c):
-    with Hosts(1) as hosts:
+    with Hosts(1, disks=True) as hosts:
         node = hosts[0]
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(node)
@@ -54,7 +56,7 @@ def test_registers_are_linearizable_over_kills_and_pauses(c):
 
 
 def test_acknowledged_writes_survive_power_failures_and_watches_go_on(c):
-    with Hosts(1) as hosts:
+    with Hosts(1, disks=True) as hosts:
         node = hosts[0]
         fleet = Fleet(c, hosts)
         fleet.up(node)
@@ -69,3 +71,35 @@ def test_acknowledged_writes_survive_power_failures_and_watches_go_on(c):
             watch.verify([name for _, name in load.acknowledged], load.there(node))
         expect(watch.resumed >= 3, "the watch was interrupted")
         expect(len(load.acknowledged) > 60, "writes went on")
+
+
+def test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_a_rotation(c):
+    with Hosts(3, disks=True) as hosts:
+        fleet = Fleet(c, hosts)
+        first, second, worker = hosts
+
+        def saved_files(host):
+            data = pathlib.Path(host.data)
+            patterns = "cluster.json", "kubeconfig", "pki/*.crt", "pki/*.key", "pki/version"
+            return {str(path): path.read_bytes() for pattern in patterns for path in data.glob(pattern)}
+
+        def power_cycle(*victims):
+            for host in victims:
+                before = saved_files(host)
+                host.crash()
+                # The comparison precedes the start, which would repair some losses.
+                expect_equal([name for name, _ in before.items() - saved_files(host).items()], [])
+            for host in victims:
+                fleet.start(host.boot(), fleet.begun[host])
+            for host in victims:
+                fleet.ready(host)
+
+        fleet.up(first)
+        power_cycle(first)
+        fleet.kubectl(first).run("create", "secret", "generic", "kept", "--from-literal=a=b")
+        for host, roles in (second, "control-plane,worker"), (worker, "worker"):
+            fleet.join(host, roles=roles)
+            power_cycle(host)
+        rotated(fleet, first, "ca")
+        power_cycle(*hosts)
+        expect_equal(secret_text(fleet.kubectl(second), "kept", "a"), "b")

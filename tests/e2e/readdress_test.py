@@ -8,7 +8,7 @@ RUNS = "hosts"
 
 
 def test_a_cluster_recovers_after_all_addresses_change(c):
-    with Hosts(4) as hosts:
+    with Hosts(4, disks=True) as hosts:
         fleet = Fleet(c, hosts)
         *voters, worker = hosts
         fleet.up(voters[0])

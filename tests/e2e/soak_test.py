@@ -142,7 +142,7 @@ def measure_rollouts(fleet, until):
 
 def test_a_database_survives_maintenance_and_the_nodes_do_not_grow(c):
     require_nightly()
-    with Hosts(3) as hosts:
+    with Hosts(3, disks=True) as hosts:
         fleet = start_shop(c, hosts)
         begin, customer = time.monotonic(), Customer(hosts)
         customer.verify("the start")

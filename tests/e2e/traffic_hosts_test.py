@@ -116,7 +116,7 @@ def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
 
 def test_dns_moves_under_load_and_fails_over(c: Any) -> None:
     require_nightly()
-    with Hosts(3) as hosts:
+    with Hosts(3, disks=True) as hosts:
         one, node, other = hosts
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(one, "--components", f"{CONTROL_PLANE},dns")

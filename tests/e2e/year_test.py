@@ -118,7 +118,7 @@ def backups(host):
 
 def test_a_year_with_renewals_rotations_backups_and_faults(bench):
     require_nightly()
-    with Hosts(4) as hosts, contextlib.closing((calendar := Calendar(bench, hosts.home)).offset):
+    with Hosts(4, disks=True) as hosts, contextlib.closing((calendar := Calendar(bench, hosts.home)).offset):
         fleet, rng = Fleet(types.SimpleNamespace(troupe=calendar.troupe), hosts), random.Random(SEED)
         *servers, worker = hosts
         fleet.up(servers[0])

@@ -102,16 +102,19 @@ class Process:
 
 
 class Host:
-    """Made by `Hosts`. `data` is a folder of its own, the same inside and outside; it survives `crash`."""
+    """Made by `Hosts`. `data` is a folder of its own, the same inside and outside."""
 
     def __init__(self, hosts, number, name, address, subnet, bare=False, other_addresses=()):
         self.other_addresses = other_addresses
         self.hosts, self.number, self.name, self.address, self.subnet, self.bare = hosts, number, name, address, subnet, bare
         self.folder = os.path.join(hosts.home, name)
-        self.data = os.path.join(self.folder, "data")
+        self.has_disk = hosts.disks and not bare
+        self.data = os.path.join(self.folder, "disk/data" if self.has_disk else "data")
         self.port = f"p{number}"  # of the bridge
         self.pid, self.started, self.processes = None, 0, []
         os.makedirs(os.path.join(self.folder, "etc"))
+        if self.has_disk:
+            hosts.ask({"do": "create_disk", "name": name})
         if not bare:
             self.write_etc("machine-id", f"{number + 1:032x}\n")
             self.write_etc("hostname", name + "\n")
@@ -138,9 +141,11 @@ class Host:
         return self
 
     def crash(self):
-        """Power failure: everything in it is gone at once. What it wrote to disk is there at the next boot."""
+        """Cuts the power: all processes stop at once, and `data` loses everything that was not synced."""
+        if not self.has_disk:
+            raise HostFailure("a power failure needs Hosts(..., disks=True)")
         self.hosts.network.detach(self)
-        self.hosts.ask({"do": "stop", "name": self.name})
+        self.hosts.ask({"do": "crash", "name": self.name})
         self.pid = None
         for process in self.processes:
             process.wait(60)

@@ -1,7 +1,7 @@
 """The process that owns all hosts of a test, and that clears up after it, however it ended.
 
 It is started by `Hosts` and gets requests as lines of JSON. The end of its input, that is of the test, makes it kill
-every host, remove their control groups and their folder. It has a single thread, so that "my parent died" means
+every host, remove their cgroups, disks and directory. It has a single thread, so that "my parent died" means
 what it says: the hosts also die if the keeper is killed. The next keeper removes the leftovers. It recognizes a
 running keeper by the lock on a file in that keeper's directory.
 
@@ -20,6 +20,7 @@ import tempfile
 
 sys.dont_write_bytecode = True
 import kernel
+from disk import Disk
 
 # What makes a host look like one: its own /run, /sys of its own network, its own hosts file and identity.
 SET_UP = """set -e
@@ -110,16 +111,28 @@ class Keeper:
                     pass
         return {}
 
+    def create_disk(self, name):
+        Disk(os.path.join(self.home, name)).create()
+        return {}
+
+    def crash(self, name):
+        disk = Disk(os.path.join(self.home, name))
+        disk.cut_power()  # This comes first, because unmounting a container's overlay syncs the disk.
+        self.stop(name)
+        disk.restore_power()
+        return {}
+
     def end(self):
         for name in list(self.hosts):
             self.stop(name)
         clear(self.home)
 
     def serve(self):
+        handlers = {"start": self.start, "create_disk": self.create_disk, "crash": self.crash}
         for line in sys.stdin:
             request = json.loads(line)
             try:
-                answer = self.start(request["name"], request["folder"]) if request["do"] == "start" else self.stop(request["name"])
+                answer = handlers[request.pop("do")](**request)
             except OSError as e:
                 answer = {"error": str(e)}
             sys.stdout.write(json.dumps(answer) + "\n")
@@ -149,6 +162,8 @@ def clear(home):
                     os.rmdir(folder)
                 except OSError:  # Somebody else's process in it: not ours to remove.
                     pass
+    for image in home.glob("*/disk.img"):
+        Disk(image.parent).unmount()
     shutil.rmtree(home, ignore_errors=True)
 
 

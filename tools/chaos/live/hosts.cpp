@@ -1,11 +1,13 @@
 #include "tools/chaos/live/hosts.hpp"
 #include "actors/runtime/interface/living.hpp"
+#include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
+#include "tools/chaos/live/loop_disk.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <chrono>
@@ -149,6 +151,29 @@ done hosts::prepare() {
   return {};
 }
 
+done hosts::add_loop_disk(std::uint64_t node) {
+  if (small_disks_ && node <= shape_.control_plane) return failure("its disk is a tmpfs for the fullDisk fault");
+  state_.mounts.push_back(data(node));
+  if (auto ok = write_state(state_); !ok) return ok;
+  for (const auto& command : create_disk_commands(data(node)))
+    if (auto ok = carry_out(command); !ok) return ok;
+  all_[node].has_loop_disk = true;
+  return {};
+}
+
+done hosts::cut_power(std::uint64_t node) {
+  check_bystanders_of(node); // A power failure destroys the evidence.
+  auto& h = all_[node];
+  // The disk fails first, because unmounting a container's overlay syncs it.
+  auto cut = h.has_loop_disk ? cut_disk_power(data(node)) : done{};
+  h.first.stop();
+  if (!cut || !h.has_loop_disk) return cut;
+  if (auto ok = net::owned::directory(folder()).unmount(name(node) + "/data"); !ok) return ok;
+  for (const auto& command : restore_disk_commands(data(node)))
+    if (auto ok = carry_out(command); !ok) return ok;
+  return {};
+}
+
 void hosts::at_bridge(const std::function<void()>& make) const {
   process::fd home(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
   process::fd there(::open(("/run/netns/" + namespace_of(state_.id, 0)).c_str(), O_RDONLY | O_CLOEXEC));
@@ -205,7 +230,7 @@ done hosts::start(std::uint64_t node, const words& arguments) {
   what.argv.insert(what.argv.end(), arguments.begin(), arguments.end());
   what.env = {path_variable(), "HOME=" + place};
   // How full the machine's disk is must not decide a run.
-  if (std::ranges::find(state_.mounts, data(node)) == state_.mounts.end())
+  if (!small_disks_ || node > shape_.control_plane)
     what.env.insert(what.env.end(), {"TROUPE_EVICTION_HARD=none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD=100"});
   what.files = {{log.number(), 1}, {log.number(), 2}};
   what.new_session = true;
@@ -288,9 +313,7 @@ done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   for (auto& command : what->begin)
     if (auto ok = carry_out(command); !ok) return ok;
   if (what->kills) stop(f.node);
-  if (what->darkens) check_bystanders_of(f.node); // A power failure destroys the evidence.
-  // Whoever is not ours to bury goes with the host.
-  if (what->darkens) h.first.stop();
+  if (what->darkens) return cut_power(f.node);
   if (what->kills_container) return kill_container(f);
   return what->cuts ? apply_rules() : done{};
 }

@@ -30,6 +30,9 @@ public:
   /// there.
   void at_bridge(const std::function<void()>& make) const;
 
+  /// Gives a host a disk that loses unsynced data in a power fault. Call it before the host boots.
+  [[nodiscard]] done add_loop_disk(std::uint64_t node);
+
   /// Starts `troupe` with these arguments as the host's process. A host that is dark boots first.
   [[nodiscard]] done start(std::uint64_t node, const words& arguments);
   /// As the host's user would; the error is what it said.
@@ -52,6 +55,7 @@ private:
   struct host {
     first_process first;
     bool plugged = false;     ///< it has a network, perhaps that of its last life
+    bool has_loop_disk = false;
     net::process::child child;
     int ended = 0;
     int down = 0, paused = 0, full = 0; ///< faults that hold it
@@ -60,6 +64,7 @@ private:
   [[nodiscard]] done prepare();
   [[nodiscard]] done start_keeper();
   [[nodiscard]] done boot(std::uint64_t node);
+  [[nodiscard]] done cut_power(std::uint64_t node);
   void stop(std::uint64_t node);
   [[nodiscard]] std::string bystander_directory(std::uint64_t node) const;
   void check_bystanders_of(std::uint64_t node);

@@ -1,0 +1,1 @@
+troupe_test(storage_files_test LINKS files)
