@@ -6,7 +6,6 @@
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
-#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -20,11 +19,6 @@
 namespace troupe::net::haproxy {
 
 namespace {
-
-/// Each start generates these files again.
-storage::files::result save_generated(const std::filesystem::path& file, std::string_view content) {
-  return storage::files::replace(file, content, storage::files::durability::process_crash);
-}
 
 std::string_view take_until(std::string_view& text, char end) {
   auto out = text.substr(0, text.find(end));
@@ -92,7 +86,7 @@ tl::expected<void, std::string> write_files(const std::string& directory, const 
   for (auto& [name, text] : wanted.files) {
     auto path = path_in(directory, name);
     if (name.ends_with(".pem") && ::access(path.c_str(), F_OK) == 0) continue;
-    if (auto done = save_generated(path, text); !done) return tl::unexpected(done.error().message);
+    if (auto done = certificates::save_private(path, text); !done) return tl::unexpected(done.error().message);
   }
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
@@ -153,7 +147,7 @@ tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_
   if (fs::exists(fallback, error)) return {};
   auto made = certificates::make_authority("Troupe ingress fallback", {now}, certificates::system_random());
   if (!made) return tl::unexpected(made.error().message);
-  auto saved = save_generated(fallback, made->certificate_pem + made->key.private_pem());
+  auto saved = certificates::save_private(fallback, made->certificate_pem + made->key.private_pem());
   if (!saved) return tl::unexpected(saved.error().message);
   return {};
 }
@@ -202,9 +196,10 @@ tl::expected<void, std::string> daemon::bring_to(const routing_table& table) {
 /// The program refuses more than a look at the pair finds, as keys that are too short.
 std::string daemon::judge(const policies::http_routes::certificate& certificate) const {
   auto pem = path_in(how_.directory, "trial.pem"), file = path_in(how_.directory, "trial.cfg");
-  if (!save_generated(pem, pem_of(certificate)) ||
-      !save_generated(file, "global\n  default-path config\n  ssl-load-extra-files none\n"
-                            "frontend trial\n  timeout client 1s\n  bind 127.0.0.1:443 ssl crt trial.pem\n"))
+  if (!certificates::save_private(pem, pem_of(certificate)) ||
+      !certificates::save_private(file,
+                                  "global\n  default-path config\n  ssl-load-extra-files none\n"
+                                  "frontend trial\n  timeout client 1s\n  bind 127.0.0.1:443 ssl crt trial.pem\n"))
     return {};
   auto ended = process::run({.argv = {program_, "-c", "-f", file}});
   ::unlink(pem.c_str());
