@@ -47,11 +47,10 @@ reply reply_of(const outbound::answer& got) {
     return failed(
         api::service_unavailable(got.success() ? "the server's response is not an object" : got.success().error()));
   auto out = succeeded(api::object::make(document->get_object()), got.status);
-  if (auto* items = api::array_at(*document, {"items"}))
-    for (auto& item : *items) {
-      if (!item.is_object()) return failed(api::service_unavailable("an item of the server's list is not an object"));
-      out.items.emplace_back(api::object::make(item.get_object()));
-    }
+  for (auto& item : api::list_at(*document, {"items"})) {
+    if (!item.is_object()) return failed(api::service_unavailable("an item of the server's list is not an object"));
+    out.items.emplace_back(api::object::make(item.get_object()));
+  }
   return out;
 }
 

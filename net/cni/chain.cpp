@@ -24,9 +24,8 @@ bool is_already_deleted(std::string_view error, const attachment& to) {
 
 /// Returns false only if the plugin lists its versions and `version` is not among them.
 bool may_support(const plugins& binaries, const json::object& config, std::string_view version) {
-  boost::system::error_code error;
-  const auto info = json::parse(binaries.call("VERSION", {}, config, cni_version_timeout).value_or(""), error);
-  const auto* versions = error ? nullptr : api::array_at(info, {"supportedVersions"});
+  const auto info = api::parse_or_null(binaries.call("VERSION", {}, config, cni_version_timeout).value_or(""));
+  const auto* versions = api::array_at(info, {"supportedVersions"});
   return !versions || std::ranges::any_of(*versions, [&](const json::value& each) {
     return each.is_string() && each.get_string() == version;
   });
@@ -42,9 +41,8 @@ tl::expected<result, std::string> add_chain(const plugins& binaries, const plugi
     if (!out.document.empty()) config["prevResult"] = out.document;
     const auto output = binaries.call("ADD", to, config, time_until(deadline));
     if (!output) return tl::make_unexpected(output.error());
-    boost::system::error_code error;
-    auto parsed = json::parse(*output, error);
-    if (error || !parsed.is_object())
+    auto parsed = api::parse_or_null(*output);
+    if (!parsed.is_object())
       return tl::make_unexpected(
           fmt::format("plugin type=\"{}\" failed: its result is not a JSON object", api::string_at(config, {"type"})));
     out.document = std::move(parsed.as_object());

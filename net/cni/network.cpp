@@ -1,4 +1,5 @@
 #include "net/cni/network.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/api/quantity.hpp"
 #include <algorithm>
 #include <array>
@@ -34,9 +35,8 @@ tl::expected<json::object, std::string> read_object(const fs::path& file) {
   if (!in) return tl::make_unexpected("the file cannot be read");
   std::ostringstream text;
   text << in.rdbuf();
-  boost::system::error_code error;
-  auto document = json::parse(text.str(), error);
-  if (error || !document.is_object()) return tl::make_unexpected("not a JSON object");
+  auto document = api::parse_or_null(text.str());
+  if (!document.is_object()) return tl::make_unexpected("not a JSON object");
   return std::move(document.as_object());
 }
 
@@ -47,21 +47,17 @@ bool is_network_name(std::string_view name) {
 }
 
 std::string_view select_version(const json::object& document) {
-  const auto* offered = api::array_at(document, {"cniVersions"});
-  for (const auto version : supported_versions) {
-    const auto matches = [&](const json::value& each) { return each.is_string() && each.get_string() == version; };
-    if (api::string_at(document, {"cniVersion"}) == version || (offered && std::ranges::any_of(*offered, matches)))
+  for (const auto version : supported_versions)
+    if (api::string_at(document, {"cniVersion"}) == version || api::has_text(document, {"cniVersions"}, version))
       return version;
-  }
   return {};
 }
 
 /// A list has its plugins inline, followed by the *.conf files in a directory that is named after the network.
 tl::expected<plugin_chain, std::string> plugins_of_list(const json::object& list, const fs::path& directory) {
   plugin_chain out;
-  if (const auto* inlined = api::array_at(list, {"plugins"}))
-    for (const auto& plugin : *inlined)
-      out.push_back(plugin.is_object() ? plugin.get_object() : json::object{});
+  for (const auto& plugin : api::list_at(list, {"plugins"}))
+    out.push_back(plugin.is_object() ? plugin.get_object() : json::object{});
   if (api::bool_at(list, {"loadOnlyInlinedPlugins"})) return out;
   for (const auto& file : sorted_files(directory)) {
     if (file.extension() != ".conf") continue;

@@ -182,9 +182,8 @@ answer<std::string> repository::fetch_token(server& at, const oci::challenge& be
   }
   auto text = read_whole(std::move(*got));
   if (!text) return refuse(text.error().what, frame + text.error().text);
-  boost::system::error_code error;
-  auto document = json::parse(*text, error);
-  if (auto* object = error ? nullptr : document.if_object())
+  auto document = api::parse_or_null(*text);
+  if (auto* object = document.if_object())
     for (auto* name : {"token", "access_token"})
       if (auto* token = object->if_contains(name); token && token->is_string() && !token->as_string().empty())
         return std::string(token->as_string());

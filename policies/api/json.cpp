@@ -1,5 +1,4 @@
 #include "policies/api/json.hpp"
-#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <cmath>
 
@@ -120,6 +119,35 @@ std::vector<const json::key_value_pair*> members_by_key(const json::object& obje
     members.push_back(&member);
   std::sort(members.begin(), members.end(), [](auto* a, auto* b) { return a->key() < b->key(); });
   return members;
+}
+
+json::value sorted_by_key(const json::value& value) {
+  if (const auto* items = value.if_array()) {
+    json::array out;
+    for (const auto& item : *items)
+      out.push_back(sorted_by_key(item));
+    return out;
+  }
+  if (!value.is_object()) return json::value(value, json::storage_ptr());
+  json::object out(value.get_object().size());
+  for (const auto* each : members_by_key(value.get_object()))
+    out.emplace(each->key(), sorted_by_key(each->value()));
+  return out;
+}
+
+json::value parse_or_null(std::string_view text) {
+  boost::system::error_code error;
+  return json::parse(text, error);
+}
+
+json::object parse_or_empty(std::string_view text) {
+  auto value = parse_or_null(text);
+  return value.is_object() ? std::move(value.get_object()) : json::object();
+}
+
+json::array& ensure_array(json::object& parent, std::string_view name) {
+  auto& value = parent[name];
+  return value.is_array() ? value.get_array() : value.emplace_array();
 }
 
 json::object& ensure_object(json::object& root, path where) {

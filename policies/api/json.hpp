@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::api {
 
@@ -34,6 +35,35 @@ using path = std::initializer_list<std::string_view>;
 [[nodiscard]] const json::object* object_at(const json::value& root, path where) noexcept;
 [[nodiscard]] const json::array* array_at(const json::value& root, path where) noexcept;
 
+/// The list there; an empty one where there is none. `root` is an object or a value.
+template <class Json> [[nodiscard]] const json::array& list_at(const Json& root, path where) noexcept {
+  static const json::array none;
+  const auto* found = array_at(root, where);
+  return found ? *found : none;
+}
+
+/// Returns the object at `where`, or an empty one.
+template <class Json> [[nodiscard]] const json::object& object_or_empty(const Json& root, path where) noexcept {
+  static const json::object none;
+  const auto* found = object_at(root, where);
+  return found ? *found : none;
+}
+
+/// Returns the strings of the list at `where`, and skips items of other types.
+[[nodiscard]] std::vector<std::string> strings_at(const json::value& root, path where);
+
+/// Returns the members in the order of their keys, in which Go writes maps.
+[[nodiscard]] std::vector<const json::key_value_pair*> members_by_key(const json::object& object);
+/// Returns a copy in which the members of every object are in that order.
+[[nodiscard]] json::value sorted_by_key(const json::value& value);
+
+/// Returns null if `text` is not valid JSON.
+[[nodiscard]] json::value parse_or_null(std::string_view text);
+/// Returns an empty object if `text` is not a JSON object.
+[[nodiscard]] json::object parse_or_empty(std::string_view text);
+
+/// Returns the list `name`. A missing member, or one of another type, becomes an empty list.
+json::array& ensure_array(json::object& parent, std::string_view name);
 /// The object member at `where`, made on the way where it is missing; a member of another type is replaced.
 json::object& ensure_object(json::object& root, path where);
 /// Sets the member at `where`, making its parents.

@@ -82,9 +82,7 @@ object_ptr object::parse(std::string_view bytes, std::int64_t revision) {
 }
 
 const json::object* object::controller_owner() const noexcept {
-  auto* owners = array_at(*metadata_, {"ownerReferences"});
-  if (!owners) return nullptr;
-  for (auto& owner : *owners)
+  for (auto& owner : list_at(*metadata_, {"ownerReferences"}))
     if (bool_at(owner, {"controller"})) return owner.if_object();
   return nullptr;
 }

@@ -1,6 +1,5 @@
 #include "policies/api/object_pool.hpp"
 #include "policies/api/document_memory.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/api/stored_json.hpp"
 #include <algorithm>
 #include <array>

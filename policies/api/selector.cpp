@@ -272,9 +272,8 @@ result<requirement> from_expression(const json::value& expression) {
   if (!operation)
     return failure(bad_request(fmt::format("{} is not a valid label selector operator", quote_string(name))));
   requirement out{std::string(string_at(expression, {"key"})), *operation, {}};
-  if (auto* values = array_at(expression, {"values"}))
-    for (auto& value : *values)
-      if (auto* text = value.if_string()) out.values.emplace_back(*text);
+  for (auto& value : list_at(expression, {"values"}))
+    if (auto* text = value.if_string()) out.values.emplace_back(*text);
   if (auto error = complaints(out); !error.empty()) return failure(bad_request(std::move(error)));
   return out;
 }

@@ -13,12 +13,6 @@ namespace {
 
 json::object& object_in(json::object& in, std::string_view name) { return api::ensure_object(in, {name}); }
 
-json::array& array_in(json::object& in, std::string_view name) {
-  auto& value = in[name];
-  if (!value.is_array()) value.emplace_array();
-  return value.get_array();
-}
-
 template <class Key> void replace_or_add(json::array& list, json::value entry, Key key_of) {
   const auto same = std::find_if(list.begin(), list.end(), [&](auto& each) { return key_of(each) == key_of(entry); });
   if (same == list.end())
@@ -95,9 +89,10 @@ tl::expected<void, std::string> add_node(json::object& spec, const json::value& 
     else if (const auto user = api::int_at(spec, {"process", "user", owner}); user > 0)
       entry[owner] = user;
   }
-  replace_or_add(array_in(part, "devices"), std::move(entry), [](auto& e) { return api::string_at(e, {"path"}); });
+  replace_or_add(api::ensure_array(part, "devices"), std::move(entry),
+                 [](auto& e) { return api::string_at(e, {"path"}); });
   if (found->permissions == "none" || (found->type != 'c' && found->type != 'b')) return {};
-  array_in(object_in(part, "resources"), "devices")
+  api::ensure_array(object_in(part, "resources"), "devices")
       .push_back(json::object{{"allow", true},
                               {"type", std::string(1, found->type)},
                               {"major", found->major},
@@ -109,12 +104,11 @@ tl::expected<void, std::string> add_node(json::object& spec, const json::value& 
 tl::expected<void, std::string> add_edits(json::object& spec, const json::value* edits, const device_finder& find) {
   if (!edits) return {};
   auto each = [&](std::string_view list, auto act) {
-    if (auto* all = api::array_at(*edits, {list}))
-      for (auto& entry : *all)
-        act(entry);
+    for (auto& entry : api::list_at(*edits, {list}))
+      act(entry);
   };
   auto process = [&]() -> json::object& { return object_in(spec, "process"); }; // Other members come meanwhile.
-  each("env", [&](auto& variable) { replace_or_add(array_in(process(), "env"), variable, variable_name); });
+  each("env", [&](auto& variable) { replace_or_add(api::ensure_array(process(), "env"), variable, variable_name); });
   tl::expected<void, std::string> out;
   each("deviceNodes", [&](auto& node) {
     if (out) out = add_node(spec, node, find);
@@ -126,16 +120,16 @@ tl::expected<void, std::string> add_edits(json::object& spec, const json::value*
     auto* options = api::array_at(mount, {"options"});
     if (options || entry["type"] == "bind")
       entry["options"] = options ? *options : json::array{"rbind", "rprivate", "ro"};
-    add_mount(array_in(spec, "mounts"), std::move(entry));
+    add_mount(api::ensure_array(spec, "mounts"), std::move(entry));
   });
   each("hooks", [&](auto& hook) {
     json::object entry;
     for (auto* member : {"path", "args", "env", "timeout"})
       if (auto* value = api::find(hook, {member})) entry[member] = *value;
-    array_in(object_in(spec, "hooks"), api::string_at(hook, {"hookName"})).push_back(std::move(entry));
+    api::ensure_array(object_in(spec, "hooks"), api::string_at(hook, {"hookName"})).push_back(std::move(entry));
   });
   each("additionalGids", [&](auto& group) {
-    if (group != 0) array_in(object_in(process(), "user"), "additionalGids").push_back(group);
+    if (group != 0) api::ensure_array(object_in(process(), "user"), "additionalGids").push_back(group);
   });
   return out;
 }

@@ -1,7 +1,6 @@
 #include "policies/runtime/image.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/runtime/layer.hpp"
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
@@ -14,9 +13,8 @@ namespace json = api::json;
 namespace {
 
 tl::expected<json::value, std::string> document(std::string_view text, std::string_view what) {
-  boost::system::error_code ec;
-  auto value = json::parse(text, ec);
-  if (ec || !value.is_object()) return tl::unexpected("the " + std::string(what) + " is not a JSON object");
+  auto value = api::parse_or_null(text);
+  if (!value.is_object()) return tl::unexpected("the " + std::string(what) + " is not a JSON object");
   return value;
 }
 
@@ -104,9 +102,8 @@ tl::expected<config_document, std::string> parse_config(std::string_view text) {
 }
 
 tl::expected<std::vector<saved_image>, std::string> parse_saved(std::string_view text) {
-  boost::system::error_code ec;
-  auto doc = json::parse(text, ec);
-  if (ec || !doc.is_array()) return tl::unexpected(std::string("manifest.json of the archive is not a JSON list"));
+  auto doc = api::parse_or_null(text);
+  if (!doc.is_array()) return tl::unexpected(std::string("manifest.json of the archive is not a JSON list"));
   std::vector<saved_image> out;
   for (auto& v : doc.as_array()) {
     saved_image image;

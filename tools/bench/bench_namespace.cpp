@@ -21,8 +21,7 @@ tl::expected<void, std::string> empty(api_client& api, const std::string& path, 
   for (;;) {
     const auto left = api.get(fmt::format("{}?limit=1&labelSelector={}", path, selector));
     if (!left) return failure(left.error().message);
-    const auto* items = api::array_at(*left, {"items"});
-    if (items == nullptr || items->empty()) return {};
+    if (api::list_at(*left, {"items"}).empty()) return {};
     const auto gone = api.remove(fmt::format("{}?limit=2000&labelSelector={}", path, selector),
                                  R"({"kind":"DeleteOptions","apiVersion":"v1","propagationPolicy":"Background"})");
     if (!gone && gone.error().code != 504) return failure(gone.error().message);

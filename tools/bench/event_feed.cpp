@@ -64,9 +64,8 @@ std::optional<event_feed::event> event_feed::next(clock::time_point limit) {
       got = std::move(shared_->lines.front());
       shared_->lines.pop_front();
     }
-    boost::system::error_code error;
-    auto document = json::parse(got.text, error);
-    if (error || !document.is_object()) continue;
+    auto document = api::parse_or_null(got.text);
+    if (!document.is_object()) continue;
     auto type = std::string(api::string_at(document, {"type"}));
     auto* object = document.get_object().if_contains("object");
     if (object == nullptr || !object->is_object() || type == "BOOKMARK" || type == "ERROR") continue;

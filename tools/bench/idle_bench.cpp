@@ -27,9 +27,8 @@ std::vector<std::string> marks_of(const std::string& data_dir) {
   std::error_code error;
   const auto folder = std::filesystem::weakly_canonical(data_dir, error).string();
   std::vector<std::string> out{data_dir, folder};
-  boost::system::error_code failed;
-  const auto document = api::json::parse(read_or_empty(folder + "/cluster.json"), failed);
-  if (const auto instance = api::string_at(document, {"instance"}); !failed && !instance.empty())
+  const auto document = api::parse_or_null(read_or_empty(folder + "/cluster.json"));
+  if (const auto instance = api::string_at(document, {"instance"}); !instance.empty())
     out.push_back(fmt::format("/run/troupe-{}", instance));
   return out;
 }

@@ -20,8 +20,7 @@ std::string connect_error(const api_error& error, const endpoint& to) {
 /// Takes the message of a Status, or the beginning of any other body.
 api_error error_of(int status, const std::string& body) {
   constexpr std::size_t shown_max = 200;
-  boost::system::error_code error;
-  const auto document = api::json::parse(body, error);
+  const auto document = api::parse_or_null(body);
   if (!document.is_object()) return {status, std::string(text::first_bytes(body, shown_max))};
   return {status, std::string(api::string_at(document, {"message"}, body))};
 }

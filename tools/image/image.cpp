@@ -88,9 +88,8 @@ private:
 
 /// The images are in the data directory, unless the node uses an external container runtime.
 std::unique_ptr<place> images_of(const std::string& data_dir) {
-  boost::system::error_code ec;
-  auto node = api::json::parse(actors::runtime::files::read(data_dir + "/cluster.json").value_or("{}"), ec);
-  auto runtime = ec ? std::string_view() : api::string_at(node, {"runtime"});
+  auto node = api::parse_or_null(actors::runtime::files::read(data_dir + "/cluster.json").value_or("{}"));
+  auto runtime = api::string_at(node, {"runtime"});
   if (runtime.starts_with("unix://")) return std::make_unique<runtime_place>(std::string(runtime));
   return std::make_unique<own_place>(data_dir);
 }

@@ -1,5 +1,4 @@
 #include "net/http/target.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "tools/inspect/harvest.hpp"

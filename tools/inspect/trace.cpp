@@ -58,8 +58,7 @@ void print_row(const json::object& m) {
     return policies::inspection::short_duration(static_cast<std::uint64_t>(api::int_at(m, {key})));
   };
   std::string rest;
-  if (auto* objects = api::array_at(m, {"objects"}))
-    for (auto& o : *objects) rest += fmt::format(" {}", std::string_view(o.as_string()));
+  for (auto& o : api::list_at(m, {"objects"})) rest += fmt::format(" {}", std::string_view(o.as_string()));
   if (auto n = api::int_at(m, {"elements"}); n > 1) rest += fmt::format(" ({} objects)", n);
   if (auto n = api::int_at(m, {"bytes"}); n > 0) rest += fmt::format(" {}B", n);
   auto time = api::string_at(m, {"time"});
@@ -95,12 +94,11 @@ int show_trace(const inspect_settings& s) {
   while (true) {
     auto told = response_of(cluster->post(path, "{}"), s);
     if (first)
-      if (auto* nodes = api::array_at(told, {"nodes"}))
-        for (auto& node : *nodes)
-          if (auto error = api::string_at(node, {"error"}); !error.empty()) {
-            fmt::print(stderr, "node {}: {}\n", api::string_at(node, {"name"}), error);
-            failed = true;
-          }
+      for (auto& node : api::list_at(told, {"nodes"}))
+        if (auto error = api::string_at(node, {"error"}); !error.empty()) {
+          fmt::print(stderr, "node {}: {}\n", api::string_at(node, {"name"}), error);
+          failed = true;
+        }
     if (auto why = first ? nobody(s, told) : std::string(); !why.empty()) {
       (void)cluster->post(path + "&end=true", "{}");
       return complain(why);
@@ -135,9 +133,7 @@ harvest harvest_of(const json::object& answer, wall::time_point now) {
     auto offset = now_ns - api::int_at(node, {"nowNs"});
     out.dropped += api::int_at(node, {"dropped"});
     out.unseen += api::int_at(node, {"unseen"});
-    auto* messages = api::array_at(node, {"messages"});
-    if (!messages) continue;
-    for (auto& m : *messages) {
+    for (auto& m : api::list_at(node, {"messages"})) {
       if (!m.is_object()) continue;
       auto& row = out.messages.emplace_back(m.get_object());
       auto at = api::int_at(m, {"atNs"}) + offset;

@@ -109,8 +109,7 @@ cluster_spec load_spec(const std::string& name) {
   const auto file = directory_of(name) + spec_file;
   if (::access(file.c_str(), F_OK) != 0 && errno != EACCES)
     throw command_error(fmt::format("there is no cluster {} in {}", name, clusters_directory()));
-  boost::system::error_code invalid;
-  const auto document = json::parse(unwrap(read_bytes(file)), invalid);
+  const auto document = api::parse_or_null(unwrap(read_bytes(file)));
   if (api::int_at(document, {"format"}) != spec_format)
     throw command_error(fmt::format("{} is damaged, or was written by a newer version", file));
   cluster_spec out{.name = name,

@@ -20,8 +20,7 @@ constexpr std::size_t answers_max = 4096, questions_max = 256;
 user as_sender(const authentication::user& who) { return {who.name, who.uid, who.groups, who.extra}; }
 
 api::json::value document_in(const outbound::answer& got) {
-  boost::system::error_code unreadable;
-  return got.status == 200 || got.status == 201 ? api::json::parse(got.body, unreadable) : nullptr;
+  return got.status == 200 || got.status == 201 ? api::parse_or_null(got.body) : nullptr;
 }
 
 } // namespace

@@ -47,19 +47,17 @@ task<api::json::object> review_handler::review_access(const operation& op, const
   auto verdict = authorization::authorize(wanted, authorizer_.rules());
   if (verdict.outcome == authorization::decision::allow || !providers_.knows_rights())
     co_return authorization::review_status(verdict);
-  if (auto* extra = api::object_at(spec, {"extra"}))
-    for (auto& member : *extra)
-      for (const auto value : policies::validation::strings_in(member.value().if_array()))
-        who.extra[std::string(member.key())].emplace_back(value);
+  for (auto& member : api::object_or_empty(spec, {"extra"}))
+    for (const auto value : policies::validation::strings_in(member.value().if_array()))
+      who.extra[std::string(member.key())].emplace_back(value);
   verdict = co_await providers_.authorize(wanted, who);
   co_return authorization::review_status(verdict);
 }
 
 task<api::json::object> review_handler::review_token(const api::json::object& body) {
   std::vector<std::string> wanted;
-  if (auto* given = api::array_at(body, {"spec", "audiences"}))
-    for (auto& a : *given)
-      if (auto* text = a.if_string()) wanted.emplace_back(*text);
+  for (auto& a : api::list_at(body, {"spec", "audiences"}))
+    if (auto* text = a.if_string()) wanted.emplace_back(*text);
   const auto token = api::string_at(body, {"spec", "token"});
   const auto& authority = env_.config().tokens;
   const auto found = authority ? authority->verify(token, wanted, env_.now()) : std::nullopt;

@@ -31,13 +31,9 @@ std::vector<certificates::key> joined(const certificates::key& signer, std::vect
 }
 
 std::vector<std::string> audiences_of(const json::object& claims) {
-  std::vector<std::string> out;
   auto* aud = claims.if_contains("aud");
-  if (aud && aud->is_string()) out.emplace_back(aud->get_string());
-  if (aud && aud->is_array())
-    for (auto& a : aud->get_array())
-      if (auto* text = a.if_string()) out.emplace_back(*text);
-  return out;
+  if (!aud) return {};
+  return aud->is_string() ? std::vector{std::string(aud->get_string())} : api::strings_at(*aud, {});
 }
 
 void fill_user(token_identity& out, std::string_view subject) {

@@ -48,11 +48,10 @@ api::result<void> choose_container(const api::object& pod, streams::request& wan
   if (wanted.what == streams::kind::port_forward) return {};
   std::vector<std::string_view> names, all;
   for (auto member : {"containers", "initContainers", "ephemeralContainers"})
-    if (auto* list = api::array_at(pod.spec(), {member}))
-      for (auto& container : *list) {
-        all.push_back(api::string_at(container, {"name"}));
-        if (std::string_view(member) == "containers") names.push_back(all.back());
-      }
+    for (auto& container : api::list_at(pod.spec(), {member})) {
+      all.push_back(api::string_at(container, {"name"}));
+      if (std::string_view(member) == "containers") names.push_back(all.back());
+    }
   if (!wanted.container.empty()) {
     if (std::find(all.begin(), all.end(), wanted.container) != all.end()) return {};
     return api::failure(

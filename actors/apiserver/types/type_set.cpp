@@ -55,8 +55,7 @@ caf::error inspect(caf::deserializer& source, type_set& set) {
     group.service = api::object::parse(service);
     if (!group.service) return caf::sec::invalid_argument;
     if (resources.empty()) continue;
-    boost::system::error_code error;
-    auto list = boost::json::parse(resources, error);
+    auto list = api::parse_or_null(resources);
     if (!list.is_object()) return caf::sec::invalid_argument;
     group.resources = std::make_shared<const boost::json::object>(std::move(list.get_object()));
   }

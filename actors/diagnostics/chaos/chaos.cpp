@@ -156,10 +156,7 @@ chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr
   directory::offer(directory, roles::fault_injector, self);
   tell_state(self, [self] { return self->state.answer({{"order", "list"}}); });
   return {[=](call_atom, const std::string& text) {
-            boost::system::error_code error;
-            auto question = json::parse(text, error);
-            auto* o = error ? nullptr : question.if_object();
-            return json::serialize(self->state.answer(o ? *o : json::object()));
+            return json::serialize(self->state.answer(api::parse_or_empty(text)));
           },
           [=](start_atom, std::uint64_t number) { self->state.begin_late(number); },
           [=](stop_atom, std::uint64_t number) { self->state.end(number); }};

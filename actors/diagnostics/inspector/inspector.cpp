@@ -21,9 +21,8 @@ namespace inspection = policies::inspection;
 json::object identity(std::uint64_t node, const std::string& name) { return {{"node", node}, {"name", name}}; }
 
 std::optional<json::object> parse_object(const std::string& text) {
-  boost::system::error_code error;
-  auto value = json::parse(text, error);
-  if (error || !value.is_object()) return {};
+  auto value = api::parse_or_null(text);
+  if (!value.is_object()) return {};
   return std::move(value.get_object());
 }
 

@@ -192,8 +192,7 @@ task<json::object> local_actors::describe_actor(std::uint64_t id) const {
   expect_question(target);
   const auto pending = self_->request<caf::message_priority::high>(target, config_.actor_timeout, waiting_atom::value);
   const auto waiting = co_await pending.as<std::string>().or_error();
-  boost::system::error_code error;
-  if (waiting) out["waiting"] = json::parse(*waiting, error);
+  if (waiting) out["waiting"] = api::parse_or_null(*waiting);
   else out["waitingError"] = "the actor did not respond"; // Its handler is slow, so only the mailbox size is known.
   if (paused) {
     out["stateError"] = "the actor is paused";

@@ -99,8 +99,7 @@ std::optional<apiserver::reply> static_pod_manager::handle_call(const apiserver:
   auto found = c.group.empty() && c.resource == "pods" ? entries_.find({c.ns, c.name}) : entries_.end();
   if (found == entries_.end() || !found->second.running) return std::nullopt;
   auto* const known = pods_.find(found->second.running->uid());
-  boost::system::error_code ec;
-  auto body = c.object ? api::json::value(c.object->body()) : api::json::parse(c.body, ec);
+  auto body = c.object ? api::json::value(c.object->body()) : api::parse_or_null(c.body);
   auto uid = corev1::pod(body).uid();
   if (uid.empty()) uid = metav1::delete_options(body).preconditions().uid().value_or("");
   if (!known || uid != found->second.running->uid()) return std::nullopt;

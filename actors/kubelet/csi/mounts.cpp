@@ -37,9 +37,7 @@ std::string for_driver(const mount_order& o, const std::string& path) {
 std::string handle_in(const mount_order& o) { return std::string(volumes::handle_of(*o.use->what.volume)); }
 
 api::json::object read_record(const std::string& directory) {
-  boost::system::error_code broken;
-  auto value = api::json::parse(kubelet::text_of_file(directory + std::string(record_name)), broken);
-  return !broken && value.is_object() ? value.get_object() : api::json::object();
+  return api::parse_or_empty(kubelet::text_of_file(directory + std::string(record_name)));
 }
 
 void write_record(const std::string& directory, const api::json::object& record) {

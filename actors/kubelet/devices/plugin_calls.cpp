@@ -1,6 +1,5 @@
 #include "actors/kubelet/devices/plugin_calls.hpp"
 #include "net/csi/client.hpp"
-#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -133,12 +132,10 @@ net::devices::answer<void> pre_start(net::devices::client& plugin, const rules::
 
 void add_to_grant(const rules::allocation& allocated, kubelet::device_grant& grant) {
   const auto& document = allocated.answer;
-  if (const auto* env = api::object_at(document, {"env"}))
-    for (const auto& variable : *env)
-      grant.env.emplace_back(variable.key(), std::string(variable.value().as_string()));
-  if (const auto* annotations = api::object_at(document, {"annotations"}))
-    for (const auto& annotation : *annotations)
-      grant.annotations.emplace(annotation.key(), std::string(annotation.value().as_string()));
+  for (const auto& variable : api::object_or_empty(document, {"env"}))
+    grant.env.emplace_back(variable.key(), std::string(variable.value().as_string()));
+  for (const auto& annotation : api::object_or_empty(document, {"annotations"}))
+    grant.annotations.emplace(annotation.key(), std::string(annotation.value().as_string()));
   for (const auto& mount : api::list_at(document, {"mounts"}))
     add_if_path_is_free(
         grant.mounts, {text_in(mount, "hostPath"), text_in(mount, "containerPath"), api::bool_at(mount, {"readOnly"})});

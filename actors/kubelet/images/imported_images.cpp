@@ -20,9 +20,8 @@ tl::expected<std::set<std::string>, std::string> imported_images(const std::stri
   if (!record.is_object())
     return tl::unexpected("no image is removed, because " + file + " is unreadable; a restart rebuilds it");
   for (const auto& archive : archives)
-    if (const auto* images = api::array_at(record, {archive, "images"}))
-      for (const auto& name : *images)
-        if (name.is_string()) names.emplace(name.get_string());
+    for (const auto& name : api::list_at(record, {archive, "images"}))
+      if (name.is_string()) names.emplace(name.get_string());
   return names;
 }
 

@@ -26,9 +26,8 @@ std::string disks_below(const std::string& home) { return home + "/plugins/kuber
 std::string uid_of(const std::string& pod_directory) { return fs::path(pod_directory).filename().string(); }
 
 volumes::iscsi_disk read_disk(const fs::path& place) {
-  boost::system::error_code broken;
-  auto value = api::json::parse(kubelet::text_of_file(place / "disk.json"), broken);
-  return broken || !value.is_object() ? volumes::iscsi_disk() : volumes::iscsi_disk::of_record(value.get_object());
+  auto value = api::parse_or_null(kubelet::text_of_file(place / "disk.json"));
+  return !value.is_object() ? volumes::iscsi_disk() : volumes::iscsi_disk::of_record(value.get_object());
 }
 
 /// Returns an empty path if the pod uses no disk.

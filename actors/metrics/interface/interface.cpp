@@ -23,8 +23,7 @@ caf::error inspect(caf::serializer& sink, shared<figures>& usage) {
 caf::error inspect(caf::deserializer& source, shared<figures>& usage) {
   std::string text;
   if (auto error = source(text)) return error;
-  boost::system::error_code error;
-  const auto nodes = boost::json::parse(text, error);
+  const auto nodes = api::parse_or_null(text);
   if (!nodes.is_object()) return caf::sec::invalid_argument;
   figures decoded;
   for (const auto& entry : nodes.get_object()) {

@@ -121,9 +121,7 @@ void add_mounts(const runtime::container_config& c, const runtime::sandbox_confi
 json::value details(const google::protobuf::Map<std::string, std::string>& info) {
   auto found = info.find("info");
   if (found == info.end()) return {};
-  boost::system::error_code ec;
-  auto out = json::parse(found->second, ec);
-  return ec ? json::value{} : out;
+  return api::parse_or_null(found->second);
 }
 
 constexpr std::int64_t us(std::int64_t nanoseconds) { return nanoseconds / 1000; }
@@ -297,9 +295,8 @@ std::string cgroup_of(const google::protobuf::Map<std::string, std::string>& inf
 
 std::string network_of(const google::protobuf::Map<std::string, std::string>& info) {
   auto all = details(info);
-  if (auto* spaces = api::array_at(all, {"runtimeSpec", "linux", "namespaces"}))
-    for (auto& space : *spaces)
-      if (api::string_at(space, {"type"}) == "network") return std::string(api::string_at(space, {"path"}));
+  for (auto& space : api::list_at(all, {"runtimeSpec", "linux", "namespaces"}))
+    if (api::string_at(space, {"type"}) == "network") return std::string(api::string_at(space, {"path"}));
   return {};
 }
 

@@ -22,9 +22,7 @@ std::string network_directory(const google::protobuf::Map<std::string, std::stri
   constexpr std::string_view usual = "/etc/cni/net.d";
   auto config = info.find("config");
   if (config == info.end()) return std::string(usual);
-  boost::system::error_code ec;
-  auto document = api::json::parse(config->second, ec);
-  return std::string(ec ? usual : api::string_at(document, {"cni", "confDir"}, usual));
+  return std::string(api::string_at(api::parse_or_null(config->second), {"cni", "confDir"}, usual));
 }
 
 std::string network_problem(net::cri::client& client) {

@@ -15,8 +15,7 @@ std::optional<bool> handler_uses_systemd(const google::protobuf::Map<std::string
                                          const std::string& handler) {
   const auto found = info.find("config");
   if (found == info.end()) return std::nullopt;
-  boost::system::error_code ignored;
-  const auto config = api::json::parse(found->second, ignored);
+  const auto config = api::parse_or_null(found->second);
   const auto name = handler.empty() ? api::string_at(config, {"containerd", "defaultRuntimeName"}) : handler;
   const auto* runtime = api::find(config, {"containerd", "runtimes", name});
   if (runtime == nullptr) return std::nullopt;

@@ -198,9 +198,8 @@ backend::result<api::json::object> seccomp_file(const std::string& path) {
   };
   auto text = files::read(path, 4 * 1024 * 1024);
   if (!text) return refuse(fmt::format("open {}: {}", path, go_text(errno)));
-  boost::system::error_code ec;
-  auto profile = api::json::parse(*text, ec);
-  if (ec || !profile.is_object()) return refuse("decoding seccomp profile failed: it is not a JSON object");
+  auto profile = api::parse_or_null(*text);
+  if (!profile.is_object()) return refuse("decoding seccomp profile failed: it is not a JSON object");
   return std::move(profile.as_object());
 }
 

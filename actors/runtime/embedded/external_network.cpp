@@ -18,11 +18,7 @@ constexpr std::chrono::seconds cni_add_timeout{60}, cni_delete_timeout{45}, cni_
 /// A configuration that breaks ADD often breaks DEL too, and each retry of the pod adds an attachment.
 constexpr int unfinished_deletes_max = 3;
 
-api::json::object read_saved(const std::string& path) {
-  boost::system::error_code error;
-  auto document = api::json::parse(files::read(path).value_or(""), error);
-  return document.is_object() ? std::move(document.as_object()) : api::json::object{};
-}
+api::json::object read_saved(const std::string& path) { return api::parse_or_empty(files::read(path).value_or("")); }
 
 /// Plugins keep their leases on disk, so the request must survive a power failure too.
 backend::outcome save_request(const std::string& directory, const api::json::object& request) {
@@ -81,9 +77,8 @@ backend::outcome external_network::detach(const std::string& id, const std::stri
   // If the request is missing or truncated, ADD has not started and the chain is empty.
   const auto request = read_saved(directory + "/request.json");
   cni::plugin_chain chain;
-  if (const auto* plugins = api::array_at(request, {"plugins"}))
-    for (const auto& plugin : *plugins)
-      if (plugin.is_object()) chain.push_back(plugin.get_object());
+  for (const auto& plugin : api::list_at(request, {"plugins"}))
+    if (plugin.is_object()) chain.push_back(plugin.get_object());
   const cni::plugins binaries{std::string(api::string_at(request, {"path"}))};
   const cni::attachment to{.id = id, .netns = netns, .args = std::string(api::string_at(request, {"args"}))};
   const auto done = cni::delete_chain(binaries, chain, to, read_saved(directory + "/result.json"), cni_delete_timeout);

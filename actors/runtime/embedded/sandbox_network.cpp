@@ -25,12 +25,6 @@ std::vector<cni::port> ports_of(const sandbox_config& config) {
 /// The daemons of CNI plugins mount this directory, and not the runtime's own.
 std::string netns_for_plugins(const std::string& sandbox) { return "/var/run/netns/cni-" + sandbox; }
 
-api::json::object previous_result(const sandbox_record& s) {
-  boost::system::error_code ec;
-  auto v = api::json::parse(s.network, ec);
-  return ec || !v.is_object() ? api::json::object{} : v.as_object();
-}
-
 } // namespace
 
 void sandbox_network::start_monitor() {
@@ -97,7 +91,8 @@ backend::outcome sandbox_network::detach(const sandbox_record& s) {
     }
   const auto unpinned = netlink::unpin(shared);
   if (is_on_bridge)
-    if (auto done = plugins_.remove(bridge_.description(s.pod_cidr), ports_of(s.status.config), to, previous_result(s));
+    if (auto done = plugins_.remove(bridge_.description(s.pod_cidr), ports_of(s.status.config), to,
+                                    api::parse_or_empty(s.network));
         !done)
       return done;
   return detached ? unpinned : detached;
@@ -122,7 +117,8 @@ backend::outcome sandbox_network::keep_ports(const sandbox_record& s) {
   if (complete) return {};
   spdlog::info("runtime: host_ports_lost sandbox={}", s.status.id);
   return plugins_.map_ports(bridge_.description(s.pod_cidr), ports_of(s.status.config),
-                            {.id = s.status.id, .netns = where_.network_namespace(s.status.id)}, previous_result(s));
+                            {.id = s.status.id, .netns = where_.network_namespace(s.status.id)},
+                            api::parse_or_empty(s.network));
 }
 
 void sandbox_network::forget_ports(const std::string& sandbox) {

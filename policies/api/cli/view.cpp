@@ -1,6 +1,5 @@
 #include "policies/api/cli/view.hpp"
 #include "policies/api/cli/failure.hpp"
-#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>

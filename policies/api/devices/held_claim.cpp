@@ -1,5 +1,4 @@
 #include "policies/api/devices/held_claim.hpp"
-#include "policies/api/list_at.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::dra {

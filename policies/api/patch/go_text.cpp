@@ -1,6 +1,5 @@
 #include "policies/api/patch/go_text.hpp"
 #include "policies/api/label_syntax.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <boost/json.hpp>

@@ -102,10 +102,9 @@ json::value take_annotation(json::object& body, std::string_view name) {
   auto* annotations = api::object_at(body, {"metadata", "annotations"});
   auto* text = annotations ? annotations->if_contains(name) : nullptr;
   if (!text) return nullptr;
-  boost::system::error_code error;
-  auto value = text->is_string() ? json::parse(text->get_string(), error) : json::value();
+  auto value = text->is_string() ? api::parse_or_null(text->get_string()) : json::value();
   api::erase_at(body, {"metadata", "annotations", name});
-  return error ? json::value() : value;
+  return value;
 }
 
 void put_annotation(json::object& body, std::string_view name, const json::value& value) {

@@ -1,5 +1,4 @@
 #include "policies/api/schema/descriptor_loader.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/api/schema/conversion.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -70,9 +69,8 @@ void fill_fields(descriptor& d, const json::value& from) {
   for (auto& name : api::strings_at(from, {"indexed"}))
     for (auto& field : d.fields)
       field.indexed |= field.name == name;
-  if (auto* aliases = api::object_at(from, {"aliases"}))
-    for (auto& member : *aliases)
-      d.field_aliases.emplace_back(member.key(), member.value().get_string());
+  for (auto& member : api::object_or_empty(from, {"aliases"}))
+    d.field_aliases.emplace_back(member.key(), member.value().get_string());
 }
 
 generation_rule parse_generation(std::string_view text) {
@@ -113,15 +111,14 @@ descriptor load(const json::value& from, const type_tables_loaded& types) {
   d.storage_version_hash = string_at(from, {"hash"});
   d.type = types.by_kind(kind_key(d.gvk));
   if (!d.type) std::abort(); // A table without the type of its resource never leaves the tests.
-  if (auto* subs = api::object_at(from, {"subresources"}))
-    for (auto& member : *subs) {
-      auto& value = member.value().get_object();
-      auto kind = string_at(value, {"kind"});
-      subresource sub{member.key(), kind.empty() ? d.gvk : parse_kind(kind), parse_verbs(string_at(value, {"verbs"})),
-                      nullptr};
-      sub.type = types.by_kind(kind_key(sub.kind));
-      d.subresources.push_back(std::move(sub));
-    }
+  for (auto& member : api::object_or_empty(from, {"subresources"})) {
+    auto& value = member.value().get_object();
+    auto kind = string_at(value, {"kind"});
+    subresource sub{member.key(), kind.empty() ? d.gvk : parse_kind(kind), parse_verbs(string_at(value, {"verbs"})),
+                    nullptr};
+    sub.type = types.by_kind(kind_key(sub.kind));
+    d.subresources.push_back(std::move(sub));
+  }
   auto stored = string_at(from, {"stored"});
   d.storage_kind = stored.empty() ? d.gvk : parse_kind(stored);
   d.storage = {d.storage_kind.group, d.resource.resource};

@@ -1,5 +1,4 @@
 #include "policies/api/schema/openapi_protobuf.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
 
 // Field numbers are those of gnostic's OpenAPIv2.proto.

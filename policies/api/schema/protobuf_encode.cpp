@@ -1,4 +1,3 @@
-#include "policies/api/list_at.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/scalar.hpp"

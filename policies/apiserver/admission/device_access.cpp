@@ -69,9 +69,8 @@ bool runs_on_allocated_node(const request& req) {
 
 std::map<std::string, json::array> device_statuses_by_driver(const json::object& claim) {
   std::map<std::string, json::array> out;
-  if (const auto* devices = api::array_at(claim, {"status", "devices"}))
-    for (const auto& device : *devices)
-      out[std::string(api::string_at(device, {"driver"}))].push_back(device);
+  for (const auto& device : api::list_at(claim, {"status", "devices"}))
+    out[std::string(api::string_at(device, {"driver"}))].push_back(device);
   return out;
 }
 

@@ -1,4 +1,3 @@
-#include "policies/api/list_at.hpp"
 #include "policies/apiserver/admission/amounts.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include <algorithm>

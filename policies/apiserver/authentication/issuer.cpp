@@ -39,15 +39,14 @@ cel::result issuer::evaluate(std::string_view source, const json::value& about) 
 }
 
 std::string issuer::broken_rule(std::string_view list, const json::value& about) const {
-  if (auto* rules = api::array_at(declared_, {list}))
-    for (auto& rule : *rules) {
-      const auto claim = api::string_at(rule, {"claim"}), source = api::string_at(rule, {"expression"});
-      auto* found = claim.empty() ? nullptr : api::find(about, {claim});
-      if (!claim.empty() && (!found || *found != json::value(api::string_at(rule, {"requiredValue"}))))
-        return fmt::format("required claim {} is missing or has the wrong value", claim);
-      if (claim.empty() && !evaluate(source, about).is_true())
-        return fmt::format("validation expression '{}' failed: {}", source, api::string_at(rule, {"message"}));
-    }
+  for (auto& rule : api::list_at(declared_, {list})) {
+    const auto claim = api::string_at(rule, {"claim"}), source = api::string_at(rule, {"expression"});
+    auto* found = claim.empty() ? nullptr : api::find(about, {claim});
+    if (!claim.empty() && (!found || *found != json::value(api::string_at(rule, {"requiredValue"}))))
+      return fmt::format("required claim {} is missing or has the wrong value", claim);
+    if (claim.empty() && !evaluate(source, about).is_true())
+      return fmt::format("validation expression '{}' failed: {}", source, api::string_at(rule, {"message"}));
+  }
   return {};
 }
 
@@ -96,12 +95,11 @@ tl::expected<user, std::string> issuer::user_of(const json::object& token_claims
   user out{names.size() == 1 ? names[0] : "", values(api::object_at(declared_, {"claimMappings", "groups"})),
            uids.empty() ? "" : uids[0]};
   json::object extra;
-  if (auto* more = api::array_at(declared_, {"claimMappings", "extra"}))
-    for (auto& each : *more)
-      if (auto found = values(each.if_object()); !found.empty()) {
-        extra[api::string_at(each, {"key"})] = json::array(found.begin(), found.end());
-        out.extra.emplace(api::string_at(each, {"key"}), std::move(found));
-      }
+  for (auto& each : api::list_at(declared_, {"claimMappings", "extra"}))
+    if (auto found = values(each.if_object()); !found.empty()) {
+      extra[api::string_at(each, {"key"})] = json::array(found.begin(), found.end());
+      out.extra.emplace(api::string_at(each, {"key"}), std::move(found));
+    }
   if (failure.empty() && out.name.empty())
     failure = fmt::format("the token has no user name in '{}{}'",
                           api::string_at(declared_, {"claimMappings", "username", "claim"}),

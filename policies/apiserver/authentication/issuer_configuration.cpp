@@ -159,16 +159,15 @@ tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view tex
     if (member.key() != "kind" && member.key() != "apiVersion" && (member.key() != "jwt" || !member.value().is_array()))
       return wrong(std::string(member.key()), "only the jwt field is supported");
   std::vector<issuer> out;
-  if (auto* entries = api::array_at(root, {"jwt"}))
-    for (auto& entry : *entries) {
-      const auto at = fmt::format("jwt[{}]", out.size());
-      if (!entry.is_object()) return wrong(at, "must be an object");
-      auto one = issuer::read(entry.get_object());
-      if (!one) return wrong(at + "." + one.error().field, one.error().detail);
-      if (std::ranges::find(out, one->url(), &issuer::url) != out.end())
-        return wrong(at + ".issuer.url", "is a duplicate");
-      out.push_back(std::move(*one));
-    }
+  for (auto& entry : api::list_at(root, {"jwt"})) {
+    const auto at = fmt::format("jwt[{}]", out.size());
+    if (!entry.is_object()) return wrong(at, "must be an object");
+    auto one = issuer::read(entry.get_object());
+    if (!one) return wrong(at + "." + one.error().field, one.error().detail);
+    if (std::ranges::find(out, one->url(), &issuer::url) != out.end())
+      return wrong(at + ".issuer.url", "is a duplicate");
+    out.push_back(std::move(*one));
+  }
   return out;
 }
 

@@ -9,17 +9,8 @@ namespace {
 
 namespace json = api::json;
 
-json::value parsed_answer(std::string_view answer) {
-  boost::system::error_code unreadable;
-  return json::parse(text::valid_utf8(answer), unreadable);
-}
-
 std::vector<std::string> texts_of(const json::value* list) {
-  std::vector<std::string> out;
-  if (list && list->is_array())
-    for (auto& each : list->get_array())
-      if (each.is_string()) out.emplace_back(each.get_string());
-  return out;
+  return list ? api::strings_at(*list, {}) : std::vector<std::string>();
 }
 
 std::string review_of(std::string_view group, std::string_view version, std::string_view kind, json::object spec) {
@@ -36,16 +27,15 @@ std::string token_review(std::string_view token, std::string_view version) {
 }
 
 tl::expected<admission::user, std::string> reviewed_user(std::string_view answer) {
-  const auto review = parsed_answer(answer);
+  const auto review = api::parse_or_null(text::valid_utf8(answer));
   auto* who = api::object_at(review, {"status", "user"});
   if (!api::bool_at(review, {"status", "authenticated"}) || !who || api::string_at(*who, {"username"}).empty())
     return tl::unexpected(std::string(api::string_at(review, {"status", "error"}, "invalid bearer token")));
   admission::user out{std::string(api::string_at(*who, {"username"})), texts_of(who->if_contains("groups")),
                       std::string(api::string_at(*who, {"uid"}))};
   if (std::ranges::count(out.groups, "system:authenticated") == 0) out.groups.emplace_back("system:authenticated");
-  if (auto* extra = api::object_at(*who, {"extra"}))
-    for (auto& member : *extra)
-      out.extra.emplace(member.key(), texts_of(&member.value()));
+  for (auto& member : api::object_or_empty(*who, {"extra"}))
+    out.extra.emplace(member.key(), texts_of(&member.value()));
   return out;
 }
 
@@ -72,7 +62,7 @@ std::string access_review(const authorization::attributes& wanted,
 }
 
 authorization::verdict reviewed_access(std::string_view answer) {
-  const auto review = parsed_answer(answer);
+  const auto review = api::parse_or_null(text::valid_utf8(answer));
   const bool allowed = api::bool_at(review, {"status", "allowed"}) && !api::bool_at(review, {"status", "denied"});
   return {allowed ? authorization::decision::allow : authorization::decision::deny,
           std::string(api::string_at(review, {"status", "reason"}))};

@@ -45,9 +45,8 @@ attributes asked_by(const json::object& spec, user who) {
 
 user subject_of(const json::object& spec) {
   user who{std::string(api::string_at(spec, {"user"})), std::string(api::string_at(spec, {"uid"})), {}};
-  if (auto* groups = api::array_at(spec, {"groups"}))
-    for (auto& g : *groups)
-      if (auto* text = g.if_string()) who.groups.emplace_back(*text);
+  for (auto& g : api::list_at(spec, {"groups"}))
+    if (auto* text = g.if_string()) who.groups.emplace_back(*text);
   return who;
 }
 

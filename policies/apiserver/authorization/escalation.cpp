@@ -110,8 +110,7 @@ bool may(const grant_write& w, std::string_view verb, std::string_view resource,
 }
 
 bool is_aggregated(const api::json::object* role) {
-  auto* selectors = role ? api::array_at(*role, {"aggregationRule", "clusterRoleSelectors"}) : nullptr;
-  return selectors && !selectors->empty();
+  return role && !api::list_at(*role, {"aggregationRule", "clusterRoleSelectors"}).empty();
 }
 
 api::result<void> check_role(const grant_write& w, const authorization_view& view) {

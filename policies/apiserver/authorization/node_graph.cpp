@@ -23,11 +23,6 @@ std::pair<std::string_view, std::string_view> split(std::string_view path) {
 
 std::size_t index_of(related kind) { return static_cast<std::size_t>(kind); }
 
-std::size_t ephemeral_containers(const api::object& pod) {
-  auto* list = api::array_at(pod.spec(), {"ephemeralContainers"});
-  return list ? list->size() : 0;
-}
-
 } // namespace
 
 std::optional<related> related_kind(std::string_view resource) noexcept {
@@ -108,7 +103,7 @@ void node_graph::put_pod(const api::object& pod) {
   path_of(path, pod.ns(), pod.name());
   auto [at, fresh] = pods_.try_emplace(std::move(path));
   auto& known = at->second;
-  auto ephemeral = ephemeral_containers(pod);
+  auto ephemeral = api::list_at(pod.spec(), {"ephemeralContainers"}).size();
   bool same = !fresh && known.node->name == node && known.uid == pod.uid() && known.ephemeral == ephemeral;
   if (same && !dra::has_claims(pod)) return;
   auto [home, new_node] = nodes_.try_emplace(std::string(node));

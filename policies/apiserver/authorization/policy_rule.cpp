@@ -1,6 +1,5 @@
 #include "policies/apiserver/authorization/policy_rule.hpp"
 #include "policies/api/label_syntax.hpp"
-#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <string_view>
 

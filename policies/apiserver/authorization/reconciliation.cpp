@@ -15,9 +15,7 @@ constexpr std::string_view auto_update = "rbac.authorization.kubernetes.io/autou
 /// Adds the expected labels or annotations that are not there; somebody's own values stay.
 bool add_members(json::object& body, const json::object& expected, std::string_view map) {
   bool changed = false;
-  auto* wanted = api::object_at(expected, {"metadata", map});
-  if (!wanted) return false;
-  for (auto& [key, value] : *wanted)
+  for (auto& [key, value] : api::object_or_empty(expected, {"metadata", map}))
     if (!api::find(body, {"metadata", map, key})) {
       api::ensure_object(body, {"metadata", map})[key] = value;
       changed = true;

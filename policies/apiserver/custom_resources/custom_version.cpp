@@ -62,10 +62,9 @@ void add_subresources(schema::descriptor& type, const json::object& declared) {
 void add_selectable_fields(schema::descriptor& type, const json::object& declared) {
   type.unknown_field_message = "field label not supported: <label>";
   type.fields = {{"metadata.name", {"metadata", "name"}}, {"metadata.namespace", {"metadata", "namespace"}}};
-  if (auto* more = api::array_at(declared, {"selectableFields"}))
-    for (auto& field : *more)
-      type.fields.push_back(
-          {std::string(api::string_at(field, {"jsonPath"}, ".").substr(1)), path_in(field, "jsonPath")});
+  for (auto& field : api::list_at(declared, {"selectableFields"}))
+    type.fields.push_back(
+        {std::string(api::string_at(field, {"jsonPath"}, ".").substr(1)), path_in(field, "jsonPath")});
 }
 
 /// The same value as in Kubernetes: the first eight bytes of the SHA-256 of the stored group, version and kind.

@@ -9,6 +9,7 @@
 namespace troupe::policies::defaulting {
 
 namespace json = api::json;
+using api::ensure_array;
 
 using validation::absent;
 
@@ -49,12 +50,6 @@ inline json::array* array_in(json::object& in, std::string_view name) noexcept {
 inline json::object* need_object(json::object& in, std::string_view name) {
   if (absent(in, name)) in[name].emplace_object();
   return object_in(in, name);
-}
-
-/// Creates the list if it is missing, and replaces a field of another type.
-inline json::array& ensure_array(json::object& in, std::string_view name) {
-  auto& value = in[name];
-  return value.is_array() ? value.get_array() : value.emplace_array();
 }
 
 /// Calls `act` with each object in the array member `name`, if there is one.

@@ -10,8 +10,7 @@ namespace json = api::json;
 using authorization::attributes;
 
 template <class Test> bool any_in(const json::value& rule, std::string_view member, Test test) {
-  auto* all = api::array_at(rule, {member});
-  return all && std::ranges::any_of(*all, test);
+  return std::ranges::any_of(api::list_at(rule, {member}), test);
 }
 
 bool has_word(const json::value& rule, std::string_view member, std::string_view word) {
@@ -47,13 +46,12 @@ bool is_for_path(const json::value& rule, const attributes& request) {
 }
 
 bool takes_request(const api::object& schema, const attributes& request) {
-  auto* rules = api::array_at(schema.spec(), {"rules"});
-  return rules && std::ranges::any_of(*rules, [&](auto& rule) {
-           if (!any_in(rule, "subjects", [&](auto& subject) { return is_subject(subject, request.who); })) return false;
-           return request.is_resource()
-                      ? any_in(rule, "resourceRules", [&](auto& one) { return is_for_resource(one, request); })
-                      : any_in(rule, "nonResourceRules", [&](auto& one) { return is_for_path(one, request); });
-         });
+  return std::ranges::any_of(api::list_at(schema.spec(), {"rules"}), [&](auto& rule) {
+    if (!any_in(rule, "subjects", [&](auto& subject) { return is_subject(subject, request.who); })) return false;
+    return request.is_resource()
+               ? any_in(rule, "resourceRules", [&](auto& one) { return is_for_resource(one, request); })
+               : any_in(rule, "nonResourceRules", [&](auto& one) { return is_for_path(one, request); });
+  });
 }
 
 std::int64_t shares_of(const api::object& declared) {

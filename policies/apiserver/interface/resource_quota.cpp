@@ -156,12 +156,11 @@ bool pod_in_scope(std::string_view scope, scope_selector selector, const json::o
     for (auto kind : {"podAffinity", "podAntiAffinity"})
       for (auto list :
            {"requiredDuringSchedulingIgnoredDuringExecution", "preferredDuringSchedulingIgnoredDuringExecution"})
-        if (auto* terms = api::array_at(pod, {"spec", "affinity", kind, list}))
-          for (auto& term : *terms) {
-            auto* inner = api::object_at(term, {"podAffinityTerm"});
-            auto& rule = inner ? *inner : term.as_object();
-            if (rule.contains("namespaceSelector") || rule.contains("namespaces")) return true;
-          }
+        for (auto& term : api::list_at(pod, {"spec", "affinity", kind, list})) {
+          auto* inner = api::object_at(term, {"podAffinityTerm"});
+          auto& rule = inner ? *inner : term.as_object();
+          if (rule.contains("namespaceSelector") || rule.contains("namespaces")) return true;
+        }
     return false;
   }
   return scope == "PriorityClass" && selects_class(selector, api::string_at(pod, {"spec", "priorityClassName"}));

@@ -10,9 +10,8 @@ constexpr std::string_view manager_label = "ipaddress.kubernetes.io/managed-by",
 
 /// One without a condition counts as ready, as the controller may not have seen it yet.
 bool is_ready_range(const api::object& range) {
-  if (auto* conditions = api::array_at(range.status(), {"conditions"}))
-    for (auto& each : *conditions)
-      if (api::string_at(each, {"type"}) == "Ready" && api::string_at(each, {"status"}) != "True") return false;
+  for (auto& each : api::list_at(range.status(), {"conditions"}))
+    if (api::string_at(each, {"type"}) == "Ready" && api::string_at(each, {"status"}) != "True") return false;
   return !range.deleting();
 }
 

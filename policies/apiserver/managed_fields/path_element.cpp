@@ -155,8 +155,7 @@ std::string shown_element(std::string_view element) {
   if (element[0] == 'v') return std::string("[=").append(rest) + "]";
   if (element[0] == 'i') return std::string("[").append(rest) + "]";
   std::string out = "[";
-  boost::system::error_code error;
-  auto keys = json::parse(rest, error);
+  auto keys = api::parse_or_null(rest);
   if (auto* members = keys.if_object())
     for (auto& member : *members) {
       if (out.size() > 1) out += ',';

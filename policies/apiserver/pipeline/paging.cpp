@@ -58,9 +58,8 @@ std::string encode_continue(const continue_position& position) {
 api::result<continue_position> decode_continue(std::string_view token) {
   auto text = text::decode_base64url(token.substr(0, token.find('=')));
   if (!text) return refused_token();
-  boost::system::error_code error;
-  auto document = api::json::parse(*text, error);
-  if (error || api::string_at(document, {"v"}) != "meta.k8s.io/v1") return refused_token();
+  auto document = api::parse_or_null(*text);
+  if (api::string_at(document, {"v"}) != "meta.k8s.io/v1") return refused_token();
   auto start = api::string_at(document, {"start"});
   auto revision = api::int_at(document, {"rv"});
   // The key of one object has at most one slash; a longer path would leave the type.

@@ -52,9 +52,8 @@ std::string scalar_text(const json::value* value, std::string_view otherwise) {
 }
 
 const json::object* condition(const json::object& body, std::string_view type) noexcept {
-  if (auto* conditions = api::array_at(body, {"status", "conditions"}))
-    for (auto& c : *conditions)
-      if (api::string_at(c, {"type"}) == type) return c.if_object();
+  for (auto& c : api::list_at(body, {"status", "conditions"}))
+    if (api::string_at(c, {"type"}) == type) return c.if_object();
   return nullptr;
 }
 

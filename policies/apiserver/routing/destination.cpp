@@ -1,5 +1,4 @@
 #include "policies/apiserver/routing/destination.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>

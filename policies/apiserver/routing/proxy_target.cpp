@@ -49,12 +49,11 @@ std::optional<proxy_name> split_proxy_name(std::string_view text) {
 
 api::result<proxy_address> proxy_address_of_pod(const api::object& pod, const proxy_name& asked) {
   auto first = usual_port(asked);
-  if (auto* containers = api::array_at(pod.spec(), {"containers"}))
-    for (auto& c : *containers)
-      if (auto* ports = api::array_at(c, {"ports"}); ports && !ports->empty()) {
-        first = static_cast<std::uint64_t>(api::int_at(ports->front(), {"containerPort"}));
-        break;
-      }
+  for (auto& c : api::list_at(pod.spec(), {"containers"}))
+    if (auto* ports = api::array_at(c, {"ports"}); ports && !ports->empty()) {
+      first = static_cast<std::uint64_t>(api::int_at(ports->front(), {"containerPort"}));
+      break;
+    }
   proxy_address out{std::string(api::string_at(pod.status(), {"podIP"})), 0, std::string(pod.name())};
   if (!is_global_unicast(out.ip)) return api::failure(not_allowed());
   auto port = port_of(asked, first);
@@ -64,17 +63,16 @@ api::result<proxy_address> proxy_address_of_pod(const api::object& pod, const pr
 }
 
 bool has_address(const api::object& pod, std::string_view ip) {
-  auto* all = api::array_at(pod.status(), {"podIPs"});
-  return all && std::ranges::any_of(*all, [&](auto& each) { return api::string_at(each, {"ip"}) == ip; });
+  return std::ranges::any_of(api::list_at(pod.status(), {"podIPs"}),
+                             [&](auto& each) { return api::string_at(each, {"ip"}) == ip; });
 }
 
 api::result<std::string> port_name_of(const api::object& service, const proxy_name& asked) {
   auto wanted = text::parse_integer<std::uint64_t>(asked.port);
   if (!wanted) return asked.port;
-  if (auto* ports = api::array_at(service.spec(), {"ports"}))
-    for (auto& p : *ports)
-      if (static_cast<std::uint64_t>(api::int_at(p, {"port"})) == *wanted)
-        return std::string(api::string_at(p, {"name"}));
+  for (auto& p : api::list_at(service.spec(), {"ports"}))
+    if (static_cast<std::uint64_t>(api::int_at(p, {"port"})) == *wanted)
+      return std::string(api::string_at(p, {"name"}));
   return api::failure(
       api::service_unavailable(fmt::format("no service port {} found for service \"{}\"", *wanted, asked.name)));
 }
@@ -82,9 +80,7 @@ api::result<std::string> port_name_of(const api::object& service, const proxy_na
 std::vector<proxy_address> proxy_addresses_of(const api::object& endpoints, std::string_view port_name,
                                               std::uint64_t seed) {
   std::vector<proxy_address> out;
-  auto* subsets = api::array_at(endpoints.body(), {"subsets"});
-  if (!subsets) return out;
-  for (auto& subset : *subsets) {
+  for (auto& subset : api::list_at(endpoints.body(), {"subsets"})) {
     auto *ports = api::array_at(subset, {"ports"}), *addresses = api::array_at(subset, {"addresses"});
     if (!ports || !addresses) continue;
     for (auto& p : *ports) {
@@ -104,9 +100,8 @@ std::vector<proxy_address> proxy_addresses_of(const api::object& endpoints, std:
 
 api::result<proxy_address> proxy_address_of_node(const api::object& node, const proxy_name& asked) {
   proxy_address out;
-  if (auto* addresses = api::array_at(node.status(), {"addresses"}))
-    for (auto& a : *addresses)
-      if (api::string_at(a, {"type"}) == "InternalIP" && out.ip.empty()) out.ip = api::string_at(a, {"address"});
+  for (auto& a : api::list_at(node.status(), {"addresses"}))
+    if (api::string_at(a, {"type"}) == "InternalIP" && out.ip.empty()) out.ip = api::string_at(a, {"address"});
   if (!is_global_unicast(out.ip)) return api::failure(not_allowed());
   auto port = port_of(asked, usual_port(asked));
   if (!port) return api::failure(port.error());

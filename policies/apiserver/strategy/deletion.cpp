@@ -69,10 +69,9 @@ dependents fate_of_dependents(const api::group_version_kind& kind, const json::o
 /// Sets the two finalizers of garbage collection as `fate` wants.
 void set_finalizers(json::object& metadata, dependents fate) {
   json::array kept;
-  if (auto* list = api::array_at(metadata, {"finalizers"}))
-    for (auto& name : *list)
-      if (!name.is_string() || (name.get_string() != orphan_finalizer && name.get_string() != foreground_finalizer))
-        kept.push_back(name);
+  for (auto& name : api::list_at(metadata, {"finalizers"}))
+    if (!name.is_string() || (name.get_string() != orphan_finalizer && name.get_string() != foreground_finalizer))
+      kept.push_back(name);
   if (fate == dependents::orphan) kept.emplace_back(orphan_finalizer);
   if (fate == dependents::foreground) kept.emplace_back(foreground_finalizer);
   if (kept.empty())
@@ -205,8 +204,7 @@ bool finished(const api::group_version_kind& kind, const json::object& body) {
   auto* metadata = api::object_at(body, {"metadata"});
   if (!metadata || !metadata->contains("deletionTimestamp") || has_finalizers(*metadata)) return false;
   if (kind.group.empty() && kind.kind == "Namespace") {
-    auto* inner = api::array_at(body, {"spec", "finalizers"});
-    return !inner || inner->empty();
+    return api::list_at(body, {"spec", "finalizers"}).empty();
   }
   return api::int_at(*metadata, {"deletionGracePeriodSeconds"}) == 0;
 }

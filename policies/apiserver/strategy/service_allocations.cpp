@@ -35,9 +35,8 @@ void service_allocations::count(const json::object& service, int by) {
   for (const auto& address : services::cluster_ips_of(corev1::service(service)))
     count_one(addresses_, address, by);
   std::map<int, int> own;
-  if (auto* ports = api::array_at(service, {"spec", "ports"}))
-    for (auto& port : *ports)
-      if (auto number = static_cast<int>(api::int_at(port, {"nodePort"})); number != 0) own[number] = 1;
+  for (auto& port : api::list_at(service, {"spec", "ports"}))
+    if (auto number = static_cast<int>(api::int_at(port, {"nodePort"})); number != 0) own[number] = 1;
   if (auto health = static_cast<int>(api::int_at(service, {"spec", "healthCheckNodePort"})); health != 0)
     own[health] = 1;
   for (auto& [number, one] : own)

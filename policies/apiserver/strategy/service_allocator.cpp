@@ -211,9 +211,8 @@ private:
   std::set<int> held_before() const {
     std::set<int> out;
     if (!old_) return out;
-    if (auto* ports = api::array_at(*old_, {"spec", "ports"}))
-      for (auto& port : *ports)
-        out.insert(static_cast<int>(api::int_at(port, {"nodePort"})));
+    for (auto& port : api::list_at(*old_, {"spec", "ports"}))
+      out.insert(static_cast<int>(api::int_at(port, {"nodePort"})));
     out.insert(static_cast<int>(api::int_at(*old_, {"spec", "healthCheckNodePort"})));
     return out;
   }

@@ -9,10 +9,7 @@ namespace json = api::json;
 
 namespace {
 
-json::array list_in(const json::object& spec, std::string_view name) {
-  const auto* list = api::array_at(spec, {name});
-  return list != nullptr ? *list : json::array();
-}
+json::array list_in(const json::object& spec, std::string_view name) { return api::list_at(spec, {name}); }
 
 class family_choice {
 public:

@@ -14,7 +14,7 @@ inline const json::object no_object;
   auto* value = in.if_contains(name);
   return !value || value->is_null();
 }
-[[nodiscard]] const json::object& object_or_empty(const json::object& in, api::path where) noexcept;
+using api::object_or_empty;
 [[nodiscard]] const json::object& spec_of(const json::object& body) noexcept;
 /// Whether the field is a list that is not empty.
 [[nodiscard]] bool has_items(const json::object& in, api::path where) noexcept;

@@ -37,13 +37,9 @@ std::string shown(const json::value* value) {
 
 std::string shown_map(const json::object* map) {
   if (!map) return "null";
-  std::vector<std::pair<std::string_view, const json::value*>> members;
-  for (auto& member : *map)
-    members.emplace_back(member.key(), &member.value());
-  std::sort(members.begin(), members.end());
   json::object sorted;
-  for (auto& [key, value] : members)
-    sorted[key] = *value;
+  for (const auto* member : api::members_by_key(*map))
+    sorted[member->key()] = member->value();
   return escaped(json::serialize(sorted));
 }
 
@@ -181,16 +177,10 @@ void report::too_many(const field_path& at, std::size_t actual, std::size_t coun
             fmt::format("must have at most {} items", count_max));
 }
 
-const json::object& object_or_empty(const json::object& in, api::path where) noexcept {
-  auto* found = api::object_at(in, where);
-  return found ? *found : no_object;
-}
-
 const json::object& spec_of(const json::object& body) noexcept { return object_or_empty(body, {"spec"}); }
 
 bool has_items(const json::object& in, api::path where) noexcept {
-  auto* list = api::array_at(in, where);
-  return list && !list->empty();
+  return !api::list_at(in, where).empty();
 }
 
 bool same_value(const json::value* a, const json::value* b) noexcept {

@@ -14,9 +14,8 @@ const schema::descriptor* webhook::wanted_version(const subject& of, const schem
 std::vector<webhook_ptr> webhooks_of(const api::object_table& configurations) {
   std::vector<webhook_ptr> out;
   for (auto& configuration : configurations)
-    if (auto* declared = api::array_at(configuration->body(), {"webhooks"}))
-      for (auto& one : *declared)
-        out.push_back(std::make_shared<const webhook>(configuration, one.as_object()));
+    for (auto& one : api::list_at(configuration->body(), {"webhooks"}))
+      out.push_back(std::make_shared<const webhook>(configuration, one.as_object()));
   return out;
 }
 

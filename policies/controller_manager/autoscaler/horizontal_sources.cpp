@@ -73,10 +73,8 @@ tl::expected<std::vector<std::pair<std::string, std::int64_t>>, std::string> fig
   if (!answer)
     return tl::unexpected(fmt::format("unable to fetch metrics from {} metrics API: {}", api_name, answer.error()));
   std::vector<std::pair<std::string, std::int64_t>> out;
-  if (auto* items = api::array_at((*answer)->body(), {"items"}))
-    for (auto& item : *items)
-      if (auto value = milli_value_of(item))
-        out.emplace_back(api::string_at(item, {"describedObject", "name"}), *value);
+  for (auto& item : api::list_at((*answer)->body(), {"items"}))
+    if (auto value = milli_value_of(item)) out.emplace_back(api::string_at(item, {"describedObject", "name"}), *value);
   if (out.empty()) return tl::unexpected(fmt::format("no metrics returned from {} metrics API", api_name));
   return out;
 }

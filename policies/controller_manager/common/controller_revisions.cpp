@@ -12,26 +12,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-/// With members in order of name: kubectl compares revisions byte by byte with what Go's encoder makes of a template.
-json::value in_order(const json::value& v) {
-  if (auto* list = v.if_array()) {
-    json::array out;
-    for (auto& item : *list)
-      out.push_back(in_order(item));
-    return out;
-  }
-  auto* object = v.if_object();
-  if (!object) return json::value(v, json::storage_ptr());
-  std::vector<const json::key_value_pair*> members;
-  for (auto& m : *object)
-    members.push_back(&m);
-  std::ranges::sort(members, {}, [](auto* m) { return std::string_view(m->key()); });
-  json::object out;
-  for (auto* m : members)
-    out[m->key()] = in_order(m->value());
-  return out;
-}
-
 json::object new_revision(const claimant& who, corev1::pod_template_spec pod_template, const json::value& data,
                           std::string_view hash_label, const std::string& hash, std::int64_t number) {
   json::object body;
@@ -79,7 +59,7 @@ const json::value& data_of_revision(const api::object& revision) {
 json::value revision_data(const json::object& pod_template) {
   json::object replaced(pod_template, json::storage_ptr());
   replaced["$patch"] = "replace";
-  return in_order(json::object{{"spec", json::object{{"template", std::move(replaced)}}}});
+  return api::sorted_by_key(json::object{{"spec", json::object{{"template", std::move(replaced)}}}});
 }
 
 revision_draft draft_revision(const claimant& who, const json::object& pod_template, std::string_view hash_label,

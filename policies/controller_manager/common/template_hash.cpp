@@ -33,12 +33,9 @@ bool empty(const json::value& v) {
 
 void add(fnv1a& hash, const json::value& v) {
   if (auto* object = v.if_object()) {
-    std::vector<const json::key_value_pair*> members;
-    for (auto& m : *object)
-      if (!empty(m.value())) members.push_back(&m);
-    std::ranges::sort(members, {}, [](auto* m) { return std::string_view(m->key()); });
     hash.add("{");
-    for (auto* m : members) {
+    for (auto* m : api::members_by_key(*object)) {
+      if (empty(m->value())) continue;
       hash.add(json::serialize(json::value(m->key())));
       hash.add(":");
       add(hash, m->value());

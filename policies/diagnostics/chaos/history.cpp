@@ -20,9 +20,8 @@ std::string content_of(const json::object& o) {
 
 std::string content_of(const change& c) {
   if (!c.value) return {};
-  boost::system::error_code error;
-  auto value = json::parse(*c.value, error);
-  return error || !value.is_object() ? "no object" : content_of(value.get_object());
+  auto value = api::parse_or_null(*c.value);
+  return !value.is_object() ? "no object" : content_of(value.get_object());
 }
 
 bool same(const change& a, const change& b) {
@@ -144,9 +143,8 @@ std::string binding_record::changed(const std::string& key, const std::string* p
     pods_.erase(key);
     return {};
   }
-  boost::system::error_code error;
-  auto value = json::parse(*pod, error);
-  if (error || !value.is_object()) return fmt::format("the stored value of {} is not an object", key);
+  auto value = api::parse_or_null(*pod);
+  if (!value.is_object()) return fmt::format("the stored value of {} is not an object", key);
   auto& o = value.get_object();
   auto uid = std::string(api::string_at(o, {"metadata", "uid"}));
   auto where = std::string(api::string_at(o, {"spec", "nodeName"}));

@@ -64,11 +64,10 @@ tl::expected<order, std::string> read_order(const json::object& document) {
   if (*kind == fault_kind::slow_actor && out.actor.empty())
     return failure("slowActor needs an actor kind");
   if (!of_ways(*kind)) return out;
-  if (auto* all = api::array_at(document, {"addresses"}))
-    for (auto& one : *all) {
-      if (!one.is_string() || !plain(one.get_string())) return failure("a cut needs IPv4 addresses");
-      out.addresses.emplace_back(one.get_string());
-    }
+  for (auto& one : api::list_at(document, {"addresses"})) {
+    if (!one.is_string() || !plain(one.get_string())) return failure("a cut needs IPv4 addresses");
+    out.addresses.emplace_back(one.get_string());
+  }
   if (out.addresses.empty() || out.addresses.size() > addresses_max)
     return failure(fmt::format("{} needs from 1 to {} addresses of other nodes", name, addresses_max));
   return out;

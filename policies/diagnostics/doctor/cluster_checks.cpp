@@ -1,5 +1,4 @@
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/text/strings.hpp"

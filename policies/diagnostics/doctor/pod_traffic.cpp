@@ -1,5 +1,4 @@
 #include "policies/diagnostics/doctor/pod_traffic.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 #include "policies/diagnostics/doctor/support_bundle.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
 #include <fmt/format.h>

@@ -47,24 +47,20 @@ struct guide {
     auto name = name_of(o);
     auto creator = std::string_view();
     std::string_view first;
-    if (auto* fields = api::array_at(o, {"metadata", "managedFields"}))
-      for (auto& f : *fields) {
-        auto time = api::string_at(f, {"time"}), who = api::string_at(f, {"manager"});
-        if (first.empty() || time < first) {
-          first = time;
-          creator = who;
-        }
+    for (auto& f : api::list_at(o, {"metadata", "managedFields"})) {
+      auto time = api::string_at(f, {"time"}), who = api::string_at(f, {"manager"});
+      if (first.empty() || time < first) {
+        first = time;
+        creator = who;
       }
+    }
     add(api::string_at(o, {"metadata", "creationTimestamp"}), name, creator, "written");
-    if (auto* fields = api::array_at(o, {"metadata", "managedFields"}))
-      for (auto& f : *fields) changed(name, f, first);
+    for (auto& f : api::list_at(o, {"metadata", "managedFields"})) changed(name, f, first);
     add(api::string_at(o, {"status", "startTime"}), name, "kubelet", "seen by its node");
     add(api::string_at(o, {"metadata", "deletionTimestamp"}), name, "", "end of its grace period");
-    if (auto* all = api::array_at(o, {"status", "conditions"}))
-      for (auto& c : *all) reached(name, c);
+    for (auto& c : api::list_at(o, {"status", "conditions"})) reached(name, c);
     for (auto* list : {"initContainerStatuses", "containerStatuses"})
-      if (auto* all = api::array_at(o, {"status", list}))
-        for (auto& c : *all) ran(name, c);
+      for (auto& c : api::list_at(o, {"status", list})) ran(name, c);
   }
 
   void changed(const std::string& name, const json::value& f, std::string_view first) {

@@ -1,5 +1,4 @@
 #include "policies/diagnostics/inspector/sample.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -43,9 +42,8 @@ actor_sample read_actor(const json::value& v) {
   a.restarts = count_at(v, "restarts");
   a.last_error = api::string_at(v, {"lastError"});
   a.paused = api::bool_at(v, {"paused"});
-  if (auto* roles = api::array_at(v, {"roles"}))
-    for (auto& role : *roles)
-      if (role.is_string()) a.roles.emplace_back(role.get_string());
+  for (auto& role : api::list_at(v, {"roles"}))
+    if (role.is_string()) a.roles.emplace_back(role.get_string());
   return a;
 }
 
@@ -91,15 +89,13 @@ node_sample read_node(const json::value& v) {
   s.memory_bytes = count_at(v, "memoryBytes");
   if (api::array_at(v, {"components"})) s.components = components_at(v, "components");
   s.disabled = components_at(v, "disabled");
-  if (auto* actors = api::array_at(v, {"actors"}))
-    for (auto& a : *actors) s.actors.push_back(read_actor(a));
+  for (auto& a : api::list_at(v, {"actors"})) s.actors.push_back(read_actor(a));
   return s;
 }
 
 std::vector<node_sample> read_nodes(const json::object& o) {
   std::vector<node_sample> out;
-  if (auto* nodes = api::array_at(o, {"nodes"}))
-    for (auto& n : *nodes) out.push_back(read_node(n));
+  for (auto& n : api::list_at(o, {"nodes"})) out.push_back(read_node(n));
   return out;
 }
 

@@ -22,18 +22,17 @@ std::string_view phase_of(const api::json::object& object) {
 void check_deletion(findings& out) {
   auto& o = out.subject.object;
   auto since = api::string_at(o, {"metadata", "deletionTimestamp"});
-  if (auto* finalizers = api::array_at(o, {"metadata", "finalizers"}))
-    for (auto& f : *finalizers) {
-      std::string name = f.is_string() ? std::string(f.get_string()) : api::json::serialize(f);
-      if (name == "foregroundDeletion") {
-        for (auto& child : out.subject.children)
-          out.add("Dependent", fmt::format("{} must be deleted first", name_of(child)));
-        continue;
-      }
-      out.add("Finalizer",
-              fmt::format("the finalizer {} has not been removed by its controller; deletion was requested at {}", name,
-                          since));
+  for (auto& f : api::list_at(o, {"metadata", "finalizers"})) {
+    std::string name = f.is_string() ? std::string(f.get_string()) : api::json::serialize(f);
+    if (name == "foregroundDeletion") {
+      for (auto& child : out.subject.children)
+        out.add("Dependent", fmt::format("{} must be deleted first", name_of(child)));
+      continue;
     }
+    out.add("Finalizer",
+            fmt::format("the finalizer {} has not been removed by its controller; deletion was requested at {}", name,
+                        since));
+  }
   if (known_kind(o) == "Namespace") {
     for (auto* type : {"NamespaceDeletionDiscoveryFailure", "NamespaceDeletionContentFailure",
                        "NamespaceContentRemaining", "NamespaceFinalizersRemaining"})

@@ -6,12 +6,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-json::array& conditions_of(json::object& status) {
-  auto& value = status["conditions"];
-  if (!value.is_array()) value.emplace_array();
-  return value.get_array();
-}
-
 bool is_zero(const json::value& v) {
   switch (v.kind()) {
     case json::kind::null: return true;
@@ -36,9 +30,8 @@ json::object without_zeros(const json::object& from) {
 } // namespace
 
 const json::object* condition(const json::object& status, std::string_view type) noexcept {
-  if (auto* conditions = api::array_at(status, {"conditions"}))
-    for (auto& c : *conditions)
-      if (api::string_at(c, {"type"}) == type) return c.if_object();
+  for (auto& c : api::list_at(status, {"conditions"}))
+    if (api::string_at(c, {"type"}) == type) return c.if_object();
   return nullptr;
 }
 
@@ -63,12 +56,12 @@ void replace_condition(json::object& status, const condition_change& change, api
   fresh["reason"] = change.reason;
   fresh["message"] = change.message;
   remove_condition(status, change.type);
-  conditions_of(status).push_back(std::move(fresh));
+  api::ensure_array(status, "conditions").push_back(std::move(fresh));
 }
 
 bool remove_condition(json::object& status, std::string_view type) {
   if (!condition(status, type)) return false;
-  auto& list = conditions_of(status);
+  auto& list = api::ensure_array(status, "conditions");
   auto end = std::remove_if(list.begin(), list.end(), [&](auto& c) { return api::string_at(c, {"type"}) == type; });
   list.erase(end, list.end());
   return true;

@@ -1,5 +1,4 @@
 #include "policies/framework/tracing/steps.hpp"
-#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>

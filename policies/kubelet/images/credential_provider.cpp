@@ -1,5 +1,4 @@
 #include "policies/kubelet/images/credential_provider.hpp"
-#include "policies/api/list_at.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -32,9 +31,8 @@ parse_credential_providers(const api::json::object& config) {
     if (p.images.empty()) return tl::unexpected(fmt::format("provider {} has no matchImages", p.name));
     if (!p.api_version.starts_with("credentialprovider.kubelet.k8s.io/"))
       return tl::unexpected(fmt::format("provider {} has an unsupported apiVersion \"{}\"", p.name, p.api_version));
-    if (auto* env = api::array_at(each, {"env"}))
-      for (auto& e : *env)
-        p.env.emplace_back(api::string_at(e, {"name"}), api::string_at(e, {"value"}));
+    for (auto& e : api::list_at(each, {"env"}))
+      p.env.emplace_back(api::string_at(e, {"name"}), api::string_at(e, {"value"}));
     p.cache_seconds = seconds_of(api::string_at(each, {"defaultCacheDuration"}), 0);
     out.push_back(std::move(p));
   }
@@ -52,9 +50,8 @@ std::string provider_request(const credential_provider& p, std::string_view imag
 
 tl::expected<provider_answer, std::string> parse_provider_answer(const credential_provider& p, std::string_view image,
                                                                  std::string_view output) {
-  boost::system::error_code error;
-  auto document = api::json::parse(output, error);
-  if (error || api::string_at(document, {"kind"}) != "CredentialProviderResponse")
+  auto document = api::parse_or_null(output);
+  if (api::string_at(document, {"kind"}) != "CredentialProviderResponse")
     return tl::unexpected(fmt::format("{} did not return a CredentialProviderResponse", p.name));
   provider_answer out;
   auto kind = api::string_at(document, {"cacheKeyType"});
@@ -65,11 +62,10 @@ tl::expected<provider_answer, std::string> parse_provider_answer(const credentia
   else if (kind != "Global")
     return tl::unexpected(fmt::format("{} returned an invalid cacheKeyType \"{}\"", p.name, kind));
   out.cache_seconds = seconds_of(api::string_at(document, {"cacheDuration"}), p.cache_seconds);
-  if (auto* users = api::object_at(document, {"auth"}))
-    for (auto& [place, who] : *users)
-      out.logins.push_back({.place = std::string(place),
-                            .user = std::string(api::string_at(who, {"username"})),
-                            .password = std::string(api::string_at(who, {"password"}))});
+  for (auto& [place, who] : api::object_or_empty(document, {"auth"}))
+    out.logins.push_back({.place = std::string(place),
+                          .user = std::string(api::string_at(who, {"username"})),
+                          .password = std::string(api::string_at(who, {"password"}))});
   return out;
 }
 

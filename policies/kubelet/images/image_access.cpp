@@ -21,8 +21,7 @@ std::string without_tag(std::string_view image) {
 
 image_access image_access::parse(std::string_view json) {
   image_access out;
-  boost::system::error_code error;
-  auto document = api::json::parse(json, error);
+  auto document = api::parse_or_null(json);
   const auto* open = api::array_at(document, {"pulling"});
   const auto* images = api::object_at(document, {"images"});
   out.incomplete_ = !open || !images || document.as_object().contains("incomplete");
@@ -42,11 +41,9 @@ image_access image_access::parse(std::string_view json) {
     for (auto& [name, value] : names.as_object()) {
       auto& rights = record.names[std::string(name)];
       rights.everybody = api::bool_at(value, {"everybody"});
-      if (auto* secrets = api::array_at(value, {"secrets"}))
-        for (auto& s : *secrets)
-          rights.secrets.insert({std::string(api::string_at(s, {"namespace"})),
-                                 std::string(api::string_at(s, {"name"})), std::string(api::string_at(s, {"uid"})),
-                                 std::string(api::string_at(s, {"hash"}))});
+      for (auto& s : api::list_at(value, {"secrets"}))
+        rights.secrets.insert({std::string(api::string_at(s, {"namespace"})), std::string(api::string_at(s, {"name"})),
+                               std::string(api::string_at(s, {"uid"})), std::string(api::string_at(s, {"hash"}))});
     }
   }
   return out;

@@ -55,12 +55,11 @@ checkpoint checkpoint_of(corev1::pod pod, const api::object_table& checkpoints) 
   const auto object = checkpoints.find(checkpoint_key(pod));
   if (!object) return {};
   checkpoint out{{}, std::string(api::string_at(object->body(), {"runtimeHandler"})), object->status()};
-  if (const auto* tokens = api::array_at(object->body(), {"tokens"}))
-    for (const auto& each : *tokens) {
-      const node::token_need need{std::string(api::string_at(each, {"audience"})),
-                                  api::int_at(each, {"expirationSeconds"})};
-      out.tokens.emplace(need, api::string_at(each, {"token"}));
-    }
+  for (const auto& each : api::list_at(object->body(), {"tokens"})) {
+    const node::token_need need{std::string(api::string_at(each, {"audience"})),
+                                api::int_at(each, {"expirationSeconds"})};
+    out.tokens.emplace(need, api::string_at(each, {"token"}));
+  }
   return out;
 }
 

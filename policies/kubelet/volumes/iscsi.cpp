@@ -58,9 +58,8 @@ api::json::object iscsi_disk::record() const {
 
 iscsi_disk iscsi_disk::of_record(const api::json::object& record) {
   iscsi_disk out;
-  if (auto* all = api::array_at(record, {"portals"}))
-    for (auto& each : *all)
-      if (each.is_string()) out.portals.emplace_back(each.get_string());
+  for (auto& each : api::list_at(record, {"portals"}))
+    if (each.is_string()) out.portals.emplace_back(each.get_string());
   out.target = api::string_at(record, {"target"});
   out.interface = api::string_at(record, {"interface"});
   out.initiator = api::string_at(record, {"initiator"});

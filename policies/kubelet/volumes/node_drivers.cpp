@@ -16,11 +16,7 @@ constexpr std::string_view ids_annotation = "csi.volume.kubernetes.io/nodeid";
 /// Documents of parsed objects lie in memory that copies would keep alive.
 json::object own_copy(const json::object& document) { return {document, json::storage_ptr()}; }
 
-json::object node_ids(corev1::node node) {
-  boost::system::error_code broken;
-  const auto parsed = json::parse(node.annotations()[ids_annotation], broken);
-  return !broken && parsed.is_object() ? parsed.get_object() : json::object();
-}
+json::object node_ids(corev1::node node) { return api::parse_or_empty(node.annotations()[ids_annotation]); }
 
 } // namespace
 

@@ -53,9 +53,8 @@ api::json::object usage_in_summary(std::string_view node, const api::json::value
       out["node"] = std::move(metrics);
     }
   api::json::array pods;
-  if (const auto* reported = api::array_at(summary, {"pods"}))
-    for (const auto& pod : *reported)
-      if (auto metrics = summary_pod(pod)) pods.push_back(std::move(*metrics));
+  for (const auto& pod : api::list_at(summary, {"pods"}))
+    if (auto metrics = summary_pod(pod)) pods.push_back(std::move(*metrics));
   out["pods"] = std::move(pods);
   return out;
 }

@@ -50,9 +50,7 @@ bool labels_match(std::string_view pattern, std::string_view host) {
 
 std::vector<registry_login> parse_logins(std::string_view json, login_file form) {
   std::vector<registry_login> out;
-  boost::system::error_code error;
-  auto document = api::json::parse(json, error);
-  if (error) return out;
+  auto document = api::parse_or_null(json);
   auto* entries = form == login_file::dockercfg ? document.if_object() : api::object_at(document, {"auths"});
   if (!entries) return out;
   for (auto& entry : *entries) {

@@ -24,8 +24,7 @@ std::optional<std::chrono::milliseconds> retry_delay(const failed_attempt& attem
 
 std::string server_message(std::string_view body) {
   constexpr std::size_t length_max = 1024;
-  boost::system::error_code malformed;
-  const auto document = api::json::parse(body, malformed);
+  const auto document = api::parse_or_null(body);
   const auto* errors = api::array_at(document, {"errors"});
   if (!errors) return {};
   std::string out;

@@ -7,17 +7,6 @@ namespace troupe::tools::chaos::live {
 namespace http = net::http;
 namespace json = api::json;
 
-namespace {
-
-/// Anything but an object is an empty one.
-json::object object_of(std::string_view text) {
-  boost::system::error_code error;
-  auto document = json::parse(json::string_view(text.data(), text.size()), error);
-  return error || !document.is_object() ? json::object{} : std::move(document.get_object());
-}
-
-} // namespace
-
 api_servers::~api_servers() {
   for (auto& one : all_)
     one->close();
@@ -49,7 +38,7 @@ void api_servers::call(std::size_t server, request what, std::function<void(cons
     reply r;
     if (got) {
       r.code = got->status;
-      r.body = object_of(got->body);
+      r.body = api::parse_or_empty(got->body);
     } else {
       r.sent = got.error().may_have_happened;
     }
@@ -65,7 +54,7 @@ http::canceller api_servers::watch(std::size_t server, const std::string& path,
   http::stream_callbacks calls;
   calls.on_head = [status](int code, const http::headers&) { *status = code; };
   calls.on_data = split_lines([status, to = inbox_, line](std::string_view bytes) {
-    if (*status == 200) to->put([line, text = std::string(bytes)] { line(object_of(text)); });
+    if (*status == 200) to->put([line, text = std::string(bytes)] { line(api::parse_or_empty(text)); });
   });
   calls.on_end = [status, to = inbox_, end](const std::optional<http::client_error>&) {
     to->put([end, code = *status] { end(code); });

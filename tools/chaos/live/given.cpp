@@ -14,10 +14,9 @@ namespace {
 
 /// Why a node can't be broken; empty: it can.
 std::string refusal_of(const json::object& faults, std::string_view name) {
-  if (auto* all = api::array_at(faults, {"nodes"}))
-    for (auto& n : *all)
-      if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name)
-        return std::string(api::string_at(*o, {"error"}));
+  for (auto& n : api::list_at(faults, {"nodes"}))
+    if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name)
+      return std::string(api::string_at(*o, {"error"}));
   return "it does not report whether it allows fault injection";
 }
 
@@ -26,16 +25,15 @@ std::string refusal_of(const json::object& faults, std::string_view name) {
 tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& nodes, const json::object& faults,
                                                            const policies::chaos::shape& wanted) {
   std::vector<place> masters, workers;
-  if (auto* all = api::array_at(nodes, {"items"}))
-    for (auto& n : *all) {
-      auto* o = n.if_object();
-      if (!o) continue;
-      const bool master = api::string_list(api::find(*o, {"roles"})).contains("control-plane");
-      auto& to = master ? masters : workers;
-      if (to.size() == (master ? wanted.control_plane : wanted.workers)) continue;
-      to.push_back({std::string(api::string_at(*o, {"name"})), std::string(api::string_at(*o, {"address"})),
-                    static_cast<std::uint16_t>(api::int_at(*o, {"apiPort"}))});
-    }
+  for (auto& n : api::list_at(nodes, {"items"})) {
+    auto* o = n.if_object();
+    if (!o) continue;
+    const bool master = api::string_list(api::find(*o, {"roles"})).contains("control-plane");
+    auto& to = master ? masters : workers;
+    if (to.size() == (master ? wanted.control_plane : wanted.workers)) continue;
+    to.push_back({std::string(api::string_at(*o, {"name"})), std::string(api::string_at(*o, {"address"})),
+                  static_cast<std::uint16_t>(api::int_at(*o, {"apiPort"}))});
+  }
   if (masters.size() < wanted.control_plane || workers.size() < wanted.workers)
     return failure(fmt::format("the scenario has {} control-plane nodes and {} workers, but the cluster has {} and {}",
                                wanted.control_plane, wanted.workers, masters.size(), workers.size()));

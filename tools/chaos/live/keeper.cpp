@@ -66,9 +66,7 @@ std::vector<std::string> remove_cgroups(const std::string& folder) {
 }
 
 std::string instance_in(const std::string& data_dir) {
-  boost::system::error_code error;
-  auto known = api::json::parse(read_or_empty(data_dir + "/cluster.json"), error);
-  return error || !known.is_object() ? "" : std::string(api::string_at(known.get_object(), {"instance"}));
+  return std::string(api::string_at(api::parse_or_null(read_or_empty(data_dir + "/cluster.json")), {"instance"}));
 }
 
 std::string state_file(const std::string& id) { return fmt::format("{}/{}.json", state_folder, id); }

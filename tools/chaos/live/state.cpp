@@ -48,9 +48,8 @@ std::string text_of(const run_state& s) {
 }
 
 tl::expected<run_state, std::string> read_state(std::string_view text) {
-  boost::system::error_code error;
-  auto document = json::parse(json::string_view(text.data(), text.size()), error);
-  if (error || !document.is_object()) return failure("it is not a JSON object");
+  auto document = api::parse_or_null(text);
+  if (!document.is_object()) return failure("it is not a JSON object");
   auto& o = document.get_object();
   run_state out;
   out.id = api::string_at(o, {"id"});

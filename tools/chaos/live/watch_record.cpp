@@ -79,10 +79,9 @@ std::string key_of(std::string_view type, const json::object& object) {
 
 state_at state_of(std::string_view type, const json::object& list) {
   state_at out;
-  if (auto* items = api::array_at(list, {"items"}))
-    for (auto& item : *items)
-      if (auto* o = item.if_object())
-        out.emplace(key_of(type, *o), std::make_shared<const std::string>(json::serialize(*o)));
+  for (auto& item : api::list_at(list, {"items"}))
+    if (auto* o = item.if_object())
+      out.emplace(key_of(type, *o), std::make_shared<const std::string>(json::serialize(*o)));
   return out;
 }
 

@@ -10,8 +10,7 @@ namespace {
 using services::network_product_max;
 
 std::size_t spec_list_length(const json::object& body, std::string_view name) {
-  auto* list = api::array_at(body, {"spec", name});
-  return list ? list->size() : 0;
+  return api::list_at(body, {"spec", name}).size();
 }
 
 std::size_t source_range_count(const json::object& service) {

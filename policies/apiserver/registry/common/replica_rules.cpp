@@ -14,8 +14,7 @@ void check_controller_selector(report& out, const json::object& spec, std::strin
   auto* selector = api::object_at(spec, {"selector"});
   if (!selector) return out.required(at);
   check_label_selector(out, at, selector);
-  auto* labels = api::object_at(*selector, {"matchLabels"});
-  if ((!labels || labels->empty()) && !has_items(*selector, {"matchExpressions"}))
+  if (api::object_or_empty(*selector, {"matchLabels"}).empty() && !has_items(*selector, {"matchExpressions"}))
     out.invalid_shown(at, shown_selector(spec.if_contains("selector")),
                       fmt::format("empty selector is invalid for {}", kind));
 }

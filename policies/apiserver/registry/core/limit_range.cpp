@@ -60,13 +60,12 @@ limit_amounts read(report& out, const field_path& limit_at, const json::object& 
                    std::string_view type, std::set<std::string_view>& names) {
   limit_amounts result;
   auto at = limit_at / list;
-  if (auto* members = api::object_at(limit, {list}))
-    for (auto& member : *members) {
-      auto name = std::string_view(member.key());
-      check_name(out, at.key(name), type, name);
-      if (auto amount = read_quantity(out, at.key(name), member.value())) result[name] = *amount;
-      names.insert(name);
-    }
+  for (auto& member : api::object_or_empty(limit, {list})) {
+    auto name = std::string_view(member.key());
+    check_name(out, at.key(name), type, name);
+    if (auto amount = read_quantity(out, at.key(name), member.value())) result[name] = *amount;
+    names.insert(name);
+  }
   return result;
 }
 

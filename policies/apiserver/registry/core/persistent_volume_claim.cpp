@@ -77,9 +77,8 @@ void check_persistent_volume_claim_update(report& out, const json::object& body,
 
 void check_persistent_volume_claim_status(report& out, const json::object& body, const json::object&) {
   constexpr field_path at("status.capacity");
-  if (auto* amounts = api::object_at(body, {"status", "capacity"}))
-    for (auto& amount : *amounts)
-      check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
+  for (auto& amount : api::object_or_empty(body, {"status", "capacity"}))
+    check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
   // Only the storage of a claim is ever resized.
   auto check_name = [&](const field_path& of, std::string_view name) {
     const auto complaints = is_qualified_name(name);
@@ -91,17 +90,15 @@ void check_persistent_volume_claim_status(report& out, const json::object& body,
   constexpr field_path states_at("status.allocatedResourceStatuses"), allocated_at("status.allocatedResources");
   constexpr std::string_view states[] = {"ControllerResizeInProgress", "ControllerResizeInfeasible",
                                          "NodeResizeInProgress", "NodeResizeInfeasible", "NodeResizePending"};
-  if (auto* resizes = api::object_at(body, {"status", "allocatedResourceStatuses"}))
-    for (auto& resize : *resizes) {
-      check_name(states_at, resize.key());
-      auto* state = resize.value().if_string();
-      if (!state || std::ranges::find(states, std::string_view(*state)) == std::end(states))
-        out.not_supported(states_at, resize.key(), states);
-    }
-  if (auto* amounts = api::object_at(body, {"status", "allocatedResources"}))
-    for (auto& amount : *amounts)
-      if (check_name(allocated_at, amount.key()))
-        check_resource_amount(out, allocated_at.key(amount.key()), "storage", amount.value());
+  for (auto& resize : api::object_or_empty(body, {"status", "allocatedResourceStatuses"})) {
+    check_name(states_at, resize.key());
+    auto* state = resize.value().if_string();
+    if (!state || std::ranges::find(states, std::string_view(*state)) == std::end(states))
+      out.not_supported(states_at, resize.key(), states);
+  }
+  for (auto& amount : api::object_or_empty(body, {"status", "allocatedResources"}))
+    if (check_name(allocated_at, amount.key()))
+      check_resource_amount(out, allocated_at.key(amount.key()), "storage", amount.value());
 }
 
 void warn_persistent_volume_claim(texts& out, const change& c) {

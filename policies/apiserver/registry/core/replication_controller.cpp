@@ -15,8 +15,7 @@ void set_replication_controller(json::object& body) {
   if (!pod) return;
   if (auto* labels = api::object_at(*pod, {"metadata", "labels"})) {
     auto copy = *labels;
-    auto* selector = api::object_at(*spec, {"selector"});
-    if (!selector || selector->empty()) (*spec)["selector"] = copy;
+    if (api::object_or_empty(*spec, {"selector"}).empty()) (*spec)["selector"] = copy;
     auto* own = api::object_at(body, {"metadata", "labels"});
     if (!own || own->empty()) api::set_at(body, {"metadata", "labels"}, std::move(copy));
   }

@@ -44,10 +44,9 @@ void check_scopes(report& out, const json::object& spec) {
   std::set<std::string_view> chosen;
   for (const auto scope : strings_in(list)) {
     if (!contains(scopes, scope)) out.invalid_shown(at, text, "unsupported scope");
-    if (auto* hard = api::object_at(spec, {"hard"}))
-      for (auto& amount : *hard)
-        if (is_standard_quota_resource(amount.key()) && !scope_applies(scope, amount.key()))
-          out.invalid_shown(at, text, "unsupported scope applied to resource");
+    for (auto& amount : api::object_or_empty(spec, {"hard"}))
+      if (is_standard_quota_resource(amount.key()) && !scope_applies(scope, amount.key()))
+        out.invalid_shown(at, text, "unsupported scope applied to resource");
     chosen.insert(scope);
   }
   if (conflicting(chosen)) out.invalid_shown(at, text, "conflicting scopes");
@@ -133,13 +132,12 @@ void warn_resource_quota(texts& out, const change& c) {
 
 std::string usage(const json::object& body, bool limits) {
   std::vector<std::string> out;
-  if (auto* hard = object_at(body, {"status", "hard"}))
-    for (auto& member : *hard) {
-      std::string_view resource = member.key();
-      if (resource.starts_with("limits.") != limits) continue;
-      auto used = scalar_text(find(body, {"status", "used", resource}), "0");
-      out.push_back(fmt::format("{}: {}/{}", resource, used, scalar_text(&member.value(), "0")));
-    }
+  for (auto& member : api::object_or_empty(body, {"status", "hard"})) {
+    std::string_view resource = member.key();
+    if (resource.starts_with("limits.") != limits) continue;
+    auto used = scalar_text(find(body, {"status", "used", resource}), "0");
+    out.push_back(fmt::format("{}: {}/{}", resource, used, scalar_text(&member.value(), "0")));
+  }
   std::ranges::sort(out);
   return fmt::format("{}", fmt::join(out, ", "));
 }

@@ -11,14 +11,13 @@ json::value used_by_node(const row& r, std::string_view what) {
 /// The sum over the containers of a pod.
 json::value used_by_pod(const row& r, std::string_view what) {
   std::optional<api::quantity> sum;
-  if (auto* containers = api::array_at(r.body, {"containers"}))
-    for (auto& c : *containers)
-      if (auto each = api::quantity::parse(api::string_at(c, {"usage", what}))) {
-        if (sum)
-          *sum += *each;
-        else
-          sum = each;
-      }
+  for (auto& c : api::list_at(r.body, {"containers"}))
+    if (auto each = api::quantity::parse(api::string_at(c, {"usage", what}))) {
+      if (sum)
+        *sum += *each;
+      else
+        sum = each;
+    }
   return json::value(sum ? sum->text() : "");
 }
 

@@ -34,10 +34,9 @@ void check_runtime_class_update(report& out, const json::object& body, const jso
 }
 
 void warn_runtime_class(texts& out, const change& c) {
-  if (auto* labels = api::object_at(c.body, {"scheduling", "nodeSelector"}))
-    for (auto& m : *labels)
-      if (auto advice = label_advice(m.key()); !advice.empty())
-        out.push_back(fmt::format("scheduling.nodeSelector: {}", advice));
+  for (auto& m : api::object_or_empty(c.body, {"scheduling", "nodeSelector"}))
+    if (auto advice = label_advice(m.key()); !advice.empty())
+      out.push_back(fmt::format("scheduling.nodeSelector: {}", advice));
 }
 
 constexpr column runtime_class_columns[] = {

@@ -1,4 +1,3 @@
-#include "policies/api/list_at.hpp"
 #include "policies/api/views/resource_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
@@ -156,9 +155,7 @@ void check_places(report& out, const field_path& at, const json::object& in, std
 }
 
 void check_mappings(report& out, const field_path& at, const json::object& device) {
-  auto* mappings = api::object_at(device, {"nodeAllocatableResourceMappings"});
-  if (!mappings) return;
-  for (auto& member : *mappings) {
+  for (auto& member : api::object_or_empty(device, {"nodeAllocatableResourceMappings"})) {
     auto where = at.key(member.key());
     auto* mapping = member.value().if_object();
     if (!is_native_resource(member.key())) out.invalid(where, member.key(), "must be a node allocatable resource name");

@@ -25,10 +25,9 @@ void warn_storage_capacity(texts& out, const change& c) {
   auto* selector = api::object_at(c.body, {"nodeTopology"});
   if (!selector) return;
   about_node_term(out, at, *selector, term_values::taken);
-  if (auto* labels = api::object_at(*selector, {"matchLabels"}))
-    for (auto& m : *labels)
-      if (auto advice = label_advice(m.key()); !advice.empty())
-        out.push_back(fmt::format("nodeTopology.matchLabels.{}: {}", std::string_view(m.key()), advice));
+  for (auto& m : api::object_or_empty(*selector, {"matchLabels"}))
+    if (auto advice = label_advice(m.key()); !advice.empty())
+      out.push_back(fmt::format("nodeTopology.matchLabels.{}: {}", std::string_view(m.key()), advice));
 }
 
 } // namespace

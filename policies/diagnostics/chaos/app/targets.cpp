@@ -21,18 +21,16 @@ object_list choose_pods(object_list pods, std::uint32_t count, std::uint64_t see
 std::vector<std::string> addresses_of(const object_list& pods) {
   std::vector<std::string> out;
   for (const auto& pod : pods)
-    if (const auto* addresses = api::array_at(pod, {"status", "podIPs"}))
-      for (const auto& each : *addresses)
-        out.emplace_back(api::string_at(each, {"ip"}));
+    for (const auto& each : api::list_at(pod, {"status", "podIPs"}))
+      out.emplace_back(api::string_at(each, {"ip"}));
   return out;
 }
 
 bool is_evictable(const api::json::object& pod) {
-  const auto* owners = api::array_at(pod, {"metadata", "ownerReferences"});
-  return owners && std::ranges::any_of(*owners, [](const auto& owner) {
-           const auto kind = api::string_at(owner, {"kind"});
-           return api::bool_at(owner, {"controller"}) && kind != "DaemonSet" && kind != "Node";
-         });
+  return std::ranges::any_of(api::list_at(pod, {"metadata", "ownerReferences"}), [](const auto& owner) {
+    const auto kind = api::string_at(owner, {"kind"});
+    return api::bool_at(owner, {"controller"}) && kind != "DaemonSet" && kind != "Node";
+  });
 }
 
 std::vector<std::string> weaknesses_of(const api::json::object& pod, const fault& hit_by, std::size_t replicas) {

@@ -10,9 +10,7 @@ namespace {
 void check_pod_amounts(report& out, const field_path& at, const json::object& resources) {
   for (auto list : {"limits", "requests"}) {
     auto list_at = at / list;
-    auto* given = api::object_at(resources, {list});
-    if (!given) continue;
-    for (auto& member : *given) {
+    for (auto& member : api::object_or_empty(resources, {list})) {
       auto entry = list_at.key(member.key());
       auto before = out.size();
       check_resource_name(out, entry, member.key());

@@ -1,4 +1,3 @@
-#include "policies/api/list_at.hpp"
 #include "policies/api/list_index.hpp"
 #include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"

@@ -36,9 +36,8 @@ std::string_view qos_class(const json::object& pod_spec) {
     count(json::object{{"resources", *whole}});
   else
     for (auto list : {"containers", "initContainers"})
-      if (auto* containers = api::array_at(pod_spec, {list}))
-        for (auto& container : *containers)
-          count(container);
+      for (auto& container : api::list_at(pod_spec, {list}))
+        count(container);
   if (requests.empty() && limits.empty()) return "BestEffort";
   if (all_limited && requests == limits) return "Guaranteed";
   return "Burstable";

@@ -1,5 +1,4 @@
 #include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
-#include "policies/api/list_at.hpp"
 
 namespace troupe::policies::defaulting {
 
@@ -66,10 +65,7 @@ void set_pod_resources(json::object& spec) {
   auto* value = spec.if_contains("resources");
   auto* resources = value ? value->if_object() : nullptr;
   if (!resources) return;
-  auto filled = [&](std::string_view list) {
-    auto* found = api::object_at(*resources, {list});
-    return found && !found->empty();
-  };
+  auto filled = [&](std::string_view list) { return !api::object_or_empty(*resources, {list}).empty(); };
   if (!filled("limits") && !filled("requests")) return;
   limit_huge_pages(*resources, spec);
   if (!filled("limits")) return;

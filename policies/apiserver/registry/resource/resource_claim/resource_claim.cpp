@@ -1,4 +1,3 @@
-#include "policies/api/list_at.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 #include <set>
