@@ -4,6 +4,7 @@
 #include "net/process/fd.hpp"
 #include "policies/runtime/log_line.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <cstdlib>
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -24,11 +25,8 @@ std::string end_of_log(const std::string& path) {
   std::string out;
   oci::log_formatter formatter({});
   auto rest = std::string_view(text).substr(oci::tail_offset(text, log_message_lines));
-  while (!rest.empty()) {
-    auto end = rest.find('\n');
-    formatter.append(rest.substr(0, end), out);
-    rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 1);
-  }
+  while (!rest.empty())
+    formatter.append(text::take_until(rest, '\n'), out);
   return std::string(text::last_bytes(out, log_message_limit));
 }
 

@@ -1,6 +1,7 @@
 #include "net/cni/plugin.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -39,8 +40,7 @@ namespace json = api::json;
 
 std::string find_plugin(std::string_view path, std::string_view type) {
   while (!path.empty()) {
-    auto directory = path.substr(0, path.find(':'));
-    path.remove_prefix(std::min(directory.size() + 1, path.size()));
+    auto directory = text::take_until(path, ':');
     auto file = fmt::format("{}/{}", directory, type);
     if (::access(file.c_str(), X_OK) == 0) return file;
   }

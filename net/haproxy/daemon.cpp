@@ -6,6 +6,7 @@
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -19,12 +20,6 @@
 namespace troupe::net::haproxy {
 
 namespace {
-
-std::string_view take_until(std::string_view& text, char end) {
-  auto out = text.substr(0, text.find(end));
-  text.remove_prefix(std::min(out.size() + 1, text.size()));
-  return out;
-}
 
 namespace fs = std::filesystem;
 
@@ -101,14 +96,14 @@ tl::expected<void, std::string> write_files(const std::string& directory, const 
 } // namespace
 
 std::optional<server_commands> commands_for_servers(const routing_table& table, std::string_view state) {
-  if (take_until(state, '\n') != "1") return std::nullopt; // The version of the format.
-  std::map<std::string, bool> enabled;                     // by "<backend>/<server>"
+  if (text::take_until(state, '\n') != "1") return std::nullopt; // The version of the format.
+  std::map<std::string, bool> enabled;                           // by "<backend>/<server>"
   while (!state.empty()) {
-    auto line = take_until(state, '\n');
+    auto line = text::take_until(state, '\n');
     if (line.empty() || line.starts_with('#')) continue;
     std::string_view columns[7];
     for (auto& column : columns)
-      column = take_until(line, ' ');
+      column = text::take_until(line, ' ');
     if (columns[3] != remote_server) enabled[fmt::format("{}/{}", columns[1], columns[3])] = columns[6] == "0";
   }
   server_commands out;

@@ -1,5 +1,6 @@
 #include "net/http/h1_head.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <array>
 #include <optional>
 
@@ -20,19 +21,11 @@ constexpr auto token_characters = [] {
 
 /// Visible characters, space, tab and bytes above ASCII; no other control characters.
 bool is_field_value(std::string_view text) noexcept {
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte < 0x20 && c != '\t') || byte == 0x7f) return false;
-  }
-  return true;
+  return std::ranges::none_of(text, [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; });
 }
 
 bool is_target(std::string_view text) noexcept {
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte <= 0x20 || byte >= 0x7f) return false;
-  }
-  return !text.empty();
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) { return c > 0x20 && c < 0x7f; });
 }
 
 /// The next line without its CRLF.

@@ -1,5 +1,6 @@
 #include "net/http/h2_stream.hpp"
 #include "net/http/h1_head.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -74,8 +75,7 @@ void h2_stream::head_complete(bool last) {
   if (last) return;
   const auto limit = session_.core().config.limits.body_bytes_max;
   const auto length = request.fields.find("content-length");
-  std::uint64_t announced = 0;
-  std::from_chars(length.data(), length.data() + length.size(), announced);
+  auto announced = text::leading_number<std::uint64_t>(length);
   if (announced > limit) return refuse(413, too_large_message(limit));
   if (!held_.pass_to(session_.introduce(request))) return refuse(503, no_room);
   deadline = session_.link().io().now() + session_.core().body_timeout(held_.whose());

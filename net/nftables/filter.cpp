@@ -1,5 +1,6 @@
 #include "net/nftables/filter.hpp"
 #include "policies/text/address.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::net::nftables {
@@ -31,11 +32,8 @@ bool refuses_the_rest(const filter_chains& all, const filter_rule& r, int depth)
 /// "established,new" and "{ new, invalid }" have the member "new".
 bool has_member(std::string_view word, const std::vector<std::string_view>& members) {
   if (members.empty()) return true;
-  while (!word.empty()) {
-    auto part = word.substr(0, word.find(','));
-    word.remove_prefix(std::min(part.size() + 1, word.size()));
-    if (std::find(members.begin(), members.end(), part) != members.end()) return true;
-  }
+  while (!word.empty())
+    if (std::ranges::find(members, text::take_until(word, ',')) != members.end()) return true;
   return false;
 }
 

@@ -51,8 +51,7 @@ std::string options_of(const accepted& a) {
 filter_chains parse_legacy_filter(std::string_view listing, std::string_view comment) {
   filter_chains out;
   while (!listing.empty()) {
-    auto line = listing.substr(0, listing.find('\n'));
-    listing.remove_prefix(std::min(line.size() + 1, listing.size()));
+    auto line = text::take_until(listing, '\n');
     auto words = words_of(line);
     if (words.size() < 2) continue;
     auto& chain = out[words[1]];

@@ -1,5 +1,6 @@
 #include "net/nftables/filter_listing.hpp"
 #include "net/nftables/family.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
@@ -35,8 +36,7 @@ verdict verdict_of(std::string_view word) {
 }
 
 std::string_view line_of(std::string_view& text) {
-  auto line = text.substr(0, text.find('\n'));
-  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  auto line = text::take_until(text, '\n');
   line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
   return line;
 }

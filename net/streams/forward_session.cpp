@@ -1,5 +1,5 @@
 #include "net/streams/forward_session.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 
 namespace troupe::net::streams {
 
@@ -86,10 +86,8 @@ void forward_session::start() {
 
 void forward_session::opened(spdy::stream_id stream, const spdy::header_list& fields) {
   const auto type = spdy::find(fields, "streamtype");
-  const auto port_text = spdy::find(fields, "port");
-  std::uint16_t port = 0;
-  const auto parsed = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  if ((type != "data" && type != "error") || parsed.ec != std::errc() || port == 0 || waiting_.size() >= waiting_max)
+  const auto port = text::leading_number<std::uint16_t>(spdy::find(fields, "port"));
+  if ((type != "data" && type != "error") || port == 0 || waiting_.size() >= waiting_max)
     return session_->reset(stream, spdy::reset_status::refused_stream);
   std::string id(spdy::find(fields, "requestid"));
   // Clients without request ids open the data stream right after its error stream.

@@ -1,4 +1,5 @@
 #include "policies/api/selector.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -44,12 +45,7 @@ tl::expected<std::string, std::string> unescape(std::string_view text) {
 }
 
 std::string escape(std::string_view text) {
-  std::string out;
-  for (char c : text) {
-    if (c == '\\' || c == ',' || c == '=') out += '\\';
-    out += c;
-  }
-  return out;
+  return text::escape_characters(text, "\\,=");
 }
 
 } // namespace

@@ -1,6 +1,6 @@
 #include "policies/api/quantity.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 namespace troupe::api {
@@ -64,10 +64,9 @@ std::optional<scale> read_suffix(std::string_view suffix) {
     if (suffix == binary_suffixes[i]) return scale{quantity::format::binary_si, 10 * (i + 1)};
   if (suffix.size() < 2 || (suffix[0] != 'e' && suffix[0] != 'E')) return std::nullopt;
   suffix.remove_prefix(suffix[1] == '+' ? 2 : 1);
-  std::int64_t exponent = 0;
-  auto [end, error] = std::from_chars(suffix.data(), suffix.data() + suffix.size(), exponent);
-  if (suffix.empty() || error != std::errc{} || end != suffix.data() + suffix.size()) return std::nullopt;
-  return scale{quantity::format::decimal_exponent, exponent};
+  const auto exponent = text::parse_integer<std::int64_t>(suffix);
+  if (!exponent) return std::nullopt;
+  return scale{quantity::format::decimal_exponent, *exponent};
 }
 
 /// Appends digits to `number`; those that no longer fit only move the exponent, or are remembered as "some more".

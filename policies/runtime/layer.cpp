@@ -1,21 +1,14 @@
 #include "policies/runtime/layer.hpp"
+#include "policies/text/strings.hpp"
 
 namespace troupe::policies::oci {
 
 std::optional<std::string> safe_path(std::string_view path) {
-  std::string out;
   if (path.find('\0') != std::string_view::npos) return std::nullopt;
-  while (true) {
-    auto slash = path.find('/');
-    auto part = path.substr(0, slash);
-    if (part == "..") return std::nullopt;
-    if (!part.empty() && part != ".") {
-      if (!out.empty()) out += '/';
-      out += part;
-    }
-    if (slash == std::string_view::npos) return out;
-    path.remove_prefix(slash + 1);
-  }
+  auto parts = text::split(path, '/');
+  if (std::ranges::count(parts, "..") > 0) return std::nullopt;
+  std::erase_if(parts, [](std::string_view part) { return part.empty() || part == "."; });
+  return text::join(parts, "/");
 }
 
 layer_entry classify(std::string_view safe) {

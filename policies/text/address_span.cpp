@@ -71,11 +71,8 @@ std::vector<address_span> merged(std::vector<address_span> spans) {
 
 std::vector<std::string_view> comma_separated(std::string_view list) {
   std::vector<std::string_view> out;
-  while (!without_blanks(list).empty()) {
-    auto comma = list.find(',');
-    out.push_back(without_blanks(list.substr(0, comma)));
-    list.remove_prefix(comma == list.npos ? list.size() : comma + 1);
-  }
+  while (!without_blanks(list).empty())
+    out.push_back(without_blanks(text::take_until(list, ',')));
   return out;
 }
 

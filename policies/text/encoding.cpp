@@ -124,4 +124,13 @@ std::string backslash_escape(std::string_view input, std::string_view named) {
   return out;
 }
 
+std::string escape_characters(std::string_view input, std::string_view special) {
+  std::string out;
+  for (const char c : input) {
+    if (special.find(c) != std::string_view::npos) out += '\\';
+    out += c;
+  }
+  return out;
+}
+
 } // namespace troupe::text

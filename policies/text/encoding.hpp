@@ -31,4 +31,7 @@ void append_utf8(std::string& out, char32_t character);
 /// Writes the characters in `named` as short escapes, such as \n or \", and other control characters as \xNN.
 [[nodiscard]] std::string backslash_escape(std::string_view input, std::string_view named);
 
+/// Puts a backslash before each character that is in `special`.
+[[nodiscard]] std::string escape_characters(std::string_view input, std::string_view special);
+
 } // namespace troupe::text

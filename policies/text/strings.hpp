@@ -59,6 +59,13 @@ constexpr std::string_view take_while(std::string_view& input, bool (*predicate)
   return prefix;
 }
 
+/// Returns the text before the first `separator`, or all of it, and removes that text and the separator from `input`.
+constexpr std::string_view take_until(std::string_view& input, char separator) {
+  const auto part = input.substr(0, input.find(separator));
+  input.remove_prefix(std::min(part.size() + 1, input.size()));
+  return part;
+}
+
 [[nodiscard]] std::string lower(std::string_view input);
 [[nodiscard]] std::string upper(std::string_view input);
 [[nodiscard]] std::string replace_all(std::string_view input, std::string_view from, std::string_view to);
@@ -85,6 +92,12 @@ template <class Integer>
   const auto [end, error] = std::from_chars(input.data(), input.data() + input.size(), number, base);
   if (error != std::errc{} || end != input.data() + input.size()) return std::nullopt;
   return number;
+}
+
+/// Returns the number at the start of `input`, or `otherwise` if there is none that fits into `Number`.
+template <class Number> [[nodiscard]] Number leading_number(std::string_view input, Number otherwise = 0) noexcept {
+  std::from_chars(input.data(), input.data() + input.size(), otherwise);
+  return otherwise;
 }
 
 } // namespace troupe::text

@@ -1,17 +1,12 @@
 #pragma once
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <cstdint>
 #include <string_view>
 
 /// For the kernel's files of text: lines and words from the front, numbers that are 0 where there is none.
 namespace troupe::policies::metrics {
 
-[[nodiscard]] inline std::string_view next_line(std::string_view& text) {
-  auto end = text.find('\n');
-  auto line = text.substr(0, end);
-  text.remove_prefix(end == text.npos ? text.size() : end + 1);
-  return line;
-}
+[[nodiscard]] inline std::string_view next_line(std::string_view& text) { return text::take_until(text, '\n'); }
 
 inline std::string_view next_word(std::string_view& line) {
   line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
@@ -20,16 +15,8 @@ inline std::string_view next_word(std::string_view& line) {
   return word;
 }
 
-[[nodiscard]] inline std::uint64_t number(std::string_view text) {
-  std::uint64_t out = 0;
-  std::from_chars(text.data(), text.data() + text.size(), out);
-  return out;
-}
+[[nodiscard]] inline std::uint64_t number(std::string_view text) { return text::leading_number<std::uint64_t>(text); }
 
-[[nodiscard]] inline double decimal(std::string_view text) {
-  double out = 0;
-  std::from_chars(text.data(), text.data() + text.size(), out);
-  return out;
-}
+[[nodiscard]] inline double decimal(std::string_view text) { return text::leading_number<double>(text); }
 
 } // namespace troupe::policies::metrics

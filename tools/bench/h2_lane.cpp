@@ -1,4 +1,5 @@
 #include "tools/bench/h2_lane.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -41,8 +42,7 @@ struct h2_lane::callbacks {
       s->who->data(text);
       return 0;
     }
-    int code = 0;
-    std::from_chars(text.data(), text.data() + text.size(), code);
+    auto code = text::leading_number<int>(text);
     if (outcome && code == 0) return 0;
     s->status = outcome ? grpc_status_base + code : code;
     if (s->status >= 200) s->who->status(s->status);

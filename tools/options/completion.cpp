@@ -1,3 +1,5 @@
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/options/commands.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -8,12 +10,7 @@ namespace troupe::tools {
 namespace {
 
 /// In single quotes, which these shells end, escape and begin again for a quote.
-std::string shell_quote(const std::string& text) {
-  std::string out = "'";
-  for (char c : text)
-    out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
+std::string shell_quote(const std::string& text) { return "'" + text::replace_all(text, "'", "'\\''") + "'"; }
 
 /// The first line says enough.
 std::string brief(const std::string& text) { return text.substr(0, text.find('\n')); }
@@ -82,14 +79,7 @@ std::string bash_completion(const std::vector<described_command>& commands) {
 namespace {
 
 /// Of _arguments, where brackets and colons have a meaning.
-std::string zsh_text(const std::string& text) {
-  std::string out;
-  for (char c : brief(text)) {
-    if (c == '[' || c == ']' || c == ':' || c == '\\') out += '\\';
-    out += c;
-  }
-  return out;
-}
+std::string zsh_text(const std::string& text) { return text::escape_characters(brief(text), "[]:\\"); }
 
 std::string zsh_function(const std::string& path) {
   auto out = "_troupe" + (path.empty() ? "" : "_" + path);

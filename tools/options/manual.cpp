@@ -1,3 +1,5 @@
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/options/commands.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -58,12 +60,7 @@ std::string command_entry(const described_command& c) {
 
 /// Escapes the characters that Markdown would interpret in a table cell.
 std::string markdown_cell(const std::string& text) {
-  std::string out;
-  for (char c : text) {
-    if (c == '|' || c == '<' || c == '*') out += '\\';
-    out += c == '\n' ? ' ' : c;
-  }
-  return out;
+  return text::escape_characters(text::replace_all(text, "\n", " "), "|<*");
 }
 
 std::string markdown_entry(const described_command& c) {

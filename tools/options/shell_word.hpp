@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/encoding.hpp"
 #include <string>
 #include <string_view>
 
@@ -8,12 +9,7 @@ namespace troupe::tools {
 /// quotes around whole commands.
 [[nodiscard]] inline std::string shell_word(std::string_view text) {
   constexpr std::string_view special = " \t\\'\"`$&|;<>()[]{}*?!#~";
-  std::string out;
-  for (const char c : text) {
-    if (special.find(c) != std::string_view::npos) out += '\\';
-    out += c;
-  }
-  return out;
+  return text::escape_characters(text, special);
 }
 
 } // namespace troupe::tools

@@ -6,8 +6,8 @@
 #include "actors/apiserver/sessions/watch_session.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/pipeline/route.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::actors::apiserver {
 
@@ -35,8 +35,7 @@ void session_factory::spawn_watch(http_call c, const http_exchange_ptr& x) {
     config.send_initial = policies::pipeline::flag(c.what.query, "sendInitialEvents");
   config.bookmarks = policies::pipeline::flag(c.what.query, "allowWatchBookmarks");
   const auto timeout = query(c.what, "timeoutSeconds");
-  std::int64_t seconds = 0;
-  std::from_chars(timeout.data(), timeout.data() + timeout.size(), seconds);
+  auto seconds = text::leading_number<std::int64_t>(timeout);
   // The default timeout is random, so that clients do not all reconnect at once.
   if (seconds <= 0) seconds = 1800 + static_cast<std::int64_t>(env_.random()() % 1800);
   // A larger value could overflow, and end the watch at once.

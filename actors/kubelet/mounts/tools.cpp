@@ -1,4 +1,5 @@
 #include "actors/kubelet/mounts/tools.hpp"
+#include "policies/text/strings.hpp"
 #include <caf/scheduled_actor.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -14,8 +15,7 @@ constexpr std::string_view system_path = "/usr/local/sbin:/usr/local/bin:/usr/sb
 
 std::string tools::find(const std::string& program) const {
   for (std::string_view rest = path_; !rest.empty();) {
-    auto folder = rest.substr(0, rest.find(':'));
-    rest.remove_prefix(std::min(rest.size(), folder.size() + 1));
+    auto folder = text::take_until(rest, ':');
     auto file = fmt::format("{}/{}", folder, program);
     if (folder.starts_with('/') && ::access(file.c_str(), X_OK) == 0) return file;
   }

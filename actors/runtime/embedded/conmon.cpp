@@ -5,8 +5,8 @@
 #include "policies/api/json.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/runtime/pull_error.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
@@ -100,8 +100,7 @@ std::string conmon_resize(int width, int height) {
 
 std::uint32_t conmon_pid(const std::string& bundle) {
   auto text = files::read(bundle + "/conmon.pid", 32).value_or("");
-  std::uint32_t pid = 0;
-  std::from_chars(text.data(), text.data() + text.size(), pid);
+  auto pid = text::leading_number<std::uint32_t>(text);
   if (pid == 0) return 0;
   // A reused pid has another command line.
   auto line = files::read(fmt::format("/proc/{}/cmdline", pid), 64 * 1024).value_or("");

@@ -8,6 +8,7 @@
 #include "policies/api/stored_json.hpp"
 #include "policies/runtime/pull_error.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -16,7 +17,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
@@ -110,8 +110,7 @@ private:
   void expired() {
     result_.timed_out = true;
     auto text = files::read(process_ + ".pid", 32).value_or("");
-    int pid = 0;
-    std::from_chars(text.data(), text.data() + text.size(), pid);
+    auto pid = text::leading_number<int>(text);
     if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) command->signal(SIGKILL);
     net::owned::signal_child(child_, SIGKILL);
   }

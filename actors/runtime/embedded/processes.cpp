@@ -1,7 +1,7 @@
 #include "actors/runtime/embedded/processes.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/text/strings.hpp"
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <charconv>
 #include <csignal>
 #include <spdlog/spdlog.h>
 #include <sys/inotify.h>
@@ -64,14 +64,9 @@ std::uint64_t start_ticks(std::uint32_t pid) {
   auto at = text.rfind(')');
   if (pid == 0 || at == std::string::npos) return 0;
   std::string_view rest = std::string_view(text).substr(at + 2);
-  for (int field = 3; field < 22; ++field) {
-    auto space = rest.find(' ');
-    if (space == std::string_view::npos) return 0;
-    rest.remove_prefix(space + 1);
-  }
-  std::uint64_t out = 0;
-  std::from_chars(rest.data(), rest.data() + rest.size(), out);
-  return out;
+  for (int field = 3; field < 22; ++field)
+    text::take_until(rest, ' ');
+  return text::leading_number<std::uint64_t>(rest);
 }
 
 bool is_running(std::uint32_t pid, std::uint64_t ticks) {

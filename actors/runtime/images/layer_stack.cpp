@@ -1,6 +1,7 @@
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/embedded/root_path.hpp"
 #include "actors/runtime/images/overlay_attributes.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <cstring>
 #include <fcntl.h>
@@ -102,14 +103,7 @@ outcome copy_directory_metadata(const std::string& source, const std::string& ta
   return {};
 }
 
-std::string overlay_escaped(std::string_view path) {
-  std::string out;
-  for (char c : path) {
-    if (c == ',' || c == ':' || c == '\\') out += '\\';
-    out += c;
-  }
-  return out;
-}
+std::string overlay_escaped(std::string_view path) { return text::escape_characters(path, ",:\\"); }
 
 /// Passes the layers one by one, which Linux supports since 6.8.
 outcome mount_deep_overlay(const overlay_mount& o) {

@@ -1,6 +1,7 @@
 #include "policies/api/schema/descriptor.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/api/schema/equality.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -72,8 +73,7 @@ const json::value* value_at(const json::object& body, const value_path& path) no
     if (object) {
       value = object->if_contains(part);
     } else {
-      std::size_t at = 0;
-      std::from_chars(part.data(), part.data() + part.size(), at);
+      auto at = text::leading_number<std::size_t>(part);
       value = list && at < list->size() ? &(*list)[at] : nullptr;
     }
     if (!value) return nullptr;

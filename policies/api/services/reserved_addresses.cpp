@@ -1,6 +1,6 @@
 #include "policies/api/services/reserved_addresses.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::policies::services {
 
@@ -8,8 +8,7 @@ std::set<std::uint16_t> ingress_ports_of(corev1::node node) {
   std::set<std::uint16_t> out;
   for (auto annotation : {ingress_ports_annotation, machine_ingress_ports_annotation})
     for (auto word : comma_separated(node.annotations()[annotation])) {
-      std::uint16_t port = 0;
-      std::from_chars(word.data(), word.data() + word.size(), port);
+      auto port = text::leading_number<std::uint16_t>(word);
       if (port != 0) out.insert(port);
     }
   return out;

@@ -126,11 +126,8 @@ std::vector<std::string> source_ips(std::string_view forwarded_for, std::string_
     text = text::trim(text, " ");
     return std::string(text::parse_strict_ip(text) ? text : "");
   };
-  while (!forwarded_for.empty()) {
-    auto end = std::min(forwarded_for.find(','), forwarded_for.size());
-    if (auto one = read(forwarded_for.substr(0, end)); !one.empty()) out.push_back(std::move(one));
-    forwarded_for.remove_prefix(std::min(end + 1, forwarded_for.size()));
-  }
+  while (!forwarded_for.empty())
+    if (auto one = read(text::take_until(forwarded_for, ',')); !one.empty()) out.push_back(std::move(one));
   if (auto one = read(real_ip); !one.empty() && std::find(out.begin(), out.end(), one) == out.end())
     out.push_back(std::move(one));
   // Who sent it can't be made up, so it is always there, at the end.

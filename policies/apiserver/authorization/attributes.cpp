@@ -1,5 +1,6 @@
 #include "policies/apiserver/authorization/attributes.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -9,14 +10,7 @@ namespace {
 
 /// kube-apiserver makes the text safe for clients that show it as HTML.
 std::string sanitized(std::string_view text) {
-  std::string out;
-  for (char c : text) {
-    if (c == '&') out += "&amp;";
-    else if (c == '<') out += "&lt;";
-    else if (c == '>') out += "&gt;";
-    else out += c;
-  }
-  return out;
+  return text::replace_all(text::replace_all(text::replace_all(text, "&", "&amp;"), "<", "&lt;"), ">", "&gt;");
 }
 
 } // namespace

@@ -11,10 +11,7 @@ namespace {
 
 /// Takes the part before `separator` off the front of `rest`.
 std::string_view take(std::string_view& rest, char separator) {
-  auto at = rest.find(separator);
-  auto part = text::trim_blanks(rest.substr(0, at));
-  rest.remove_prefix(at == std::string_view::npos ? rest.size() : at + 1);
-  return part;
+  return text::trim_blanks(text::take_until(rest, separator));
 }
 
 struct clause {

@@ -1,6 +1,7 @@
 #include "policies/apiserver/pipeline/paging.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <array>
 #include <charconv>
 #include <fmt/format.h>
@@ -77,8 +78,7 @@ api::result<continue_position> decode_continue(std::string_view token) {
 
 std::int64_t limit_of(const query_map& query) noexcept {
   auto text = value_of(query, "limit");
-  std::int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
+  auto number = text::leading_number<std::int64_t>(text);
   return number < 0 ? 0 : number;
 }
 

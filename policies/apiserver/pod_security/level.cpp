@@ -1,5 +1,6 @@
 #include "policies/apiserver/pod_security/level.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <optional>
@@ -22,13 +23,8 @@ std::optional<int> parse_version(std::string_view text) {
   if (text == "latest") return latest;
   if (!text.starts_with(major)) return {};
   text.remove_prefix(major.size());
-  if (text.empty() || text.size() > 9 || (text.size() > 1 && text[0] == '0')) return {};
-  int out = 0;
-  for (char c : text) {
-    if (c < '0' || c > '9') return {};
-    out = out * 10 + (c - '0');
-  }
-  return out;
+  if (!text::all_digits(text) || text.size() > 9 || (text.size() > 1 && text[0] == '0')) return {};
+  return text::parse_integer<int>(text);
 }
 
 bool about_pods(const json::object& labels) {

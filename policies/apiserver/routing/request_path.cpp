@@ -1,4 +1,5 @@
 #include "policies/apiserver/routing/request_path.hpp"
+#include "policies/text/strings.hpp"
 #include <vector>
 
 namespace troupe::policies::routing {
@@ -9,12 +10,8 @@ std::vector<std::string_view> split(std::string_view path) {
   std::vector<std::string_view> out;
   while (!path.empty() && path.back() == '/') path.remove_suffix(1);
   if (!path.empty() && path.front() == '/') path.remove_prefix(1);
-  while (!path.empty()) {
-    auto slash = path.find('/');
-    out.push_back(path.substr(0, slash));
-    if (slash == std::string_view::npos) break;
-    path.remove_prefix(slash + 1);
-  }
+  while (!path.empty())
+    out.push_back(text::take_until(path, '/'));
   return out;
 }
 

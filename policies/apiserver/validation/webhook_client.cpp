@@ -1,4 +1,5 @@
 #include "policies/apiserver/validation/webhook_client.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -30,8 +31,7 @@ void check_webhook_path(report& out, const field_path& at, std::string_view path
   if (path[0] != '/') return out.invalid(at, path, "must start with a '/'");
   auto rest = path.substr(1);
   for (std::size_t i = 0; !rest.empty(); ++i) {
-    const auto segment = rest.substr(0, rest.find('/'));
-    rest.remove_prefix(std::min(segment.size() + 1, rest.size()));
+    const auto segment = text::take_until(rest, '/');
     if (segment.empty())
       out.invalid(at, path, fmt::format("segment[{}] may not be empty", i));
     else

@@ -3,6 +3,7 @@
 #include "policies/api/resource_amounts.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -72,9 +73,7 @@ tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std:
   std::vector<eviction_threshold> out;
   if (text == "none") return out;
   while (!text.empty()) {
-    auto comma = std::min(text.find(','), text.size());
-    auto part = text.substr(0, comma);
-    text.remove_prefix(std::min(comma + 1, text.size()));
+    auto part = text::take_until(text, ',');
     auto less = part.find('<');
     if (less == std::string_view::npos)
       return tl::unexpected(fmt::format("\"{}\" has no \"<\": write it as memory.available<100Mi", part));

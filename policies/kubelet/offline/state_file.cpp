@@ -11,13 +11,6 @@ namespace {
 constexpr std::string_view magic = "troupe-offline-state", commit_mark = "\ncommit ";
 constexpr int format_version = 1;
 
-/// Removes the text up to the next `separator` from `rest`, and returns it.
-std::string_view take_until(std::string_view& rest, char separator) {
-  const auto field = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(field.size() + 1, rest.size()));
-  return field;
-}
-
 std::string commit_line(std::string_view batch) {
   boost::crc_32_type crc;
   crc.process_bytes(batch.data(), batch.size());
@@ -71,12 +64,12 @@ std::string records_between(const tables& before, const tables& after) {
 bool apply_records(tables& state, std::string_view records) {
   api::object_table* table = nullptr;
   while (!records.empty()) {
-    auto argument = take_until(records, '\n');
-    const auto verb = take_until(argument, ' ');
+    auto argument = text::take_until(records, '\n');
+    const auto verb = text::take_until(argument, ' ');
     if (verb == "type") {
       table = &state[api::parse_group_resource(argument)];
     } else if (table && verb == "delete") {
-      const auto ns = take_until(argument, '/');
+      const auto ns = text::take_until(argument, '/');
       table->erase({std::string(ns), std::string(argument)});
     } else if (auto object = table && verb == "put" ? api::object::parse(argument) : nullptr) {
       table->put(std::move(object));
@@ -118,8 +111,8 @@ tl::expected<decoded_file, std::string> decode_file(std::string_view owner, std:
   };
   auto header = bytes.substr(0, bytes.find('\n'));
   const auto header_bytes = header.size() + 1;
-  if (take_until(header, ' ') != magic) return damaged(0);
-  if (const auto version = take_until(header, ' '); text::parse_integer<int>(version) != format_version)
+  if (text::take_until(header, ' ') != magic) return damaged(0);
+  if (const auto version = text::take_until(header, ' '); text::parse_integer<int>(version) != format_version)
     return tl::unexpected(
         fmt::format("it has format {:.8}, and this release reads format {}", version, format_version));
   if (header != owner) return tl::unexpected(std::string("it belongs to another node or cluster"));

@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/env_file.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -20,9 +21,7 @@ struct line_reader {
 
   std::optional<std::string_view> next() {
     if (rest.empty()) return std::nullopt;
-    auto end = rest.find('\n');
-    auto line = rest.substr(0, end);
-    rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 1);
+    auto line = text::take_until(rest, '\n');
     ++number;
     if (line.ends_with('\r')) line.remove_suffix(1);
     return line;

@@ -5,9 +5,9 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
@@ -151,9 +151,7 @@ std::vector<std::int64_t> groups_of_volumes(corev1::pod pod, const object_source
   std::vector<std::int64_t> out;
   for (const auto& each : claimed_volumes(pod, source).value_or(std::vector<claimed_volume>())) {
     const std::string text(corev1::persistent_volume(*each.volume).annotations()["pv.beta.kubernetes.io/gid"]);
-    std::uint32_t group = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), group);
-    if (error == std::errc() && end == text.data() + text.size()) out.push_back(group);
+    if (const auto group = text::parse_integer<std::uint32_t>(text)) out.push_back(*group);
   }
   return out;
 }

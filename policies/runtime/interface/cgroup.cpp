@@ -1,6 +1,6 @@
 #include "policies/runtime/interface/cgroup.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::oci {
@@ -17,14 +17,9 @@ bool is_pause_group(std::string_view name) noexcept { return name.starts_with(pa
 
 std::uint64_t stat_value(std::string_view content, std::string_view key) noexcept {
   while (!content.empty()) {
-    auto end = content.find('\n');
-    auto line = content.substr(0, end);
-    content.remove_prefix(end == std::string_view::npos ? content.size() : end + 1);
-    if (!line.starts_with(key) || line.size() <= key.size() || line[key.size()] != ' ') continue;
-    std::uint64_t out = 0;
-    auto text = line.substr(key.size() + 1);
-    std::from_chars(text.data(), text.data() + text.size(), out);
-    return out;
+    auto line = text::take_until(content, '\n');
+    if (line.starts_with(key) && line.substr(key.size()).starts_with(' '))
+      return text::leading_number<std::uint64_t>(line.substr(key.size() + 1));
   }
   return 0;
 }

@@ -2,6 +2,7 @@
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fnmatch.h>
 
@@ -36,14 +37,9 @@ std::string place_of(std::string_view key) {
 }
 
 bool labels_match(std::string_view pattern, std::string_view host) {
-  while (true) {
-    auto a = std::min(pattern.find('.'), pattern.size()), b = std::min(host.find('.'), host.size());
-    if (::fnmatch(std::string(pattern.substr(0, a)).c_str(), std::string(host.substr(0, b)).c_str(), 0) != 0)
-      return false;
-    if (a == pattern.size() || b == host.size()) return a == pattern.size() && b == host.size();
-    pattern.remove_prefix(a + 1);
-    host.remove_prefix(b + 1);
-  }
+  return std::ranges::equal(text::split(pattern, '.'), text::split(host, '.'), [](auto wanted, auto label) {
+    return ::fnmatch(std::string(wanted).c_str(), std::string(label).c_str(), 0) == 0;
+  });
 }
 
 } // namespace

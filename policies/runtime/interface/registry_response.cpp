@@ -3,7 +3,6 @@
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::policies::oci {
 
@@ -16,8 +15,7 @@ std::optional<std::chrono::milliseconds> retry_delay(const failed_attempt& attem
   if (attempt.number >= attempts_max || !(throttled || (attempt.last_host && (status == 0 || new_server_error))))
     return std::nullopt;
   // A longer wait is left to the kubelet's backoff, and another host is better than any wait.
-  unsigned seconds = 0;
-  std::from_chars(attempt.retry_after.data(), attempt.retry_after.data() + attempt.retry_after.size(), seconds);
+  auto seconds = text::leading_number<unsigned>(attempt.retry_after);
   if (attempt.last_host && seconds > 0 && seconds <= retry_after_max) return std::chrono::seconds(seconds);
   return std::chrono::milliseconds(50 << (attempt.number - 1));
 }

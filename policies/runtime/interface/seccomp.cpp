@@ -1,4 +1,5 @@
 #include "policies/runtime/interface/seccomp.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 
@@ -85,11 +86,8 @@ constexpr std::array<std::int64_t, 5> personalities{0, 8, 0x20000, 0x20008, 0xff
 
 json::array names(std::string_view words) {
   json::array out;
-  while (!words.empty()) {
-    auto space = std::min(words.find(' '), words.size());
-    if (space > 0) out.emplace_back(words.substr(0, space));
-    words.remove_prefix(std::min(space + 1, words.size()));
-  }
+  for (const auto word : text::split(words, ' '))
+    if (!word.empty()) out.emplace_back(word);
   return out;
 }
 

@@ -3,7 +3,6 @@
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::tools::chaos::live {
@@ -75,14 +74,10 @@ std::uint64_t start_in_stat(std::string_view stat) {
   // The second field is the program's name in parentheses, and may itself have spaces and parentheses.
   auto at = stat.rfind(')');
   if (at == stat.npos) return 0;
-  for (int field = 2; field < 22; ++field) {
-    at = stat.find(' ', at + 1);
-    if (at == stat.npos) return 0;
-  }
-  std::uint64_t out = 0;
-  auto from = stat.data() + at + 1;
-  std::from_chars(from, stat.data() + stat.size(), out);
-  return out;
+  stat.remove_prefix(at);
+  for (int field = 2; field < 22; ++field)
+    text::take_until(stat, ' ');
+  return text::leading_number<std::uint64_t>(stat);
 }
 
 } // namespace troupe::tools::chaos::live

@@ -2,7 +2,7 @@
 #include "policies/api/selector.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::validation {
@@ -54,9 +54,7 @@ std::int64_t number_of(const json::value* value) noexcept {
   if (!value) return 0;
   if (value->is_int64()) return value->get_int64();
   if (value->is_uint64()) return static_cast<std::int64_t>(value->get_uint64());
-  std::int64_t number = 0;
-  if (value->is_string()) std::from_chars(value->get_string().begin(), value->get_string().end(), number);
-  return number;
+  return value->is_string() ? text::leading_number<std::int64_t>(value->get_string()) : 0;
 }
 
 void check_count_or_percent(report& out, const field_path& at, const json::value* value) {

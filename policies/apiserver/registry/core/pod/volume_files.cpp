@@ -1,16 +1,14 @@
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
+#include "policies/text/strings.hpp"
 #include <set>
 
 namespace troupe::policies::validation {
 
 void check_no_backsteps(report& out, const field_path& at, std::string_view path) {
-  for (auto rest = path; !rest.empty();) {
-    auto slash = rest.find('/');
-    if (rest.substr(0, slash) == "..") return out.invalid(at, path, "must not contain '..'");
-    rest.remove_prefix(slash == std::string_view::npos ? rest.size() : slash + 1);
-  }
+  for (auto rest = path; !rest.empty();)
+    if (text::take_until(rest, '/') == "..") return out.invalid(at, path, "must not contain '..'");
 }
 
 void check_local_path(report& out, const field_path& at, std::string_view path) {

@@ -113,10 +113,8 @@ void check_source_ranges(report& out, const json::object& body, const json::obje
     if (!balanced) out.forbidden(annotations.key(key), why);
     if (out.was_there(text->get_string())) return;
     for (std::string_view rest = text->get_string(); !rest.empty();) {
-      auto comma = rest.find(',');
-      const auto range = troupe::text::trim(rest.substr(0, comma), " ");
+      const auto range = troupe::text::trim(troupe::text::take_until(rest, ','), " ");
       out.invalid(annotations.key(key), range, is_cidr(range));
-      rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
     }
   }
 }
