@@ -1,4 +1,5 @@
 #include "net/spdy/header_block.hpp"
+#include "net/spdy/frame.hpp"
 #include <cstdint>
 #include <string_view>
 #include <zlib.h>
@@ -34,10 +35,8 @@ void append(std::string& out, std::uint32_t value) {
 }
 
 std::optional<std::uint32_t> take_number(std::string_view& from) {
-  if (from.size() < 4) return {};
-  std::uint32_t value = 0;
-  for (int i = 0; i < 4; ++i) value = value << 8 | static_cast<unsigned char>(from[static_cast<std::size_t>(i)]);
-  from.remove_prefix(4);
+  const auto value = number_at(from, 0);
+  if (value) from.remove_prefix(4);
   return value;
 }
 

@@ -16,9 +16,7 @@ namespace {
 constexpr std::string_view default_path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 json::array strings(const std::vector<std::string>& list) {
-  json::array out;
-  for (auto& s : list) out.emplace_back(s);
-  return out;
+  return json::array(list.begin(), list.end());
 }
 
 /// Later assignments win but keep the place of the first, as a shell would show them.
@@ -62,11 +60,7 @@ json::object capability_sets(const spec_input& in) {
 json::object process(const spec_input& in, const std::vector<std::string>& args) {
   auto& c = in.container;
   json::object user{{"uid", in.who.uid}, {"gid", in.who.gid}};
-  if (!in.who.groups.empty()) {
-    json::array groups;
-    for (auto g : in.who.groups) groups.emplace_back(g);
-    user["additionalGids"] = std::move(groups);
-  }
+  if (!in.who.groups.empty()) user["additionalGids"] = json::array(in.who.groups.begin(), in.who.groups.end());
   auto cwd = !c.working_dir.empty() ? c.working_dir : !in.image.working_dir.empty() ? in.image.working_dir : "/";
   json::object out{
           {"terminal", c.tty},

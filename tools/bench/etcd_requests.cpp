@@ -1,26 +1,14 @@
 #include "tools/bench/etcd_requests.hpp"
+#include "policies/api/schema/protobuf_wire.hpp"
 #include <algorithm>
 
 namespace troupe::tools::bench::etcd {
 
 namespace {
 
-constexpr std::size_t head_bytes = 5; // gRPC: a flag and the length, big-endian.
+using policies::schema::wire_writer;
 
-void append_number(std::string& out, std::uint64_t x) {
-  for (; x >= 0x80; x >>= 7) out.push_back(static_cast<char>(x | 0x80));
-  out.push_back(static_cast<char>(x));
-}
-/// A field of bytes, or of a message.
-void append(std::string& out, unsigned field, std::string_view bytes) {
-  append_number(out, field << 3 | 2);
-  append_number(out, bytes.size());
-  out += bytes;
-}
-void append(std::string& out, unsigned field, std::uint64_t x) {
-  append_number(out, field << 3);
-  append_number(out, x);
-}
+constexpr std::size_t head_bytes = 5; // gRPC: a flag and the length, big-endian.
 
 std::string after(std::string_view prefix) {
   std::string end(prefix);
@@ -38,29 +26,29 @@ std::string framed(std::string_view message) {
 
 std::string put(std::string_view key, std::string_view value) {
   std::string m;
-  append(m, 1, key);
-  append(m, 2, value);
+  wire_writer(m).bytes(1, key);
+  wire_writer(m).bytes(2, value);
   return framed(m);
 }
 
 std::string get(std::string_view key, bool serializable) {
   std::string m;
-  append(m, 1, key);
-  if (serializable) append(m, 7, 1);
+  wire_writer(m).bytes(1, key);
+  if (serializable) wire_writer(m).number(7, 1);
   return framed(m);
 }
 
 std::string remove_prefix(std::string_view prefix) {
   std::string m;
-  append(m, 1, prefix);
-  append(m, 2, after(prefix));
+  wire_writer(m).bytes(1, prefix);
+  wire_writer(m).bytes(2, after(prefix));
   return framed(m);
 }
 
 std::string watch(std::string_view key) {
   std::string create, m;
-  append(create, 1, key);
-  append(m, 1, create);
+  wire_writer(create).bytes(1, key);
+  wire_writer(m).bytes(1, create);
   return framed(m);
 }
 

@@ -1,13 +1,10 @@
 #include "actors/apiserver/interface/extension.hpp"
+#include "policies/apiserver/pipeline/route.hpp"
 
 namespace troupe::actors::apiserver {
 
 api::status wrong_method() {
-  api::status s;
-  s.code = 405;
-  s.reason = "MethodNotAllowed";
-  s.message = "the server does not allow this method on the requested resource";
-  return s;
+  return policies::pipeline::method_refused();
 }
 
 } // namespace troupe::actors::apiserver

@@ -54,4 +54,11 @@ std::string text_of(const caf::error& e) {
   return out;
 }
 
+std::string user_text(const caf::error& e) {
+  auto& context = e.context();
+  if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
+    return context.get_as<std::string>(0);
+  return text_of(e);
+}
+
 } // namespace troupe::actors

@@ -31,5 +31,7 @@ enum class errc : std::uint8_t {
 [[nodiscard]] errc code_of(const caf::error& e) noexcept;
 /// The sentence and the context of any error, for logs and events.
 [[nodiscard]] std::string text_of(const caf::error& e);
+/// Returns the error's context, which is written for users, or else its full text.
+[[nodiscard]] std::string user_text(const caf::error& e);
 
 } // namespace troupe::actors

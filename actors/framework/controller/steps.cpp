@@ -67,14 +67,6 @@ api::json::object status_patch(const api::json::object& body) {
   return out;
 }
 
-/// What a kubelet says to users, without the sentence of the error's code.
-std::string told_by_node(const caf::error& e) {
-  auto& context = e.context();
-  if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
-    return context.get_as<std::string>(0);
-  return text_of(e);
-}
-
 /// An update that changes nothing keeps its resourceVersion.
 bool has_changed(const controllers::step& s, const apiserver::reply& r) {
   if (!r.ok() || !r.object) return false;
@@ -221,7 +213,7 @@ task<> controller_state::run_on_node(const api::object_key& key, const controlle
     else co_await node.remove_volume(s.key.name);
     if (s.on_success) record(*s.on_success, s.key.name, {});
   } catch (const request_error& error) {
-    step_failed(key, s, handle ? told_by_node(error.cause()) : "node " + s.node + " is not connected");
+    step_failed(key, s, handle ? user_text(error.cause()) : "node " + s.node + " is not connected");
   }
   --jobs.at(key).open;
 }

@@ -37,13 +37,6 @@ node::container_run run_of(const runtime::container_status& s) {
   return run;
 }
 
-std::string user_text(const caf::error& e) {
-  auto& context = e.context();
-  if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
-    return context.get_as<std::string>(0);
-  return text_of(e);
-}
-
 corev1::container pod_context::spec_of(std::string_view container) const {
   return node::container_named(*pod, container).spec;
 }

@@ -90,7 +90,5 @@ private:
 };
 
 [[nodiscard]] policies::node::container_run run_of(const runtime::container_status& status);
-/// Returns the error's context, which is written for users, or else its full text.
-[[nodiscard]] std::string user_text(const caf::error& e);
 
 } // namespace troupe::actors::kubelet

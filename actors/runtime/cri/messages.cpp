@@ -1,4 +1,5 @@
 #include "actors/runtime/cri/messages.hpp"
+#include "net/rpc/wire.hpp"
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
 #include "policies/runtime/slice.hpp"
@@ -301,15 +302,9 @@ std::string network_of(const google::protobuf::Map<std::string, std::string>& in
 }
 
 std::string error_text(int code, const std::string& message) {
-  constexpr std::array<std::string_view, 17> names{
-      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
-      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
-      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
-      "DataLoss", "Unauthenticated"};
-  auto known = code >= 0 && static_cast<std::size_t>(code) < names.size();
-  return fmt::format("rpc error: code = {} desc = {}",
-                     known ? std::string(names[static_cast<std::size_t>(code)]) : fmt::format("Code({})", code),
-                     message);
+  constexpr int last_known_code = 16;
+  if (code >= 0 && code <= last_known_code) return net::rpc::error_text(code, message);
+  return fmt::format("rpc error: code = Code({}) desc = {}", code, message);
 }
 
 } // namespace troupe::actors::cri

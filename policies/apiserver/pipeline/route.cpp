@@ -51,11 +51,7 @@ bool is_stream(const routing::request_path& path) noexcept {
 }
 
 api::status method_refused() {
-  api::status out;
-  out.code = 405;
-  out.reason = "MethodNotAllowed";
-  out.message = "the server does not allow this method on the requested resource";
-  return out;
+  return {405, "MethodNotAllowed", "the server does not allow this method on the requested resource"};
 }
 
 } // namespace troupe::policies::pipeline

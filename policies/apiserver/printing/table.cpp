@@ -89,10 +89,6 @@ api::result<include_object> parse_include_object(std::string_view query_value) {
                                                    api::quote_string(query_value))));
 }
 
-json::object table_row(const api::group_version_kind& kind, const json::object& body, const table_request& request) {
-  return one_row(columns_of(request), is_pod(kind), body, request);
-}
-
 json::object table_of_list(const api::group_version_kind& kind, std::span<const api::object_ptr> objects,
                            const list_metadata& list, const table_request& request) {
   auto shown = columns_of(request);
@@ -104,11 +100,6 @@ json::object table_of_list(const api::group_version_kind& kind, std::span<const 
   if (!list.continue_token.empty()) metadata["continue"] = list.continue_token;
   if (list.remaining > 0) metadata["remainingItemCount"] = list.remaining;
   return document(std::move(metadata), column_definitions(shown), std::move(rows), request);
-}
-
-json::object table_of_object(const api::group_version_kind& kind, const json::object& body,
-                             const table_request& request) {
-  return table_of_event(kind, body, request, head::with_columns);
 }
 
 json::object table_of_event(const api::group_version_kind& kind, const json::object& body, const table_request& request,

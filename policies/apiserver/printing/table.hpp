@@ -38,16 +38,9 @@ struct list_metadata {
 /// Table of a list. The objects are all of the kind.
 [[nodiscard]] json::object table_of_list(const api::group_version_kind& kind, std::span<const api::object_ptr> objects,
                                          const list_metadata& list, const table_request& request);
-/// Table with one row.
-[[nodiscard]] json::object table_of_object(const api::group_version_kind& kind, const json::object& body,
-                                           const table_request& request);
 /// The `object` of a watch event. Kubernetes sends the columns with the first event only.
 enum class head : std::uint8_t { with_columns, without_columns };
 [[nodiscard]] json::object table_of_event(const api::group_version_kind& kind, const json::object& body,
                                           const table_request& request, head columns);
-
-/// One row, for callers that write large tables piece by piece.
-[[nodiscard]] json::object table_row(const api::group_version_kind& kind, const json::object& body,
-                                     const table_request& request);
 
 } // namespace troupe::policies::printing

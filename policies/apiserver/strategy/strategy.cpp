@@ -40,10 +40,7 @@ api::result<void> check_creatable(const json::object& body) {
   // A text that is no number is no revision: it is dropped like any other system field.
   bool number = !version.empty() && version.find_first_not_of("0123456789") == std::string_view::npos;
   if (!number || version.find_first_not_of('0') == std::string_view::npos) return {};
-  api::status refusal;
-  refusal.code = 500;
-  refusal.message = "resourceVersion should not be set on objects to be created";
-  return api::failure(std::move(refusal));
+  return api::failure(api::status{500, "", "resourceVersion should not be set on objects to be created"});
 }
 
 void prepare_for_create(const schema::descriptor& type, const hooks& kind, json::object& body, const context& ctx) {

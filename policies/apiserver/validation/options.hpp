@@ -23,7 +23,6 @@ struct list_options {
   std::string continue_token;
   std::int64_t limit = 0;
   bool watch = false;
-  bool allow_watch_bookmarks = false;
   std::optional<bool> send_initial_events;
 };
 

@@ -11,12 +11,7 @@ namespace {
 
 constexpr api::duration patience = std::chrono::minutes(5);
 
-json::array list_of(const id_set& ids) {
-  json::array out;
-  for (auto& id : ids)
-    out.emplace_back(id);
-  return out;
-}
+json::array list_of(const id_set& ids) { return json::array(ids.begin(), ids.end()); }
 
 id_set set_of(const json::array* list) {
   id_set out;

@@ -81,8 +81,7 @@ api::json::array image_list(std::vector<node_image> images) {
   if (images.size() > images_max) images.resize(images_max);
   api::json::array out;
   for (auto& i : images) {
-    api::json::array names;
-    for (auto& n : i.names) names.emplace_back(n);
+    api::json::array names(i.names.begin(), i.names.end());
     out.push_back(api::json::object{{"names", std::move(names)}, {"sizeBytes", i.size_bytes}});
   }
   return out;

@@ -226,8 +226,9 @@ void run_ingress(stopwatch& watch, const api::object_ptr& object) {
 void run_consumers(stopwatch& watch, const schema::descriptor& type, const api::object_ptr& object) {
   const auto kind = object->kind();
   watch.skip();
-  watch.lap("table", printing::table_of_object(type.storage_kind, object->body(),
-                                               {.now = start_of_year, .shown = kinds::of(type.storage_kind).columns}));
+  watch.lap("table", printing::table_of_event(type.storage_kind, object->body(),
+                                              {.now = start_of_year, .shown = kinds::of(type.storage_kind).columns},
+                                              printing::head::with_columns));
   controllers::owner_graph graph;
   controllers::absent_owners absent;
   graph.put(type.storage, object);

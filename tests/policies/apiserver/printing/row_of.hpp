@@ -7,6 +7,11 @@
 
 namespace troupe::policies::printing {
 
+inline json::object table_row(const api::group_version_kind& kind, const json::object& body,
+                              const table_request& request) {
+  return table_of_event(kind, body, request, head::without_columns).at("rows").at(0).as_object();
+}
+
 /// All tables of these tests are made at this instant.
 inline api::time_point noon() { return *api::parse_time("2026-11-22T12:00:00Z"); }
 

@@ -37,7 +37,7 @@ TEST(table, rows_carry_what_was_asked_for) {
   EXPECT_EQ(table_row(config_map, object->body(), {.include = include_object::none}).at("object"), nullptr);
   EXPECT_EQ(table_row(config_map, object->body(), {.include = include_object::object}).at("object"),
             json::value(object->body()));
-  auto beta = table_of_object(config_map, object->body(), {.version = "v1beta1"});
+  auto beta = table_of_event(config_map, object->body(), {.version = "v1beta1"}, head::with_columns);
   EXPECT_EQ(beta.at("apiVersion"), "meta.k8s.io/v1beta1");
   EXPECT_EQ(beta.at("rows").at(0).at("object").at("apiVersion"), "meta.k8s.io/v1beta1");
   EXPECT_EQ(beta.at("metadata").at("resourceVersion"), "5");
