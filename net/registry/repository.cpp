@@ -2,6 +2,7 @@
 #include "net/curl/url.hpp"
 #include "net/http/message.hpp"
 #include "net/registry/digest.hpp"
+#include "policies/api/json.hpp"
 #include "policies/runtime/interface/registry_response.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>

@@ -44,9 +44,7 @@ tl::expected<std::string, std::string> unescape(std::string_view text) {
   return out;
 }
 
-std::string escape(std::string_view text) {
-  return text::escape_characters(text, "\\,=");
-}
+std::string escape(std::string_view text) { return text::escape_characters(text, "\\,="); }
 
 } // namespace
 

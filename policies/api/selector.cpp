@@ -271,9 +271,7 @@ result<requirement> from_expression(const json::value& expression) {
   auto operation = expression_operator(name);
   if (!operation)
     return failure(bad_request(fmt::format("{} is not a valid label selector operator", quote_string(name))));
-  requirement out{std::string(string_at(expression, {"key"})), *operation, {}};
-  for (auto& value : list_at(expression, {"values"}))
-    if (auto* text = value.if_string()) out.values.emplace_back(*text);
+  requirement out{std::string(string_at(expression, {"key"})), *operation, strings_at(expression, {"values"})};
   if (auto error = complaints(out); !error.empty()) return failure(bad_request(std::move(error)));
   return out;
 }

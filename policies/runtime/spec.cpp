@@ -15,9 +15,7 @@ namespace {
 
 constexpr std::string_view default_path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-json::array strings(const std::vector<std::string>& list) {
-  return json::array(list.begin(), list.end());
-}
+json::array strings(const std::vector<std::string>& list) { return json::array(list.begin(), list.end()); }
 
 /// Later assignments win but keep the place of the first, as a shell would show them.
 json::array environment(const spec_input& in) {

@@ -10,7 +10,7 @@ namespace troupe::tools {
 namespace {
 
 /// In single quotes, which these shells end, escape and begin again for a quote.
-std::string shell_quote(const std::string& text) { return "'" + text::replace_all(text, "'", "'\\''") + "'"; }
+std::string shell_quote(const std::string& text) { return fmt::format("'{}'", text::replace_all(text, "'", "'\\''")); }
 
 /// The first line says enough.
 std::string brief(const std::string& text) { return text.substr(0, text.find('\n')); }

@@ -3,8 +3,6 @@
 
 namespace troupe::actors::apiserver {
 
-api::status wrong_method() {
-  return policies::pipeline::method_refused();
-}
+api::status wrong_method() { return policies::pipeline::method_refused(); }
 
 } // namespace troupe::actors::apiserver

@@ -1,4 +1,5 @@
 #include "actors/framework/types/interface.hpp"
+#include "policies/api/json.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include <algorithm>
 #include <caf/deserializer.hpp>

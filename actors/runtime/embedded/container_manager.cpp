@@ -46,8 +46,7 @@ constexpr std::int32_t unknown_code = 255;
 std::optional<std::int32_t> read_code(const std::string& path) {
   auto text = files::read(path, 32);
   if (!text) return std::nullopt;
-  std::int32_t out = unknown_code;
-  std::from_chars(text->data(), text->data() + text->size(), out);
+  const auto out = text::leading_number<std::int32_t>(*text, unknown_code);
   return out < 0 ? unknown_code : out;
 }
 

@@ -9,10 +9,6 @@ namespace {
 
 namespace json = api::json;
 
-std::vector<std::string> texts_of(const json::value* list) {
-  return list ? api::strings_at(*list, {}) : std::vector<std::string>();
-}
-
 std::string review_of(std::string_view group, std::string_view version, std::string_view kind, json::object spec) {
   return text::valid_utf8(json::serialize(
       json::object{{"apiVersion", fmt::format("{}.k8s.io/{}", group, version)}, {"kind", kind}, {"spec", spec}}));
@@ -31,11 +27,12 @@ tl::expected<admission::user, std::string> reviewed_user(std::string_view answer
   auto* who = api::object_at(review, {"status", "user"});
   if (!api::bool_at(review, {"status", "authenticated"}) || !who || api::string_at(*who, {"username"}).empty())
     return tl::unexpected(std::string(api::string_at(review, {"status", "error"}, "invalid bearer token")));
-  admission::user out{std::string(api::string_at(*who, {"username"})), texts_of(who->if_contains("groups")),
+  admission::user out{std::string(api::string_at(*who, {"username"})),
+                      api::strings_at(review, {"status", "user", "groups"}),
                       std::string(api::string_at(*who, {"uid"}))};
   if (std::ranges::count(out.groups, "system:authenticated") == 0) out.groups.emplace_back("system:authenticated");
   for (auto& member : api::object_or_empty(*who, {"extra"}))
-    out.extra.emplace(member.key(), texts_of(&member.value()));
+    out.extra.emplace(member.key(), api::strings_at(member.value(), {}));
   return out;
 }
 

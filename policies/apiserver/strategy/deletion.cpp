@@ -203,9 +203,7 @@ bool is_answered_with_itself(const api::group_resource& type) {
 bool finished(const api::group_version_kind& kind, const json::object& body) {
   auto* metadata = api::object_at(body, {"metadata"});
   if (!metadata || !metadata->contains("deletionTimestamp") || has_finalizers(*metadata)) return false;
-  if (kind.group.empty() && kind.kind == "Namespace") {
-    return api::list_at(body, {"spec", "finalizers"}).empty();
-  }
+  if (kind.group.empty() && kind.kind == "Namespace") return api::list_at(body, {"spec", "finalizers"}).empty();
   return api::int_at(*metadata, {"deletionGracePeriodSeconds"}) == 0;
 }
 

@@ -179,9 +179,7 @@ void report::too_many(const field_path& at, std::size_t actual, std::size_t coun
 
 const json::object& spec_of(const json::object& body) noexcept { return object_or_empty(body, {"spec"}); }
 
-bool has_items(const json::object& in, api::path where) noexcept {
-  return !api::list_at(in, where).empty();
-}
+bool has_items(const json::object& in, api::path where) noexcept { return !api::list_at(in, where).empty(); }
 
 bool same_value(const json::value* a, const json::value* b) noexcept {
   static const json::value null;

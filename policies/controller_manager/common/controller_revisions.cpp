@@ -59,6 +59,7 @@ const json::value& data_of_revision(const api::object& revision) {
 json::value revision_data(const json::object& pod_template) {
   json::object replaced(pod_template, json::storage_ptr());
   replaced["$patch"] = "replace";
+  // kubectl compares revisions byte by byte with the output of Go's encoder, which sorts the keys.
   return api::sorted_by_key(json::object{{"spec", json::object{{"template", std::move(replaced)}}}});
 }
 

@@ -42,8 +42,7 @@ actor_sample read_actor(const json::value& v) {
   a.restarts = count_at(v, "restarts");
   a.last_error = api::string_at(v, {"lastError"});
   a.paused = api::bool_at(v, {"paused"});
-  for (auto& role : api::list_at(v, {"roles"}))
-    if (role.is_string()) a.roles.emplace_back(role.get_string());
+  a.roles = api::strings_at(v, {"roles"});
   return a;
 }
 

@@ -44,19 +44,22 @@ std::string name_cell(const actor_sample& a) { return (a.paused ? "PAUSED " : ""
 
 std::string roles_of(const actor_sample& a) { return a.roles.empty() ? "-" : text::join(a.roles, ","); }
 
+/// Code points: none that is drawn here is wider than one column.
+std::size_t width(std::string_view text) { return text::count_characters(text); }
+
 constexpr std::size_t gap = 2; ///< between columns
 
 std::vector<std::size_t> widths_of(const cells& rows) {
   std::vector<std::size_t> widths;
   for (auto& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], text::count_characters(row[i]));
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], width(row[i]));
   }
   return widths;
 }
 
 std::string shortened(std::string_view text, std::size_t columns) {
-  if (text::count_characters(text) <= columns) return std::string(text);
+  if (width(text) <= columns) return std::string(text);
   std::size_t end = 0;
   for (std::size_t seen = 0; end < text.size(); ++end)
     if ((static_cast<unsigned char>(text[end]) & 0xC0) != 0x80 && ++seen == columns) break;
@@ -109,12 +112,12 @@ cells top_table(const std::vector<actor_row>& rows) {
 std::string short_name(std::string_view name, std::size_t columns) {
   constexpr std::size_t head_min = 4;
   auto slash = name.find('/');
-  if (text::count_characters(name) <= columns || slash == std::string_view::npos || columns < 2 * head_min + 1)
+  if (width(name) <= columns || slash == std::string_view::npos || columns < 2 * head_min + 1)
     return shortened(name, columns);
   auto tail = name.substr(slash + 1);
-  auto head = columns - 1 - std::min(text::count_characters(tail), columns - 1 - head_min);
+  auto head = columns - 1 - std::min(width(tail), columns - 1 - head_min);
   auto first = shortened(name.substr(0, slash), head);
-  return first + "/" + shortened(tail, columns - 1 - text::count_characters(first));
+  return first + "/" + shortened(tail, columns - 1 - width(first));
 }
 
 void fit_top(cells& rows, std::size_t columns) {
@@ -145,7 +148,7 @@ std::string rendered(const cells& rows) {
   for (auto& row : rows) {
     for (std::size_t i = 0; i < row.size(); ++i) {
       out += row[i];
-      if (i + 1 < row.size()) out.append(widths[i] + gap - text::count_characters(row[i]), ' ');
+      if (i + 1 < row.size()) out.append(widths[i] + gap - width(row[i]), ' ');
     }
     out += "\n";
   }

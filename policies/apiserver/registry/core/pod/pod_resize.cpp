@@ -34,6 +34,8 @@ bool removed(const json::object& resources, const json::object& old, std::string
                                [&](auto& member) { return !now || !now->contains(member.key()); });
 }
 
+const json::object& resources_of(const json::value& owner) { return object_or_empty(owner, {"resources"}); }
+
 /// The owner with the old amounts of what may change, to compare the rest with.
 json::value with_old_amounts(json::value owner, const json::value& old) {
   auto* object = owner.if_object();
@@ -56,7 +58,7 @@ void check_container(report& out, const field_path& at, const json::value& conta
                      bool ends) {
   auto resources_at = at / "resources";
   for (auto list : {"requests", "limits"})
-    if (removed(object_or_empty(container, {"resources"}), object_or_empty(old, {"resources"}), list))
+    if (removed(resources_of(container), resources_of(old), list))
       out.forbidden(resources_at / list, fmt::format("resource {} cannot be removed", list));
   bool changed = !same_container(container, old);
   if (changed && !same_container(with_old_amounts(container, old), old))
@@ -78,11 +80,10 @@ void check_whole_pod(report& out, const json::object& spec, const json::object& 
     return out.forbidden(at, "pod-level resources cannot be removed");
   json::value now(spec), before(old);
   for (auto list : {"requests", "limits"})
-    if (removed(object_or_empty(now, {"resources"}), object_or_empty(before, {"resources"}), list))
+    if (removed(resources_of(now), resources_of(before), list))
       out.forbidden(at / list, fmt::format("pod-level resource {} cannot be removed", list));
-  if (!schema::equal(schema::builtin_type("core.v1.ResourceRequirements"),
-                     object_or_empty(with_old_amounts(now, before), {"resources"}),
-                     object_or_empty(before, {"resources"})))
+  if (!schema::equal(schema::builtin_type("core.v1.ResourceRequirements"), resources_of(with_old_amounts(now, before)),
+                     resources_of(before)))
     out.forbidden(spec_at, "only cpu and memory resources are mutable at pod-level");
 }
 
