@@ -50,6 +50,18 @@ TEST(json, semantic_equality_ignores_order_and_emptiness) {
   }
 }
 
+TEST(json, malformed_text_parses_as_null_or_empty) {
+  EXPECT_TRUE(parse_or_null("{} x").is_null());
+  EXPECT_TRUE(parse_or_null("[1]").is_array());
+  EXPECT_TRUE(parse_or_empty("[1]").empty());
+  EXPECT_EQ(int_at(parse_or_empty(R"({"a":1})"), {"a"}), 1);
+}
+
+TEST(json, sorts_keys_at_every_depth_and_keeps_the_order_of_lists) {
+  const auto document = json::parse(R"({"b":[2,{"d":1,"c":{}}],"a":null})");
+  EXPECT_EQ(json::serialize(sorted_by_key(document)), R"({"a":null,"b":[2,{"c":{},"d":1}]})");
+}
+
 } // namespace
 
 } // namespace troupe::api

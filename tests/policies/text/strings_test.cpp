@@ -40,4 +40,16 @@ TEST(text_strings, converts_hexadecimal_digits) {
   EXPECT_EQ(hex_value('g'), -1);
 }
 
+TEST(text_strings, take_until_keeps_empty_fields_and_consumes_the_last_one) {
+  std::string_view rest = "a,,b";
+  for (const std::string_view expected : {"a", "", "b", ""})
+    EXPECT_EQ(take_until(rest, ','), expected);
+}
+
+TEST(text_strings, leading_number_ignores_the_rest_and_has_a_fallback) {
+  EXPECT_EQ(leading_number<int>("12 kB"), 12);
+  EXPECT_EQ(leading_number<int>("x"), 0);
+  EXPECT_EQ(leading_number<int>("99999999999", -1), -1);
+}
+
 } // namespace troupe::text
