@@ -1,5 +1,4 @@
 #pragma once
-#include "actors/apiserver/audit/journal.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "net/http/responder.hpp"
 #include "policies/apiserver/audit/event.hpp"

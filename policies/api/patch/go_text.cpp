@@ -1,4 +1,5 @@
 #include "policies/api/patch/go_text.hpp"
+#include "policies/api/json.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
