@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/node/loaded_keys.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include <caf/send.hpp>
 
@@ -46,6 +47,10 @@ void kubelet_state::start(directory::directory_actor dir, node_context_ptr ctx) 
   for (const auto& problem : config.host_problems) context_.problems.raise(problem);
   const dependencies needs(self, context_.host_directory);
   needs.bind(roles::api_server, context_.api_server, [this] { start_task(node_.register_node()); });
+  needs.watch(roles::loaded_keys, [this](const caf::actor& loaded) {
+    if (!loaded) return;
+    for (const auto& each : pods_.all()) pods_.notify_pod(each.first, load_atom::value);
+  });
   reconciler_.follow_checkpoints();
   needs.follow("pods", config.facts.name);
   needs.follow("nodes", config.facts.name);

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/node/loaded_keys.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/authorization_v1.hpp"
 #include "policies/apiserver/interface/kubelet_request.hpp"
@@ -160,6 +161,7 @@ caf::behavior port(port_state::self_pointer self, environment_ptr env, const dir
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, s.api);
   needs.bind(roles::kubelet_of(s.config.node), s.kubelet);
+  needs.watch(roles::loaded_keys, [&s](const caf::actor&) { s.verdicts.clear(); });
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](http_atom, const exchange_ptr& x) { start_task(self->state.serve(x)); },

@@ -65,9 +65,22 @@ void connection::replace(std::unique_ptr<driver> next) {
   driver_ = std::move(next);
 }
 
+void connection::retire_within(clock::duration grace) {
+  if (phase_ != phase::open) return;
+  final_deadline_ = std::min(final_deadline_, io_.now() + grace);
+  refresh_deadline();
+  retire();
+}
+
+void connection::require_trust(const std::shared_ptr<const tls::context>& current) {
+  if (phase_ == phase::handshake) newer_trust_ = current;
+  else if (channel_ && channel_->is_revoked_by(*current)) end(ending::aborted);
+}
+
 void connection::handshake() {
   switch (channel_->handshake()) {
     case tls::progress::done:
+      if (newer_trust_ && channel_->is_revoked_by(*newer_trust_)) return end(ending::aborted);
       phase_ = phase::open;
       set_deadline(clock::time_point::max());
       driver_->opened();
@@ -308,13 +321,15 @@ void connection::set_deadline(clock::time_point when) {
   refresh_deadline();
 }
 
-void connection::refresh_deadline() { io_.expire_at(*this, std::min(driver_deadline_, write_deadline_)); }
+void connection::refresh_deadline() { io_.expire_at(*this, std::min({driver_deadline_, write_deadline_, final_deadline_})); }
 
 void connection::expired() {
   if (phase_ == phase::over) return;
+  if (final_deadline_ <= io_.now()) return end(ending::finished);
   if (write_deadline_ <= io_.now() && (queued_ > 0 || unacknowledged_ > 0)) return end(ending::timed_out);
   if (driver_deadline_ > io_.now()) return refresh_deadline();
   driver_deadline_ = clock::time_point::max();
+  if (final_deadline_ != clock::time_point::max()) io_.expire_at(*this, final_deadline_);
   switch (phase_) {
     case phase::handshake: return end(ending::timed_out);
     case phase::lingering: return check_delivery();

@@ -72,6 +72,10 @@ public:
   void retire() {
     if (driver_) driver_->retire();
   }
+  /// Retires an open connection, and ends it after `grace` at the latest.
+  void retire_within(clock::duration grace);
+  /// Ends the connection, now or after its handshake, if the peer's CA is not among those of `current`.
+  void require_trust(const std::shared_ptr<const tls::context>& current);
   /// Ends the connection now.
   void end(ending why);
   /// Ends it when the queue is empty: shuts down the sending side, then reads and drops what the peer still sends until
@@ -121,11 +125,13 @@ private:
   std::unique_ptr<tls::channel> channel_;
   std::unique_ptr<driver> driver_;
   std::shared_ptr<void> tenancy_;
+  std::shared_ptr<const tls::context> newer_trust_; ///< Set if the context was replaced during the handshake
 
   std::vector<segment> out_;  ///< from `head_` on, the first one from `offset_` on
   std::size_t head_ = 0, offset_ = 0, queued_ = 0;
   clock::time_point driver_deadline_ = clock::time_point::max();
   clock::time_point write_deadline_ = clock::time_point::max();
+  clock::time_point final_deadline_ = clock::time_point::max();
   clock::duration write_timeout_ = std::chrono::seconds(60);
   int unacknowledged_ = 0; ///< bytes in the kernel's send queue at the last check while lingering
   bool delivered_ = false;

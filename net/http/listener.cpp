@@ -66,6 +66,7 @@ struct listener::impl {
   std::shared_ptr<arrivals> counts = std::make_shared<arrivals>();
   std::shared_ptr<traffic> wire = std::make_shared<traffic>();
   std::shared_ptr<census> told = std::make_shared<census>();
+  std::mutex stop_mutex; ///< Keeps the loops running while another thread visits their connections
   std::mutex tls_mutex;
   std::shared_ptr<const tls::context> tls;  // guarded by tls_mutex
   std::vector<std::shared_ptr<loop>> loops;
@@ -200,6 +201,7 @@ void listener::impl::stop_accepting() {
 }
 
 void listener::impl::stop() {
+  const std::lock_guard lock(stop_mutex);
   if (loops.empty()) return;
   stop_accepting();
   on_each([](connection& each) { each.end(ending::finished); });
@@ -239,8 +241,20 @@ const arrivals& listener::counts() const noexcept { return *impl_->counts; }
 const traffic& listener::wire() const noexcept { return *impl_->wire; }
 
 void listener::use(tls::context context) {
-  const std::lock_guard lock(impl_->tls_mutex);
-  impl_->tls = std::make_shared<const tls::context>(std::move(context));
+  const auto current = std::make_shared<const tls::context>(std::move(context));
+  {
+    const std::lock_guard lock(impl_->tls_mutex);
+    impl_->tls = current;
+  }
+  const std::lock_guard lock(impl_->stop_mutex);
+  impl_->on_each([&](connection& each) { each.require_trust(current); });
+}
+
+void listener::disconnect_token_clients(std::chrono::milliseconds grace) {
+  const std::lock_guard lock(impl_->stop_mutex);
+  impl_->on_each([&](connection& each) {
+    if (!each.transport().peer().verified) each.retire_within(grace);
+  });
 }
 
 void listener::adopt(int descriptor, protocol speak) {

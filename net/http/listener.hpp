@@ -47,8 +47,12 @@ public:
   [[nodiscard]] std::uint16_t port() const noexcept;
   [[nodiscard]] const arrivals& counts() const noexcept;
   [[nodiscard]] const traffic& wire() const noexcept;
-  /// New connections use this context from now on: rotation of certificates.
+  /// Uses this context for new connections, and closes those whose client certificate is from a CA that it lacks.
+  /// Blocks for a moment, so an I/O thread must not call it.
   void use(tls::context context);
+  /// Asks the clients without a valid certificate to reconnect, and closes their connections after `grace`. This ends
+  /// the streams that were opened with a bearer token.
+  void disconnect_token_clients(std::chrono::milliseconds grace);
   /// Serves a connected stream socket that somebody else has accepted, in plain text and in its own protocol. Owns the
   /// descriptor from now on; one above the bound is closed. From any thread, until `stop`.
   void adopt(int descriptor, protocol speak);

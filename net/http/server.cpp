@@ -89,6 +89,8 @@ std::uint16_t server::port() const noexcept { return impl_->door->port(); }
 
 void server::use(tls::context context) { impl_->door->use(std::move(context)); }
 
+void server::disconnect_token_clients(std::chrono::milliseconds grace) { impl_->door->disconnect_token_clients(grace); }
+
 void server::adopt(int descriptor, peer who) {
   impl_->door->adopt(descriptor, [core = impl_->core, who = std::make_shared<const peer>(std::move(who))](
                                      connection& link) { return std::make_unique<h1_session>(link, core, who); });

@@ -70,8 +70,12 @@ public:
 
   [[nodiscard]] std::uint16_t port() const noexcept;
   [[nodiscard]] server_metrics metrics() const noexcept;
-  /// New connections use this context from now on: rotation of certificates.
+  /// Uses this context for new connections, and closes those whose client certificate is from a CA that it lacks.
+  /// Blocks for a moment, so an I/O thread must not call it.
   void use(tls::context context);
+  /// Asks the clients without a valid certificate to reconnect, and closes their connections after `grace`. This ends
+  /// the streams that were opened with a bearer token.
+  void disconnect_token_clients(std::chrono::milliseconds grace);
   /// Speaks HTTP/1.1 on a connected stream socket behind which somebody else has found `who`. Owns the descriptor from
   /// now on. From any thread, until `stop`.
   void adopt(int descriptor, peer who);

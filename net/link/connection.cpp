@@ -82,6 +82,11 @@ void connection::go_on(done_handler done) {
   done(fmt::format("handshake with {}: {}", address_, why));
 }
 
+bool connection::is_revoked_by(const tls::context& current) {
+  const std::lock_guard guard(mutex_);
+  return tls_ && tls_->is_revoked_by(current);
+}
+
 void connection::read_peer() {
   speaks_http_ = tls_->alpn() == http_protocol;
   knows_asides_ = tls_->alpn() == aside_protocol;

@@ -77,6 +77,8 @@ public:
   [[nodiscard]] tl::expected<int, std::string> relay();
   /// On the endpoint's thread, after the handshake: closes it after `limit` unless it is `settled` before.
   void expect_settled(std::chrono::milliseconds limit);
+  /// After the handshake: whether the peer's certificate is from a CA that `current` does not trust.
+  [[nodiscard]] bool is_revoked_by(const tls::context& current);
   /// Is let go of when the connection is destroyed: its place among those that are counted.
   void keep(std::shared_ptr<void> place) { place_ = std::move(place); }
 

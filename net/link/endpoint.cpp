@@ -85,7 +85,22 @@ tl::expected<void, std::string> endpoint::renew(const credential& own) {
   if (!fresh) return tl::make_unexpected(fresh.error());
   std::lock_guard guard(mutex_);
   context_ = std::move(*fresh);
+  post_task(io_, [this, current = context_] {
+    for (const auto& each : established_)
+      if (const auto c = each.lock(); c && c->is_revoked_by(current)) c->close();
+  });
   return {};
+}
+
+/// Remembers a connection for `renew`. Closes it and returns false if its CA was removed during the handshake.
+bool endpoint::track(const connection_ptr& c) {
+  if (c->is_revoked_by(context())) {
+    c->close();
+    return false;
+  }
+  std::erase_if(established_, [](const auto& each) { return each.expired(); });
+  established_.push_back(c);
+  return true;
 }
 
 void endpoint::accept() {
@@ -113,7 +128,7 @@ void endpoint::welcome(tcp::socket socket) {
                [this, c, number](std::optional<std::string> error) {
                  strangers_.erase(number);
                  if (error) spdlog::debug("link: refused why=\"{}\"", *error);
-                 else let_in(c);
+                 else if (track(c)) let_in(c);
                });
 }
 
@@ -149,6 +164,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
       c->handshake(context(), tls::role::client, config_.handshake_limit,
                    [this, a, c](std::optional<std::string> failed) {
                      if (failed) return a->done(tl::make_unexpected(*failed));
+                     if (!track(c)) return a->done(tl::make_unexpected("the peer's CA is not trusted"));
                      c->expect_settled(config_.hello_limit);
                      a->done(c);
                    });

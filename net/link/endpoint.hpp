@@ -48,7 +48,7 @@ public:
   /// Connects; `done` runs on the endpoint's thread, always. From any thread.
   void dial(const std::string& address, std::uint16_t port,
             std::function<void(tl::expected<connection_ptr, std::string>)> done);
-  /// Later handshakes use it; connections that are open stay.
+  /// Later handshakes use it; open connections stay, unless it does not trust the peer's CA.
   [[nodiscard]] tl::expected<void, std::string> renew(const credential& own);
   /// Closes the door and ends the thread; nothing runs any more. Idempotent. Connections must be let go before the
   /// endpoint is destroyed.
@@ -60,6 +60,7 @@ private:
   [[nodiscard]] tls::context context();
   void accept();
   void welcome(asio::ip::tcp::socket socket);
+  [[nodiscard]] bool track(const connection_ptr& c);
   void let_in(const connection_ptr& c);
 
   endpoint_config config_;
@@ -69,6 +70,7 @@ private:
   asio::ip::tcp::acceptor acceptor_;
   asio::steady_timer pause_;
   std::map<std::uint64_t, connection_ptr> strangers_; ///< by the order in which they came; of the endpoint's thread
+  std::vector<std::weak_ptr<connection>> established_; ///< Used only on the endpoint's thread
   std::uint64_t came_ = 0;
   std::shared_ptr<std::atomic<std::size_t>> open_ = std::make_shared<std::atomic<std::size_t>>(0);
   std::mutex mutex_;

@@ -147,6 +147,19 @@ identity channel::peer() const {
   return who;
 }
 
+bool channel::is_revoked_by(const context& current) const {
+  if (ssl_ == nullptr || SSL_get_SSL_CTX(ssl_) == current.native() || !peer().verified) return false;
+  const std::unique_ptr<X509_STORE_CTX, releaser<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
+  if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(current.native()),
+                                    SSL_get0_peer_certificate(ssl_), SSL_get_peer_cert_chain(ssl_)) != 1)
+    return true;
+  // A connection may outlive the certificate that opened it.
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  const bool trusted = X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  return !trusted;
+}
+
 std::string channel::peer_certificate_pem() const {
   auto* certificate = ssl_ == nullptr ? nullptr : SSL_get0_peer_certificate(ssl_);
   return certificate == nullptr ? std::string() : to_pem(certificate);

@@ -50,6 +50,8 @@ public:
   [[nodiscard]] std::string_view alpn() const noexcept;
   /// After the handshake: the peer's certificate.
   [[nodiscard]] identity peer() const;
+  /// Whether the handshake verified the peer's certificate with a CA that `current` does not trust.
+  [[nodiscard]] bool is_revoked_by(const context& current) const;
   /// The same certificate as it came, whether it may be believed or not; empty without one.
   [[nodiscard]] std::string peer_certificate_pem() const;
   /// Why the handshake or the connection failed, for the log; empty if not known.

@@ -64,20 +64,47 @@ cipher::cipher(std::string legacy_root, const std::vector<std::string>& secrets,
                const std::vector<std::string>& former_roots)
     : legacy_root_(std::move(legacy_root)) {
   for (const auto& root : former_roots)
-    former_.push_back(std::make_unique<cipher>(root, std::vector<std::string>()));
+    former_.push_back(std::make_shared<cipher>(root, std::vector<std::string>()));
   for (const auto& secret : secrets) {
     newest_name_ = text::to_hex(view(hmac(secret, {"troupe secret name"}))).substr(0, secret_name_size);
     roots_.emplace(newest_name_, root_of(secret));
   }
 }
 
+void cipher::reload(const cipher& next) {
+  if (&next == this) return;
+  const std::scoped_lock lock(mutex_, next.mutex_);
+  wipe();
+  known_.clear();
+  legacy_root_ = next.legacy_root_;
+  newest_name_ = next.newest_name_;
+  roots_ = next.roots_;
+  former_ = next.former_;
+}
+
+bool cipher::has_secrets() const {
+  const std::shared_lock lock(mutex_);
+  return !roots_.empty();
+}
+
 std::string cipher::new_key_id(std::uint64_t random) const {
+  const std::shared_lock lock(mutex_);
   return newest_name_ + key_id(random).substr(newest_name_.size());
 }
 
-bool cipher::is_independent(std::string_view id) const { return roots_.contains(id.substr(0, secret_name_size)); }
+bool cipher::is_independent(std::string_view id) const {
+  const std::shared_lock lock(mutex_);
+  return roots_.contains(id.substr(0, secret_name_size));
+}
 
-cipher::~cipher() {
+bool cipher::is_newest(std::string_view id) const {
+  const std::shared_lock lock(mutex_);
+  return id.starts_with(newest_name_);
+}
+
+cipher::~cipher() { wipe(); }
+
+void cipher::wipe() {
   OPENSSL_cleanse(legacy_root_.data(), legacy_root_.size());
   for (auto& [name, root] : roots_)
     OPENSSL_cleanse(root.data(), root.size());
@@ -92,11 +119,11 @@ cipher::keys cipher::keys_of(std::string_view id) const {
     if (auto found = known_.find(id); found != known_.end()) return found->second;
   }
   const auto info = "troupe store value " + std::string(id);
+  const std::unique_lock lock(mutex_);
   const auto named = roots_.find(id.substr(0, secret_name_size));
   const auto& root = named == roots_.end() ? legacy_root_ : named->second;
   const auto first = hmac(root, {info, "\x01"}), second = hmac(root, {view(first), info, "\x02"});
   const keys made{first, second};
-  const std::unique_lock lock(mutex_);
   if (known_.size() < known_max) known_.emplace(std::string(id), made);
   return made;
 }
@@ -140,6 +167,7 @@ tl::expected<std::string, std::string> cipher::open(std::string_view place, std:
       EVP_DecryptUpdate(context.get(), to, &size, bytes(body), static_cast<int>(body.size())) != 1 ||
       EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, tag_size, tag.data()) != 1 ||
       EVP_DecryptFinal_ex(context.get(), to + size, &last) != 1) {
+    const std::shared_lock lock(mutex_);
     for (const auto& earlier : former_)
       if (auto plain = earlier->open(place, value)) return plain;
     return tl::make_unexpected(fmt::format("{} can't be decrypted with the keys of this cluster", place));

@@ -32,12 +32,15 @@ public:
   ~cipher();
   cipher(const cipher&) = delete;
 
-  [[nodiscard]] bool has_secrets() const noexcept { return !roots_.empty(); }
+  /// Replaces the secrets with those of `next`, for all users of this cipher.
+  void reload(const cipher& next);
+
+  [[nodiscard]] bool has_secrets() const;
   /// Returns the ID of a key that derives from the last secret, if there is one.
   [[nodiscard]] std::string new_key_id(std::uint64_t random) const;
   /// Whether the key derives from one of the secrets.
   [[nodiscard]] bool is_independent(std::string_view id) const;
-  [[nodiscard]] bool is_newest(std::string_view id) const noexcept { return id.starts_with(newest_name_); }
+  [[nodiscard]] bool is_newest(std::string_view id) const;
 
   /// `place` is the value's key in the store; the value can be read nowhere else. The same input gives the same output.
   [[nodiscard]] std::string seal(std::string_view id, std::string_view place, std::string_view plain) const;
@@ -50,11 +53,13 @@ private:
   };
   [[nodiscard]] keys keys_of(std::string_view id) const;
 
+  void wipe();
+
+  mutable std::shared_mutex mutex_; ///< Guards all that follows
   std::string legacy_root_, newest_name_;
   std::map<std::string, std::string, std::less<>> roots_; ///< By the name of their secret
-  std::vector<std::unique_ptr<cipher>> former_;
-  mutable std::shared_mutex mutex_;
-  mutable std::map<std::string, keys, std::less<>> known_; // guarded by mutex_
+  std::vector<std::shared_ptr<const cipher>> former_;
+  mutable std::map<std::string, keys, std::less<>> known_;
 };
 using cipher_ptr = std::shared_ptr<const cipher>;
 

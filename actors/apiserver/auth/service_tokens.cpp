@@ -25,11 +25,6 @@ std::int64_t unix_seconds(api::time_point t) {
   return std::chrono::duration_cast<std::chrono::seconds>(t.time_since_epoch()).count();
 }
 
-std::vector<certificates::key> joined(const certificates::key& signer, std::vector<certificates::key> older) {
-  older.insert(older.begin(), signer);
-  return older;
-}
-
 std::vector<std::string> audiences_of(const json::object& claims) {
   auto* aud = claims.if_contains("aud");
   if (!aud) return {};
@@ -64,9 +59,17 @@ std::optional<token_identity> identity_of_kept(const json::object& claims, std::
 
 } // namespace
 
-service_tokens::service_tokens(std::string issuer, certificates::key signer, std::vector<certificates::key> older,
+service_tokens::service_tokens(std::string issuer, const certificates::key& signer, std::vector<certificates::key> older,
                                certificates::random_source random)
-  : issuer_(std::move(issuer)), signer_(signer), keys_(joined(signer, std::move(older))), random_(std::move(random)) {}
+    : issuer_(std::move(issuer)), random_(std::move(random)) {
+  reload(signer, std::move(older));
+}
+
+void service_tokens::reload(const certificates::key& signer, std::vector<certificates::key> older) {
+  older.insert(older.begin(), signer);
+  keys_.set(std::make_shared<const certificates::key_set>(std::move(older)));
+  signer_.set(signer);
+}
 
 token_authority::grant service_tokens::issue(const api::object& account, const std::vector<std::string>& audiences,
                                              std::int64_t seconds, const json::object* bound,
@@ -94,7 +97,7 @@ token_authority::grant service_tokens::issue(const api::object& account, const s
                       {"kubernetes.io", std::move(private_claims)},
                       {"nbf", issued},
                       {"sub", fmt::format("{}{}:{}", subject_prefix, account.ns(), account.name())}};
-  auto token = certificates::sign_token(claims, signer_);
+  auto token = certificates::sign_token(claims, signer_.get());
   return {token ? std::move(*token) : std::string{}, now + std::chrono::seconds(seconds)};
 }
 
@@ -105,12 +108,12 @@ std::string service_tokens::keep(const api::object& account, std::string_view se
                       {account_claim, account.name()},
                       {uid_claim, account.uid()},
                       {"sub", fmt::format("{}{}:{}", subject_prefix, account.ns(), account.name())}};
-  return certificates::sign_token(claims, signer_).value_or(std::string());
+  return certificates::sign_token(claims, signer_.get()).value_or(std::string());
 }
 
 std::optional<token_identity> service_tokens::verify(std::string_view token, const std::vector<std::string>& audiences,
                                                      api::time_point now) const {
-  auto claims = keys_.verify_token(token);
+  auto claims = keys_.get()->verify_token(token);
   if (claims && api::string_at(*claims, {"iss"}) == kept_issuer)
     return identity_of_kept(*claims, token, audiences, issuer_);
   if (!claims || api::string_at(*claims, {"iss"}) != issuer_ || !certificates::check_times(*claims, now))
@@ -147,10 +150,10 @@ std::optional<token_identity> service_tokens::verify(std::string_view token, con
   return out;
 }
 
-std::string service_tokens::key_set() const { return json::serialize(keys_.document()); }
+std::string service_tokens::key_set() const { return json::serialize(keys_.get()->document()); }
 
 std::string service_tokens::discovery_document() const {
-  auto algorithm = signer_.type() == certificates::key::kind::rsa ? "RS256" : "ES256";
+  auto algorithm = signer_.get().type() == certificates::key::kind::rsa ? "RS256" : "ES256";
   return json::serialize(json::object{{"issuer", issuer_},
                                       {"jwks_uri", issuer_ + "/openid/v1/jwks"},
                                       {"response_types_supported", json::array{"id_token"}},

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/context.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "net/certificates/jwt.hpp"
 #include "net/certificates/random.hpp"
 
@@ -10,8 +11,11 @@ class service_tokens final : public token_authority {
 public:
   /// `signer` signs; tokens of `older` keys are still believed. `issuer` is the URL in the claims and the audience of
   /// the API server.
-  service_tokens(std::string issuer, net::certificates::key signer, std::vector<net::certificates::key> older,
+  service_tokens(std::string issuer, const net::certificates::key& signer, std::vector<net::certificates::key> older,
                  net::certificates::random_source random);
+
+  /// Replaces the keys. Thread safe.
+  void reload(const net::certificates::key& signer, std::vector<net::certificates::key> older);
 
   grant issue(const api::object& account, const std::vector<std::string>& audiences, std::int64_t seconds,
               const api::json::object* bound, node_claim node, api::time_point now) const override;
@@ -24,8 +28,8 @@ public:
 
 private:
   std::string issuer_;
-  net::certificates::key signer_;
-  net::certificates::key_set keys_;
+  reloadable<net::certificates::key> signer_;
+  reloadable<std::shared_ptr<const net::certificates::key_set>> keys_;
   net::certificates::random_source random_;
 };
 

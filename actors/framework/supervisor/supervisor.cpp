@@ -82,6 +82,10 @@ void supervisor_state::start(std::size_t index) {
     return;
   }
   c.now = phase::running;
+  if (c.spec.restart_on)
+    c.subscription = c.spec.restart_on->subscribe([owner = weak_handle<>(caf::actor(self)), index] {
+      owner.notify(load_atom::value, static_cast<std::uint64_t>(index));
+    });
   c.history = supervision::started(c.history, self->clock().now());
   try {
     c.handle = c.spec.make(self).handle();
@@ -156,6 +160,14 @@ bool supervisor_state::renew(std::uint64_t id, const std::string& why) {
   if (config.scope == restart_scope::rest) end_rest(static_cast<std::size_t>(found - children.begin()));
   end(*found);
   return true;
+}
+
+void supervisor_state::reload(std::size_t index) {
+  if (stopping || index >= children.size() || !children[index].subscription) return;
+  auto& c = children[index];
+  if (c.handle) return void(renew(c.handle.id(), "restarted to load new keys or settings"));
+  if (c.now == phase::away) c.now = phase::due;
+  start_due();
 }
 
 void supervisor_state::down(const caf::down_msg& msg) {
@@ -236,6 +248,7 @@ caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config 
       state.start_due();
     },
     [=](restart_atom, std::uint64_t id, const std::string& why) { return self->state.renew(id, why); },
+    [=](load_atom, std::uint64_t index) { self->state.reload(index); },
     [=](kill_atom, const caf::actor& child) { self->send_exit(child, caf::exit_reason::kill); },
     [=](cancel_atom, std::uint64_t round, const caf::actor& child) {
       if (round == self->state.stop_round) self->send_exit(child, caf::exit_reason::kill);

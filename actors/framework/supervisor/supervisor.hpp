@@ -2,6 +2,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "policies/framework/supervision/restart.hpp"
 #include <caf/actor.hpp>
@@ -22,6 +23,8 @@ struct child_spec {
   policies::supervision::restart_config restart{.rule = policies::supervision::restart_rule::always};
   /// When the list of children is replaced, a child keeps running if its name and this value stay the same.
   std::string variant{};
+  /// Restarts the child, also if it has finished, so that `make` reads a `reloadable` value again. May be null.
+  std::shared_ptr<change_signal> restart_on{};
 };
 
 /// Returns a child that is spawned as `function(self, arguments...)`.
@@ -67,6 +70,7 @@ struct supervisor_state {
     caf::actor handle; ///< null while it is away
     policies::supervision::restart_history history;
     std::string last_error;
+    std::shared_ptr<void> subscription{}; ///< To `spec.restart_on`
   };
   void start(std::size_t index);
   void start_due();
@@ -79,6 +83,7 @@ struct supervisor_state {
   void failed(std::size_t index, policies::supervision::exit_kind how, std::string why);
   /// Somebody wants a child made anew, which is no failure. False if it does not run.
   bool renew(std::uint64_t id, const std::string& why);
+  void reload(std::size_t index);
   void stop_next();
 
   self_pointer self;

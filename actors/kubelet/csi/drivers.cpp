@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/node/loaded_keys.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
@@ -405,6 +406,10 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
     (void)net::owned::make_directories(s.config.home + name, 0755);
   std::error_code ignored;
   if (!std::filesystem::exists(s.config.home + "/plugins/kubernetes.io/csi", ignored)) s.reported.emplace();
+  dependencies(self, dir).watch(roles::loaded_keys, [&s](const caf::actor&) {
+    for (auto& each : s.tokens)
+      each.second.refresh = {};
+  });
   s.api.bind(dependencies(self, std::move(dir)), s.config.node, s.config.call_timeout);
   self->send(self, tick_atom::value);
   self->delayed_send(self, s.config.renew_interval, renew_atom::value);

@@ -237,6 +237,7 @@ caf::behavior pod_state::handlers() {
         if (status_.on_settle_timer()) sync();
       },
       [this](tick_atom) { volumes_.on_token_timer(); },
+      [this](load_atom) { volumes_.renew_tokens(); },
       [this](retry_atom) { volumes_.refresh(); },
       [this](stats_atom) { start_task(eviction_.measure_disk_usage()); },
       [this](write_atom) {

@@ -180,6 +180,7 @@ task<> pod_volumes::fetch_token(node::token_need need) {
   const auto call =
       apiserver::create_subresource(context_.node_user(), {"", "v1", "serviceaccounts"},
                                     {std::string(pod->ns()), account}, "token", node::token_request(*pod, need));
+  const auto known_key_changes = key_changes_;
   shared<apiserver::reply> reply;
   try {
     reply = co_await context_.call_api(call);
@@ -195,7 +196,7 @@ task<> pod_volumes::fetch_token(node::token_need need) {
   auto& fresh = tokens_[need];
   fresh.value = status.token();
   fresh.issued_at = requested;
-  fresh.refresh_at = node::token_refresh_time(requested, expires);
+  fresh.refresh_at = known_key_changes == key_changes_ ? node::token_refresh_time(requested, expires) : requested;
   if (!context_.saves_checkpoints()) co_return;
   context_.checkpoint.tokens[need] = fresh.value;
   context_.save_checkpoint();
@@ -242,6 +243,12 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::v
     order.volumes.push_back(std::move(volume));
   }
   return order;
+}
+
+void pod_volumes::renew_tokens() {
+  ++key_changes_;
+  for (auto& each : tokens_) each.second.refresh_at = {};
+  if (!tokens_.empty()) refresh();
 }
 
 void pod_volumes::on_token_timer() {

@@ -32,6 +32,8 @@ public:
   /// Rewrites the files in the background.
   void refresh();
   void on_token_timer();
+  /// Replaces all tokens, because the key that signed them may be dropped.
+  void renew_tokens();
   /// Interrupts the first `mount`, so that a deleted pod does not wait for its volumes.
   void abort_mount() const {
     if (!mounted_) claims_.abort_publishing();
@@ -69,6 +71,7 @@ private:
   std::optional<api::object_table> trust_bundles_; ///< Empty until they are listed, or if the pod mounts none
   api::duration backoff_{};
   api::time_point next_release_{}; ///< The maximum during a release and after a successful one.
+  std::uint32_t key_changes_ = 0;
   bool finished_ = false;
   bool mounted_ = false;
   bool refreshing_ = false;
