@@ -1,3 +1,5 @@
+#include "policies/api/documents/words.hpp"
+#include "policies/cluster/join/component_move.hpp"
 #include "policies/cluster/join/placement_warnings.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "tools/troupe/flag_group.hpp"
@@ -5,7 +7,9 @@
 #include "tools/troupe/subcommands.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <map>
+#include <iostream>
+#include <poll.h>
+#include <unistd.h>
 
 namespace troupe::tools {
 
@@ -20,7 +24,7 @@ using policies::cluster::component_set;
 struct component_settings : cluster_choice {
   std::vector<std::string> names;
   std::string to, from, timeout = "5m";
-  bool wait = true;
+  bool wait = true, yes = false;
 
   [[nodiscard]] component_set components() const {
     const auto named = unwrap(policies::cluster::parse_components(fmt::format("{}", fmt::join(names, ","))));
@@ -119,34 +123,30 @@ void remove_components(placement_client& cluster, const component_settings& s, c
                from);
 }
 
-/// Returns what to remove from each host.
-std::map<std::string, component_set> move_sources(const component_settings& s, const json::object& listing) {
-  const auto moved = s.components();
-  if (s.from == s.to) throw command_error("--from and --to name the same host");
-  if (!s.from.empty()) {
-    const auto missing = moved - joining::components_at(host_named(listing, s.from), "components");
-    if (!missing.empty()) throw command_error(fmt::format("{} does not have {}", s.from, joining::short_text(missing)));
-    return {{s.from, moved}};
-  }
-  std::map<std::string, component_set> sources;
-  for (const auto& row : policies::cluster::component_table()) {
-    if (!moved.has(row.id)) continue;
-    std::vector<std::string> hosts;
-    for (const auto& host : objects_at(listing, "items"))
-      if (cell(host, "name") != s.to && joining::components_at(host, "components").has(row.id))
-        hosts.push_back(cell(host, "name"));
-    if (hosts.size() > 1 && row.lease.empty())
-      throw command_error(fmt::format("{} runs on {}; choose one with --from", row.name, fmt::join(hosts, ", ")));
-    for (const auto& host : hosts)
-      sources[host] = sources[host] | component_set{row.id};
-  }
-  return sources;
+/// Asks on a terminal. A script gets a warning or an error, but never a prompt.
+void confirm_reduction(const component_settings& s, const joining::move_plan& plan) {
+  const bool interactive = isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
+  if (!s.yes && !interactive && plan.needs_consent)
+    throw command_error(plan.reduction + "; choose another host with --to, or confirm with --yes");
+  fmt::print(stderr, "troupe: warning: {}\n", plan.reduction);
+  if (s.yes || !interactive) return;
+  fmt::print(stderr, "Continue? [y/N] ");
+  // A script that was started from a terminal may be unattended.
+  constexpr int prompt_timeout_ms = 60'000;
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  std::string response;
+  if (::poll(&input, 1, prompt_timeout_ms) > 0) std::getline(std::cin, response);
+  if (!policies::documents::read_truth(response).value_or(false))
+    throw command_error("canceled; nothing was changed. To skip this question, use --yes");
 }
 
 void move_components(placement_client& cluster, const component_settings& s) {
-  const auto sources = move_sources(s, cluster.list());
+  const auto listing = cluster.list();
+  if (!s.from.empty()) host_named(listing, s.from);
+  const auto plan = unwrap(joining::plan_move(s.components(), s.from, s.to, listing));
+  if (!plan.reduction.empty()) confirm_reduction(s, plan);
   add_components(cluster, s, s.components());
-  for (const auto& [host, removed] : sources) {
+  for (const auto& [host, removed] : plan.sources) {
     try {
       remove_components(cluster, s, host, removed);
     } catch (const command_error& error) {
@@ -198,10 +198,11 @@ command_runner declare_component(CLI::App& app) {
 
   auto* moving = declare_component_change(*command, s, "move", "Move components to another host");
   moving->add_option("--to", s->to, "Host that gets the components")->type_name("HOST")->required();
-  moving->add_option("--from", s->from, "Host that loses the components (default: the only other host that has them)")
+  moving->add_option("--from", s->from, "Host that loses the components (default: their leader or their only host)")
       ->type_name("HOST");
-  moving->footer("The components start on the new host before they stop on the old one. Without --from, scheduler,\n"
-                 "controller-manager and cloud-controller are removed from all other hosts.\n\n"
+  moving->add_flag("-y,--yes", s->yes, "Do not ask before reducing the number of replicas");
+  moving->footer("The components start on the new host before they stop on the old one, so the number of replicas\n"
+                 "stays the same. If the new host already has a component, the command asks first.\n\n"
                  "Examples:\n  troupe component move scheduler --to host3\n"
                  "  troupe component move store --from host1 --to host4");
   return [=]() -> std::optional<int> {
