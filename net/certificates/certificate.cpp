@@ -1,6 +1,7 @@
 #include "net/certificates/certificate.hpp"
 #include "net/certificates/digest.hpp"
 #include "net/certificates/openssl.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::net::certificates {
@@ -50,6 +51,16 @@ void read_alternative_names(X509* certificate, certificate_facts& facts) {
   }
 }
 
+/// A CA is valid since 1970, because it cannot be reissued if the clock turns out to have been ahead.
+std::chrono::seconds authority_backdating(const validity& when) {
+  return std::chrono::floor<std::chrono::seconds>(when.now.time_since_epoch());
+}
+
+/// A day covers a hardware clock in local time. A short lifetime gets less, because the validity decides the renewal.
+std::chrono::seconds leaf_backdating(const validity& when) {
+  return std::clamp<std::chrono::seconds>(when.lifetime / 365, clock_skew, std::chrono::days(1));
+}
+
 bool add_authority_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE") &&
          add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature,keyCertSign,cRLSign") &&
@@ -66,7 +77,8 @@ result<credential> make_authority(const std::string& common_name, const key& own
                                   const random_source& random) {
   const x509_ptr certificate(X509_new());
   auto* subject = X509_get_subject_name(certificate.get());
-  if (!prepare(certificate.get(), own, when, random) || !add_name(subject, NID_commonName, common_name) ||
+  if (!prepare(certificate.get(), own, when, random, authority_backdating(when)) ||
+      !add_name(subject, NID_commonName, common_name) ||
       X509_set_issuer_name(certificate.get(), subject) != 1 ||
       !add_authority_extensions(certificate.get(), certificate.get()) ||
       X509_sign(certificate.get(), own.native(), EVP_sha256()) <= 0)
@@ -80,7 +92,7 @@ result<std::string> cross_sign(const credential& authority, const credential& su
   const auto model = parse_certificate(successor.certificate_pem);
   if (!issuer || !model) return crypto_failure("read a CA certificate", errc::malformed);
   const x509_ptr certificate(X509_new());
-  if (!prepare(certificate.get(), successor.key, when, random) ||
+  if (!prepare(certificate.get(), successor.key, when, random, authority_backdating(when)) ||
       X509_set_subject_name(certificate.get(), X509_get_subject_name(model.get())) != 1 ||
       X509_set_issuer_name(certificate.get(), X509_get_subject_name(issuer.get())) != 1 ||
       !add_authority_extensions(certificate.get(), issuer.get()) ||
@@ -97,7 +109,7 @@ result<std::string> issue_for(const credential& authority, const key& subject, c
   const x509_ptr certificate(X509_new());
   auto* leaf = certificate.get();
   auto* name = X509_get_subject_name(leaf);
-  bool ok = prepare(leaf, subject, when, random);
+  bool ok = prepare(leaf, subject, when, random, leaf_backdating(when));
   for (const auto& organization : what.organizations) ok = ok && add_name(name, NID_organizationName, organization);
   ok = ok && add_name(name, NID_commonName, what.common_name);
   ok = ok && X509_set_issuer_name(leaf, X509_get_subject_name(issuer.get())) == 1;

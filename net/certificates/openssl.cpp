@@ -6,7 +6,6 @@ namespace troupe::net::certificates {
 namespace {
 
 /// Clocks of other machines may be behind by this much.
-constexpr auto clock_skew = std::chrono::minutes(5);
 
 } // namespace
 
@@ -37,12 +36,13 @@ bool add_extension(X509* certificate, X509* issuer, int kind, const std::string&
   return ok;
 }
 
-bool prepare(X509* certificate, const key& subject, const validity& when, const random_source& random) {
+bool prepare(X509* certificate, const key& subject, const validity& when, const random_source& random,
+             std::chrono::seconds backdating) {
   std::array<std::uint8_t, 16> serial{};
   random(serial);
   serial[0] &= 0x7f; // Serial numbers are positive (RFC 5280 section 4.1.2.2).
   const number_ptr number(BN_bin2bn(serial.data(), serial.size(), nullptr));
-  const auto start = std::chrono::system_clock::to_time_t(when.now - clock_skew);
+  const auto start = std::chrono::system_clock::to_time_t(when.now - backdating);
   const auto end = std::chrono::system_clock::to_time_t(when.now + when.lifetime);
   return X509_set_version(certificate, X509_VERSION_3) == 1 &&
          BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr &&

@@ -14,8 +14,11 @@ failure crypto_failure(std::string action, errc code = errc::crypto);
 /// Returns the first certificate, or null.
 x509_ptr parse_certificate(std::string_view pem);
 
-/// Version, serial number, times and key.
-bool prepare(X509* certificate, const key& subject, const validity& when, const random_source& random);
+inline constexpr std::chrono::seconds clock_skew = std::chrono::minutes(5);
+
+/// Sets the version, the serial number, the key and the validity, which begins `backdating` before `when.now`.
+bool prepare(X509* certificate, const key& subject, const validity& when, const random_source& random,
+             std::chrono::seconds backdating = clock_skew);
 /// `value` as in OpenSSL's configuration: nothing that comes from outside.
 bool add_extension(X509* certificate, X509* issuer, int kind, const std::string& value);
 bool add_name(X509_NAME* name, int kind, const std::string& value);

@@ -1,5 +1,6 @@
 #include "net/tls/context.hpp"
 #include "net/tls/openssl.hpp"
+#include <atomic>
 #include <fmt/format.h>
 #include <memory>
 #include <openssl/ssl.h>
@@ -45,10 +46,18 @@ step trust(SSL_CTX* ctx, std::string_view ca_pem, bool announce) {
   return {};
 }
 
+using clock_function = std::time_t (*)();
+std::atomic<clock_function> verification_clock{nullptr};
+
+int verify_chain(X509_STORE_CTX* store, void*) {
+  if (const auto now = verification_clock.load()) X509_STORE_CTX_set_time(store, 0, now());
+  return X509_verify_cert(store) == 1 ? 1 : 0;
+}
+
 /// Verifies as usual but lets the handshake go on: the result stays readable by SSL_get_verify_result, and an HTTP 401
 /// tells the client more than a broken handshake would.
 int record_only(X509_STORE_CTX* store, void*) {
-  if (X509_verify_cert(store) != 1 && X509_STORE_CTX_get_error(store) == X509_V_OK)
+  if (verify_chain(store, nullptr) != 1 && X509_STORE_CTX_get_error(store) == X509_V_OK)
     X509_STORE_CTX_set_error(store, X509_V_ERR_UNSPECIFIED);
   ERR_clear_error();
   return 1;
@@ -102,6 +111,7 @@ std::shared_ptr<SSL_CTX> make(const SSL_METHOD* method) {
   std::shared_ptr<SSL_CTX> ctx(SSL_CTX_new(method), SSL_CTX_free);
   if (!ctx) return ctx;
   SSL_CTX_set_min_proto_version(ctx.get(), TLS1_2_VERSION);
+  SSL_CTX_set_cert_verify_callback(ctx.get(), &verify_chain, nullptr);
   // As in Go, every trusted certificate is a trust anchor. By default OpenSSL accepts only self-signed roots.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(ctx.get()), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_mode(ctx.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
@@ -164,5 +174,7 @@ tl::expected<context, std::string> context::mutual(const mutual_options& options
   offer(ctx.get(), options.offers);
   return context(std::move(ctx), false);
 }
+
+void set_verification_clock(std::time_t (*now)()) { verification_clock = now; }
 
 } // namespace troupe::net::tls

@@ -1,4 +1,5 @@
 #pragma once
+#include <ctime>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -55,5 +56,8 @@ private:
   std::shared_ptr<ssl_ctx_st> ctx_;
   bool verifies_name_ = false;
 };
+
+/// Sets the clock by which all contexts of this process verify certificates. Null restores the system's clock.
+void set_verification_clock(std::time_t (*now)());
 
 } // namespace troupe::net::tls

@@ -32,6 +32,21 @@ std::optional<json::object> parsed(const std::string* text) {
   return std::move(value.get_object());
 }
 
+/// An Event lives for an hour, so an early deletion shows that a controller has followed a wrong clock.
+std::string clock_violation(const std::string& key, const std::string* was, const std::string* now,
+                            std::uint64_t now_ms) {
+  const bool is_created = !was && key.starts_with(pod_keys);
+  if (!is_created && (now || !key.starts_with("/registry/events/default/"))) return {};
+  const auto object = parsed(is_created ? now : was).value_or(json::object());
+  const auto created = api::parse_time(api::string_at(object, {"metadata", "creationTimestamp"}));
+  if (!created) return {};
+  constexpr api::time_point start = std::chrono::sys_days(std::chrono::year(2026) / 1 / 1);
+  const bool is_recent = std::chrono::abs(start + std::chrono::milliseconds(now_ms) - *created) < std::chrono::minutes(50);
+  if (is_created == is_recent) return {};
+  return fmt::format("{} was {} with the creation time {}", key, is_created ? "created" : "deleted early",
+                     api::format_time(*created));
+}
+
 } // namespace
 
 checker::checker(run_context& run) : run_(run) {
@@ -47,6 +62,7 @@ void checker::expect_trouble(std::uint64_t for_ms) {
 void checker::object_changed(const std::string& key, const std::string* was, const std::string* now) {
   if (auto guard = guarded_.find(key); guard != guarded_.end() && was && !now && !guard->second)
     run_.hold("finalizers", fmt::format("{} was deleted while it still had a finalizer", key));
+  run_.hold("clocks", clock_violation(key, was, now, run_.now_ms()));
   if (handwritten_.knows(key)) run_.hold("owners", handwritten_.changed(key, run_.store().document(key, now)));
   if (key.starts_with(pod_keys)) {
     run_.hold("bindings", bindings_.changed(key, now));

@@ -65,6 +65,7 @@ outcome<void> round_state::begin() {
   taken = std::chrono::floor<std::chrono::seconds>(env->now());
   result.saved = own.newest(*present, taken);
   if (request.list_only || !policies::cluster::is_backup_due(result.saved, config.interval, env->now())) return {};
+  if (auto problem = env->clock_problem(); !problem.empty()) return tl::unexpected(std::move(problem));
   for (const auto& file : *present)
     if (const auto removed = own.is_partial(file) ? config.local->remove(file) : outcome<void>(); !removed)
       spdlog::warn("backup: partial_file_not_removed name={} error=\"{}\"", file, removed.error());

@@ -60,6 +60,7 @@ environment_ptr with_wrong_clock(environment_ptr real, std::shared_ptr<const sea
   environment::config c;
   c.seed = real->random()();
   c.threads = real->threads();
+  c.clock_problem = [real] { return real->clock_problem(); };
   c.wall_clock = [real, where] {
     return real->now() + milliseconds(where->clock_error_ms.load(std::memory_order_relaxed));
   };

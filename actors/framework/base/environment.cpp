@@ -1,4 +1,5 @@
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/guarded_clock.hpp"
 #include "actors/framework/base/process_number.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
@@ -21,13 +22,16 @@ namespace troupe::actors {
 
 void simulate_process(std::uint32_t number) noexcept { simulated_process = number; }
 
-environment::environment(config c) : seed_(c.seed), wall_clock_(std::move(c.wall_clock)), threads_(c.threads) {}
+environment::environment(config c)
+    : seed_(c.seed), wall_clock_(std::move(c.wall_clock)), clock_problem_(std::move(c.clock_problem)),
+      threads_(c.threads) {}
 
 std::shared_ptr<environment> environment::production() {
   std::random_device device;
   config c;
   c.seed = (std::uint64_t(device()) << 32) | device();
-  c.wall_clock = [] { return std::chrono::floor<api::duration>(std::chrono::system_clock::now()); };
+  c.wall_clock = [] { return guarded_clock::of_process().now(); };
+  c.clock_problem = [] { return guarded_clock::of_process().problem(); };
   return std::make_shared<environment>(std::move(c));
 }
 

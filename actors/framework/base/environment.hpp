@@ -24,6 +24,7 @@ public:
     std::uint64_t seed = 0;
     std::function<api::time_point()> wall_clock; ///< UTC
     bool threads = true; ///< false: blocking actors run inline, for simulation and tests
+    std::function<std::string()> clock_problem{}; ///< Null if `wall_clock` is not a `guarded_clock`
   };
   explicit environment(config c);
 
@@ -33,7 +34,10 @@ public:
   [[nodiscard]] static std::shared_ptr<environment> simulated(std::uint64_t seed, caf::actor_system& system,
                                                               api::time_point start);
 
+  /// On a node, this ignores implausible steps of the host's clock.
   [[nodiscard]] api::time_point now() const { return wall_clock_(); }
+  /// Returns why `now` is only an estimate, or an empty string. An estimate must not date certificates or backups.
+  [[nodiscard]] std::string clock_problem() const { return clock_problem_ ? clock_problem_() : std::string(); }
   /// A new generator. With the same seed, the n-th call gives the same generator in every run.
   [[nodiscard]] random_source random();
   [[nodiscard]] bool threads() const noexcept { return threads_; }
@@ -53,6 +57,7 @@ private:
   std::uint64_t seed_;
   std::atomic<std::uint64_t> drawn_{0};
   std::function<api::time_point()> wall_clock_;
+  std::function<std::string()> clock_problem_;
   bool threads_;
   std::atomic<policies::schema::registry_ptr> types_{policies::schema::registry::shared_builtin()};
   step_board steps_;

@@ -6,11 +6,20 @@
 // Durations and shares as people write them.
 namespace troupe::policies::chaos {
 
-tl::expected<std::uint64_t, std::string> read_duration(std::string_view text) {
-  constexpr std::int64_t longest_ms = 7LL * 24 * 3'600'000;
+namespace {
+
+constexpr std::int64_t day_ms = 24LL * 3'600'000;
+
+tl::expected<std::uint64_t, std::string> read_duration_up_to(std::string_view text, std::int64_t longest_ms) {
   const auto ms = text::parse_milliseconds(text, {"ms", "s", "m", "h"});
   if (ms && *ms <= longest_ms) return static_cast<std::uint64_t>(*ms);
   return tl::make_unexpected(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
+}
+
+} // namespace
+
+tl::expected<std::uint64_t, std::string> read_duration(std::string_view text) {
+  return read_duration_up_to(text, 7 * day_ms);
 }
 
 tl::expected<std::uint32_t, std::string> read_share(std::string_view text) {
@@ -32,7 +41,8 @@ std::string duration_text(std::uint64_t ms) {
 
 tl::expected<std::int64_t, std::string> read_signed_duration(std::string_view text) {
   const bool minus = text.starts_with("-");
-  return read_duration(minus ? text.substr(1) : text).map([minus](std::uint64_t d) {
+  constexpr auto longest_ms = day_ms * 365 * 50; // Clocks can be wrong by decades.
+  return read_duration_up_to(minus ? text.substr(1) : text, longest_ms).map([minus](std::uint64_t d) {
     return minus ? -static_cast<std::int64_t>(d) : static_cast<std::int64_t>(d);
   });
 }

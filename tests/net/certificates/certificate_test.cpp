@@ -42,9 +42,9 @@ TEST(certificate, is_trusted_for_its_purpose_and_time_only) {
   EXPECT_EQ(
       verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now + year.lifetime + 1s).error().code,
       errc::expired);
-  EXPECT_EQ(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 24h).error().code,
+  EXPECT_EQ(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 25h).error().code,
             errc::expired);
-  EXPECT_TRUE(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 1min).has_value());
+  EXPECT_TRUE(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 23h).has_value());
 }
 
 TEST(certificate, a_name_cannot_add_entries) {
