@@ -49,6 +49,17 @@ bool has_usable_keys(const fs::path& directory) try {
   return false;
 }
 
+std::uint64_t last_skipped_id(const std::vector<policies::cluster::node_record>& nodes, std::uint64_t last) {
+  return joining::next_id(nodes, last) - 1 + joining::ids_skipped_by_restore;
+}
+
+/// Returns the nodes that the directory knew last. If its roster is lost, newer workers are readmitted on request.
+std::vector<policies::cluster::node_record> last_known_nodes(const snapshot_settings& s) {
+  if (!keeps_node(s)) return {};
+  const auto roster = certificates::load(fs::path(s.data_dir) / "roster.json").value_or("");
+  return policies::cluster::decode_nodes(roster).value_or(std::vector<policies::cluster::node_record>());
+}
+
 /// The node that will run the cluster: that of the directory, or the first one of a new directory.
 cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) {
   auto& c = known.identity;
@@ -68,7 +79,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   node.data_dir = s.data_dir;
   node.node_name = s.node_name.empty() ? remains_of_node(s.data_dir).node_name : s.node_name;
   node = unwrap(prepare_node(std::move(node)));
-  node.node_id = joining::restored_id(known.nodes, known.last_id, node.node_name);
+  node.node_id = joining::restored_id(known.nodes, last_skipped_id(known.nodes, known.last_id), node.node_name);
   // A node that replaces a dedicated control-plane host must not start to run pods.
   for (const auto& former : known.nodes)
     if (former.id == node.node_id && former.placed) node.place(former.components());
@@ -142,7 +153,9 @@ void write_beside_store(const cluster_config& c, const key_files& keys, const jo
 /// Changes keys on their way, so that the cluster begins with those members.
 class editor {
 public:
-  editor(const joining::restored_members& members, const policies::cluster::shard_map& shards, bool one_shard) {
+  editor(const joining::restored_members& members, const policies::cluster::shard_map& shards, bool one_shard,
+         std::uint64_t last_id) {
+    records_[std::string(joining::last_id_key)] = std::to_string(last_id);
     // What is encrypted stays so: the node has the keys of the cluster.
     if (!one_shard) shard_map_ = encode(joining::restore_shards(shards));
     else if (shards.encrypted)
@@ -253,6 +266,8 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   const auto keys = keys_for(s, known);
   restored_cluster out;
   passing_folder whole(s.data_dir, fs::exists(s.data_dir));
+  auto nodes = known.nodes;
+  auto replaced = joining::add_newer_nodes(nodes, last_known_nodes(s));
   out.node = node_for(s, known);
   const auto lock = unwrap(data_dir_lock::take(out.node.data_dir));
   policies::cluster::node_record own{.id = out.node.node_id, .name = out.node.node_name, .worker = out.node.worker,
@@ -260,7 +275,8 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
                                      .joined = now_seconds};
   own.placed = policies::cluster::placement{out.node.components(), out.node.disabled, out.node.generation};
   own.keys.emplace().running = keyring_in(keys).version;
-  out.members = unwrap(joining::restore_members(known.nodes, std::move(own), known.identity.settings.cluster_cidr));
+  out.members = unwrap(joining::restore_members(nodes, std::move(own), known.identity.settings.cluster_cidr));
+  out.members.lost.merge(replaced);
   out.node.pod_cidr = out.members.own.pod_cidr;
   if (const auto& placed = out.members.own.placed) {
     out.node.place(placed->components);
@@ -270,7 +286,8 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
-  editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard);
+  editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard,
+              last_skipped_id(nodes, known.last_id));
   out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
   // The old store goes first, so that it never starts with the backup's roster and keys.
   out.put_aside = set_stores_aside(folder, now_seconds);

@@ -2,6 +2,7 @@
 #include "policies/api/list_at.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
+#include "policies/diagnostics/doctor/component_checks.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
@@ -97,8 +98,11 @@ rules::findings examine_cluster(api_client& cluster) {
   if (const auto store = read("/troupe/v1/inspect/store", {"links", "store"}))
     rules::append(out, rules::check_store(*store));
   rules::append(out, rules::check_health(inspect::cluster_health(cluster)));
-  if (const auto nodes = read("/api/v1/nodes", {"nodes"}))
+  if (const auto nodes = read("/api/v1/nodes", {"nodes"})) {
     rules::append(out, rules::check_conditions(api::list_at(*nodes, {"items"})));
+    if (const auto placement = read("/troupe/v1/components", {"components"}))
+      rules::append(out, rules::check_components(*placement, api::list_at(*nodes, {"items"})));
+  }
   if (const auto members = read("/troupe/v1/nodes", {"versions", "clocks"})) {
     rules::append(out, rules::check_versions(api::list_at(*members, {"items"})));
     rules::append(out, examine_clocks(cluster, api::list_at(*members, {"items"})));

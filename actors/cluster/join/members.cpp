@@ -1,8 +1,12 @@
 #include "actors/cluster/join/services.hpp"
+#include "actors/cluster/link/liveness.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/join/serving_address.hpp"
+#include "policies/cluster/member_health.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -44,6 +48,8 @@ certificates::key requested_key(const std::string& signing_request) {
 
 std::string sign(const registrar_context& context, const node_record& node, const registry& all,
                  const certificates::key& holder) {
+  if (const auto problem = context.env->clock_problem(); !problem.empty())
+    reject(api::service_unavailable("this API server cannot issue certificates, because " + problem));
   const auto subject = policies::cluster::subject_of({node.id, node.name, node.control_plane});
   // Links are opened from either side, so a node is server and client.
   certificates::certificate_request csr{subject.common_name, subject.organizations, subject.dns_names, {}, true, true};
@@ -73,6 +79,39 @@ store::mvcc::txn_request join_transaction(const registry& all, const node_record
   if (token.value.uses_left > 0) --token.value.uses_left;
   replace(txn, joining::token_record_key(token.value.id), token.revision, joining::encode(token.value));
   return txn;
+}
+
+/// Runs before the node's record changes, so that a copy cannot replace the original's address.
+task<> reject_clone(const registrar_context& context, const policies::cluster::node_identity& node,
+                    const joining::renew_request& request) {
+  const auto process = request.process.value_or("");
+  const bool is_clone = co_await link::has_other_process(context.core, context.directory, node.id, process);
+  if (!is_clone) co_return;
+  health::reporter(context.core.self()).record(policies::cluster::clone_incident(node.name, request.address));
+  reject(api::bad_request(policies::cluster::clone_error(node.name)));
+}
+
+/// Creates the record of a node that joined after the backup from which the cluster was restored.
+task<> readmit_node(const registrar_context& context, const registry_session& session, const registry& all,
+                    const policies::cluster::node_identity& identity, const joining::renew_request& request) {
+  joining::cluster_view view{all.records(), all.last_id.value, context.config.settings.cluster_cidr,
+                             context.config.program, context.now()};
+  if (context.api_server) view.node_objects = co_await list_node_objects(context);
+  const auto node = joining::readmit(identity, request, view);
+  if (!node) {
+    health::reporter(context.core.self())
+        .record({"NodeNotReadmitted", "nodes/" + identity.name,
+                 "it joined after the restored backup was taken, and " + node.error(),
+                 "Run 'troupe node reset' on that host, and join it again."});
+    reject(removed());
+  }
+  store::mvcc::txn_request txn;
+  require_unchanged_nodes(txn, all);
+  replace_node(txn, *node, 0);
+  // A concurrent join compares this key, and could otherwise take the same name or pod CIDR.
+  replace(txn, std::string(joining::last_id_key), all.last_id.revision, std::to_string(all.last_id.value));
+  const bool committed = co_await session.commit(std::move(txn));
+  if (committed) spdlog::info("registrar: node_readmitted id={} name={}", identity.id, identity.name);
 }
 
 template <class Reply> void add_private_keys(Reply& reply, const registrar_config& config) {
@@ -158,13 +197,22 @@ task<answer> join_service::renew(const question& request) const {
   const auto& config = context_.config;
   if (!request.node) reject(api::unauthorized("only a node with a certificate of this cluster can renew it"));
   const auto wanted = or_bad_request(joining::decode_renew_request(request.body));
+  if (wanted.process && !wanted.process->empty()) co_await reject_clone(context_, *request.node, wanted);
   registry_session session(context_);
   for (;;) {
     const auto all = co_await session.read();
     const auto* found = all.node(request.node->id);
     // A node that is told of its removal stops its pods.
     if (!found && !all.unreadable.empty()) reject(api::internal_error(all.unreadable));
+    // Records are never deleted, so only a restore leaves an ID below the counter without one.
+    if (!found && request.node->id <= all.last_id.value) {
+      co_await readmit_node(context_, session, all, *request.node, wanted);
+      continue;
+    }
     if (!found || found->value.removed || found->value.name != request.node->name) reject(removed());
+    // An older release changes its address only when it starts.
+    if (!wanted.process && !wanted.address.empty() && wanted.address != found->value.address)
+      co_await reject_clone(context_, *request.node, wanted);
     // Unlike a join, a renewal does not check the clock: TLS reports a wrong one, and a member keeps its place.
     if (joining::version_fit(wanted.program, config.program) != joining::fit::good)
       reject(api::bad_request(

@@ -208,6 +208,10 @@ directory_shell::behavior_type directory(directory_state::self_pointer self) {
     [=](remove_atom, std::uint64_t node) { self->state.node_gone(node); },
     [=](watch_atom, const caf::actor& subscriber) { self->state.watch_own(subscriber); },
     [=](list_atom, const std::string& prefix) { return self->state.list(prefix); },
+    [=](status_atom, const std::string& role) {
+      const auto found = self->state.roles.find(role);
+      return found == self->state.roles.end() ? caf::strong_actor_ptr() : found->second.player;
+    },
     [=](lookup_atom, const std::string& role) { return self->state.lookup(role); },
     [=](watch_atom, const std::string& role, const caf::actor& subscriber) { self->state.watch(role, subscriber); },
     [=](cancel_atom, const std::string& role, std::uint64_t ticket) { self->state.give_up(role, ticket); },

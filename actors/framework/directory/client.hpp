@@ -12,12 +12,16 @@ public:
 
   /// Waits up to five seconds for a provider. Throws `request_error` if there is none.
   template <class Handle> task<Handle> find(const typed_role<Handle>& role) const {
-    return look_up<Handle>(*this, role.name());
+    return look_up<Handle, lookup_atom>(*this, role.name());
+  }
+  /// Does not wait. Returns null if there is no provider.
+  template <class Handle> task<Handle> current(const typed_role<Handle>& role) const {
+    return look_up<Handle, status_atom>(*this, role.name());
   }
 
 private:
-  template <class Handle> static task<Handle> look_up(client directory, std::string name) {
-    const auto provider = co_await directory.request(lookup_atom::value, std::move(name));
+  template <class Handle, class Atom> static task<Handle> look_up(client directory, std::string name) {
+    const auto provider = co_await directory.request(Atom::value, std::move(name));
     co_return caf::actor_cast<Handle>(provider);
   }
 };

@@ -24,6 +24,8 @@ using directory_actor = caf::typed_actor<
   caf::reacts_to<remove_atom, std::uint64_t>,
   /// The player, at once if it is known, else when it is offered; fails with `unavailable` after five seconds.
   caf::replies_to<lookup_atom, std::string>::with<caf::strong_actor_ptr>,
+  /// Responds at once with the provider, or with null.
+  caf::replies_to<status_atom, std::string>::with<caf::strong_actor_ptr>,
   /// Sends `subscriber` (peer_atom, role, player) now and at each change; a null player means that it is gone.
   /// Actors use this through `dependencies`.
   caf::reacts_to<watch_atom, std::string, caf::actor>,

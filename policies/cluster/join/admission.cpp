@@ -14,7 +14,7 @@ namespace {
 
 using cluster::node_record;
 
-/// Certificates count from five minutes before they are made; a clock that is behind by more could not use its own.
+/// Some certificates are backdated by only five minutes, so a clock that is further behind would reject them.
 constexpr std::int64_t skew_max = 240;
 /// "system:node:" and the name must fit into a certificate's common name (RFC 5280, ub-common-name: 64).
 constexpr std::size_t name_max = 52;
@@ -177,7 +177,8 @@ std::uint64_t next_id(const std::vector<node_record>& nodes, std::uint64_t last)
   return last + 1;
 }
 
-std::optional<std::string> free_pod_range(const std::string& cluster_cidr, const std::vector<node_record>& nodes) {
+std::optional<std::string> free_pod_range(const std::string& cluster_cidr, const std::vector<node_record>& nodes,
+                                          std::uint64_t restores) {
   auto whole = network::parse_subnet(services::primary_item(cluster_cidr));
   if (!whole) return std::nullopt;
   std::vector<network::subnet> used;
@@ -186,14 +187,45 @@ std::optional<std::string> free_pod_range(const std::string& cluster_cidr, const
   std::sort(used.begin(), used.end());
   const auto count = network::node_capacity(cluster_cidr);
   auto next = used.begin();
-  for (std::uint32_t i = 0; i < count; ++i) {
+  // Steps of the golden ratio keep the starting points of successive restores far apart.
+  for (auto i = static_cast<std::uint32_t>(restores * 618 % 1000 * count / 1000); i < count; ++i) {
     const auto candidate = network::node_cidr(*whole, i);
     // Both lists go upwards: what ends before the candidate matters no more.
     while (next != used.end() && next->base < candidate.base && !next->overlaps(candidate))
       ++next;
     if (next == used.end() || !next->overlaps(candidate)) return network::to_text(candidate);
   }
-  return std::nullopt;
+  return restores > 0 ? free_pod_range(cluster_cidr, nodes) : std::nullopt;
+}
+
+bool is_free_pod_range(const std::string& pod_cidr, const std::vector<node_record>& nodes) {
+  const auto wanted = network::parse_subnet(pod_cidr);
+  return wanted && std::ranges::none_of(nodes, [&](const auto& node) {
+           const auto used = node.removed ? std::nullopt : network::parse_subnet(node.pod_cidr);
+           return used && used->overlaps(*wanted);
+         });
+}
+
+tl::expected<node_record, std::string> readmit(const cluster::node_identity& node, const renew_request& request,
+                                               const cluster_view& view) {
+  using error = tl::unexpected<std::string>;
+  if (node.control_plane) return error("it is a control-plane node of the replaced cluster");
+  if (request.pod_cidr.empty() || !request.placed) return error("its release cannot be readmitted");
+  auto holders = stock_nodes_in(view);
+  holders.insert(holders.end(), view.nodes.begin(), view.nodes.end());
+  if (std::ranges::any_of(holders, [&](const auto& other) { return !other.removed && other.name == node.name; }))
+    return error("another node has its name");
+  const auto whole = network::parse_subnet(services::primary_item(view.cluster_cidr));
+  const auto own = network::parse_subnet(request.pod_cidr);
+  const auto capacity = network::node_capacity(view.cluster_cidr);
+  bool is_valid = false;
+  for (std::uint32_t i = 0; whole && !is_valid && i < capacity; ++i) is_valid = own == network::node_cidr(*whole, i);
+  if (!is_valid) return error("its pod CIDR is not one of this cluster");
+  if (!is_free_pod_range(request.pod_cidr, holders)) return error("another node has its pod CIDR " + request.pod_cidr);
+  node_record out{.id = node.id, .name = node.name, .pod_cidr = request.pod_cidr, .joined = view.now};
+  out.placed = request.placed;
+  out.place(request.placed->components & cluster::worker_components);
+  return renewed_record(std::move(out), request).map_error([](const api::status& status) { return status.message; });
 }
 
 api::result<node_record> admit(const join_request& r, const token_record* token, const cluster_view& c,
@@ -211,7 +243,7 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
     return refused(api::bad_request("the node did not report its link port"));
   auto holders = stock_nodes_in(c);
   holders.insert(holders.end(), c.nodes.begin(), c.nodes.end());
-  auto range = free_pod_range(c.cluster_cidr, holders);
+  auto range = free_pod_range(c.cluster_cidr, holders, c.last_id / ids_skipped_by_restore);
   if (!range)
     return refused(api::service_unavailable(
         fmt::format("all pod CIDRs in the cluster's {} are allocated: remove unused nodes with 'troupe node remove'",

@@ -3,6 +3,7 @@
 #include "policies/api/status.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/cluster/join/token.hpp"
+#include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"
 #include <optional>
 #include <string>
@@ -12,6 +13,9 @@ namespace troupe::policies::joining {
 
 /// Where the highest id is stored that a node which joined was given.
 inline constexpr std::string_view last_id_key = "/troupe/counters/node";
+
+/// A restore skips this many node IDs, because nodes that joined after the backup have certificates for them.
+inline constexpr std::uint64_t ids_skipped_by_restore = 10'000;
 
 /// What a request to join is judged by: the cluster as one read of the store showed it.
 struct cluster_view {
@@ -37,6 +41,11 @@ struct cluster_view {
 /// Returns a member's record after its renewal request. A node can change what it disables, but not its components.
 [[nodiscard]] api::result<cluster::node_record> renewed_record(cluster::node_record node, const renew_request& request);
 
+/// Returns the record of a node that joined after the restored backup, or the reason why it must join again. It gets
+/// only components of the worker role, because its certificate does not prove more.
+[[nodiscard]] tl::expected<cluster::node_record, std::string>
+readmit(const cluster::node_identity& node, const renew_request& request, const cluster_view& view);
+
 /// Why a node cannot have this name; empty if it can.
 [[nodiscard]] std::string node_name_error(const std::string& name);
 
@@ -48,9 +57,12 @@ struct cluster_view {
 /// An id that no node ever had; `last` is the highest that was given to one that joined.
 [[nodiscard]] std::uint64_t next_id(const std::vector<cluster::node_record>& nodes, std::uint64_t last);
 
-/// The lowest free /24 of the cluster's range; none if all are taken. Those of removed nodes are free.
+/// Returns a free pod CIDR, if there is one. Those of removed nodes are free. The search begins at the lowest, but
+/// elsewhere after each restore, because nodes that the backup does not have may return with the next CIDRs.
 [[nodiscard]] std::optional<std::string> free_pod_range(const std::string& cluster_cidr,
-                                                        const std::vector<cluster::node_record>& nodes);
+                                                        const std::vector<cluster::node_record>& nodes,
+                                                        std::uint64_t restores = 0);
+[[nodiscard]] bool is_free_pod_range(const std::string& pod_cidr, const std::vector<cluster::node_record>& nodes);
 
 /// Whether programs of these versions can be in one cluster: the same major version, and minor versions that follow
 /// each other, so that a cluster can be upgraded one node at a time.

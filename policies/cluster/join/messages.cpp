@@ -174,6 +174,8 @@ std::string encode(const renew_request& r) {
                    {"linkPort", r.link_port},
                    {"apiPort", r.api_port}};
   if (!r.signing_request.empty()) out["request"] = r.signing_request;
+  if (r.process) out["process"] = *r.process;
+  if (!r.pod_cidr.empty()) out["podCIDR"] = r.pod_cidr;
   if (r.wants_keys) out["keys"] = true;
   if (r.key_rotation) out["keyRotation"] = true;
   if (r.running_keys.number != 0) out["keyVersion"] = version_document(r.running_keys);
@@ -191,6 +193,8 @@ tl::expected<renew_request, std::string> decode_renew_request(std::string_view t
   r.address = text_of(*o, "address");
   r.signing_request = text_of(*o, "request");
   r.placed = read_placement(*o);
+  r.process = o->contains("process") ? std::optional(text_of(*o, "process")) : std::nullopt;
+  r.pod_cidr = text_of(*o, "podCIDR");
   r.wants_keys = api::bool_at(*o, {"keys"});
   r.key_rotation = api::bool_at(*o, {"keyRotation"});
   r.running_keys = version_at(*o, "keyVersion");

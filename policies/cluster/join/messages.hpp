@@ -70,6 +70,9 @@ struct renew_request {
   bool key_rotation = true;                   ///< Its release supports key rotation.
   cluster::key_version running_keys{};        ///< The node serves with this version. Number 0 reports nothing.
   std::int64_t oldest_keys = 0;               ///< An API server with an older version must not respond.
+  /// If this is not empty, the request fails while another process runs as the node. Older releases do not send it.
+  std::optional<std::string> process = std::string();
+  std::string pod_cidr{}; ///< Lets a restored cluster readmit a node that its backup does not have
 };
 [[nodiscard]] std::string encode(const renew_request& r);
 [[nodiscard]] tl::expected<renew_request, std::string> decode_renew_request(std::string_view text);

@@ -1,6 +1,5 @@
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/cluster/join/admission.hpp"
-#include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/address.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -11,14 +10,6 @@ namespace {
 
 using cluster::component;
 using cluster::node_record;
-
-bool is_free(const std::string& pod_cidr, const std::vector<node_record>& nodes) {
-  auto wanted = network::parse_subnet(pod_cidr);
-  return wanted && std::none_of(nodes.begin(), nodes.end(), [&](auto& n) {
-           auto used = n.removed ? std::nullopt : network::parse_subnet(n.pod_cidr);
-           return used && used->overlaps(*wanted);
-         });
-}
 
 cluster::component_set components_in(const std::vector<node_record>& nodes) {
   cluster::component_set out;
@@ -39,6 +30,21 @@ void overtake_placements(std::vector<node_record>& nodes) {
   constexpr std::uint64_t generations_ahead = 1000;
   for (auto& n : nodes)
     if (n.placed && !n.removed) n.placed->generation += generations_ahead;
+}
+
+std::set<std::string> add_newer_nodes(std::vector<node_record>& nodes, const std::vector<node_record>& roster) {
+  std::set<std::string> replaced;
+  for (const auto& newer : roster) {
+    if (std::ranges::count(nodes, newer.id, &node_record::id) > 0) continue;
+    for (auto& older : nodes) {
+      if (newer.removed || older.removed || older.control_plane) continue;
+      if (older.name != newer.name && older.pod_cidr != newer.pod_cidr) continue;
+      older.removed = true;
+      replaced.insert(older.name);
+    }
+    nodes.push_back(newer);
+  }
+  return replaced;
 }
 
 std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t last, const std::string& name) {
@@ -70,7 +76,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   std::erase_if(nodes, [&](auto& n) { return n.id == own.id; });
   // A like-named node of before had another range for its pods, which its object would keep.
   if (!known) out.lost.insert(own.name);
-  if (!is_free(own.pod_cidr, nodes)) {
+  if (!is_free_pod_range(own.pod_cidr, nodes)) {
     auto range = free_pod_range(cluster_cidr, nodes);
     if (!range)
       return tl::make_unexpected(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));

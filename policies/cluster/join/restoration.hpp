@@ -16,6 +16,11 @@ struct restored_members {
   std::set<std::string> former;            ///< other control-plane nodes that were members until now
 };
 
+/// Adds the nodes of `roster` that the backup's `nodes` lack, including removed ones. A worker whose name or pod CIDR
+/// has passed to such a node is marked as removed. Returns the names of these workers.
+std::set<std::string> add_newer_nodes(std::vector<cluster::node_record>& nodes,
+                                      const std::vector<cluster::node_record>& roster);
+
 /// The id of the node that starts in a new directory: that of the control-plane node whose name it has, whose place it
 /// takes, or one that no node ever had, because certificates of former nodes are good until they expire. `last` is the
 /// highest id that was given to a node that joined.

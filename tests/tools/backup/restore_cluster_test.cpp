@@ -17,8 +17,8 @@ using policies::cluster::node_record;
 const std::string shard_map = R"({"format":1,"changes":4,"shards":[{"id":0,"founder":0},{"id":2,"founder":0}],)"
                               R"("types":{"pods":{"shard":2,"since":3,"until":8,"moves":1}},"moves":[]})";
 
-/// Those of the nodes, as `content` shows them.
-const std::string records = "/nodes/00000000000000000001@7 /nodes/00000000000000000002@8 "
+/// The ID counter and the node records, as `content` shows them.
+const std::string records = "/counters/node@50 /nodes/00000000000000000001@7 /nodes/00000000000000000002@8 "
                             "/nodes/00000000000000000003@9 ";
 
 /// The backup of a cluster of two control-plane nodes and a worker, with pods in shard 2.
@@ -125,11 +125,11 @@ TEST_F(restore_cluster_test, a_host_with_another_name_is_another_node) {
   ASSERT_EQ(restore({.data_dir = dir / "new", .node_name = "fresh"}), 0) << err.str();
   auto found = content(dir / "new/store");
   EXPECT_EQ(found.find("/nodes/host1"), std::string::npos) << found;
-  EXPECT_NE(found.find("/nodes/00000000000000000004@"), std::string::npos) << found;
+  EXPECT_NE(found.find("/nodes/00000000000000010004@"), std::string::npos) << found;
   EXPECT_TRUE(found.ends_with(" 1000000050")) << found;
   auto made = load_instance(dir / "new");
   ASSERT_TRUE(made.has_value()) << made.error();
-  EXPECT_EQ(made->node_id, 4U) << "the first node's certificate is good until it expires";
+  EXPECT_EQ(made->node_id, 10'004U) << "the first node's certificate is good until it expires";
   EXPECT_TRUE(made->founder);
   EXPECT_NE(out.str().find("troupe up --data-dir " + dir / "new"), std::string::npos) << out.str();
 }

@@ -1,0 +1,51 @@
+#include "actors/cluster/link/liveness.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include <caf/actor_system.hpp>
+
+namespace troupe::actors::link {
+
+namespace {
+
+constexpr caf::timespan ping_timeout = std::chrono::seconds(1);
+
+struct ping_state {
+  static inline const char* name = "ping";
+};
+
+/// A peer can address every actor that has sent it a message, so each ping has a short-lived actor of its own.
+caf::behavior ping(stateful<ping_state>* self, const caf::actor& target) {
+  return {[self, target](status_atom) -> caf::result<bool> {
+    const auto promise = self->make_promise<bool>();
+    const auto finish = [self, promise](bool responds) {
+      auto pending = promise;
+      pending.deliver(responds);
+      self->quit();
+    };
+    self->request(target, ping_timeout, status_atom::value)
+        .then([finish](bool) { finish(true); }, [finish](caf::error&) { finish(false); });
+    return promise;
+  }};
+}
+
+} // namespace
+
+std::string process_id(caf::actor_system& system) { return to_string(system.node()); }
+
+task<bool> has_other_process(actor_core& caller, directory::directory_actor providers, std::uint64_t node,
+                             std::string process) {
+  const directory::client lookup(caller, providers, ping_timeout);
+  const auto role = roles::presence(node);
+  try {
+    const auto target = co_await lookup.current(role);
+    if (!target || to_string(target.node()) == process) co_return false;
+    const caf::actor sender = caller.self().spawn(ping, target);
+    const bool responds = co_await send_request(caller, sender, ping_timeout, status_atom::value).as<bool>();
+    co_return responds;
+  } catch (const request_error&) {
+    co_return false;
+  }
+}
+
+} // namespace troupe::actors::link

@@ -1,0 +1,74 @@
+#include "policies/cluster/member_health.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::cluster {
+
+namespace {
+
+constexpr std::string_view clone_marker = "this data directory is a copy";
+
+health::problem unreachable_node(const node_record& node) {
+  return {"NodeUnreachable", "nodes/" + node.name, fmt::format("there is no link to this member at {}", node.address),
+          fmt::format("Start Troupe on that host and check the network. If the host is permanently lost, run 'troupe "
+                      "node remove {}'.",
+                      node.name)};
+}
+
+} // namespace
+
+std::vector<health::problem> missing_members(const node_identity& self, const std::vector<node_record>& nodes,
+                                             const std::set<std::uint64_t>& linked) {
+  std::vector<health::problem> out;
+  const auto disabled_everywhere = disabled_in(nodes);
+  component_set expected, available;
+  for (const auto& node : nodes) {
+    if (node.removed) continue;
+    const auto disabled = node.placed ? node.placed->disabled | disabled_everywhere : disabled_everywhere;
+    const auto enabled = node.components() - disabled;
+    expected = expected | enabled;
+    for (const auto& row : component_table())
+      if (enabled.has(row.id)) expected = expected | (row.needs - disabled);
+    if (node.id == self.id || linked.contains(node.id))
+      available = available | enabled;
+    else if (self.control_plane || node.control_plane)
+      out.push_back(unreachable_node(node));
+  }
+  if (!self.control_plane) return out;
+  const auto missing = expected - available - component_set{component::kubelet, component::proxy};
+  for (const auto& row : component_table())
+    if (missing.has(row.id))
+      out.push_back({"ComponentUnavailable", std::string(row.name), "no reachable host has this component",
+                     fmt::format("Start its host, or run 'troupe component add {} --to HOST'.", row.name)});
+  return out;
+}
+
+bool links_prove_membership(const node_identity& self, const std::vector<node_record>& nodes,
+                            const std::set<std::uint64_t>& linked) {
+  const auto own = std::ranges::find(nodes, self.id, &node_record::id);
+  if (own == nodes.end() || own->removed) return false;
+  std::size_t peers = 0, connected = 0;
+  for (const auto& node : nodes) {
+    if (node.removed || !node.control_plane || node.id == self.id) continue;
+    ++peers;
+    connected += linked.count(node.id);
+  }
+  // Removed control-plane nodes leave the store before their records change, so they keep their links to each other.
+  return connected > 0 && (!self.control_plane || connected == peers);
+}
+
+health::problem clone_incident(const std::string& name, const std::string& address) {
+  return {"NodeCloned", "nodes/" + name,
+          fmt::format("a second process at {} has this node's identity, and was rejected", address),
+          "On the host with the copied data directory, run 'troupe node reset', and join with another --node-name."};
+}
+
+std::string clone_error(const std::string& name) {
+  return fmt::format("node {} is already running elsewhere, so {} (for example, of a cloned VM); run 'troupe node "
+                     "reset' here, and then 'troupe node --join TOKEN --node-name NEW-NAME'",
+                     name, clone_marker);
+}
+
+bool is_clone_error(std::string_view message) { return message.find(clone_marker) != std::string_view::npos; }
+
+} // namespace troupe::policies::cluster
