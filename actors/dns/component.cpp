@@ -16,6 +16,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   config.domain = host.domain;
   config.address = host.dns_address;
   config.resolv_conf = std::move(resolv_conf);
+  config.run_dir = host.run_dir;
   config.node_ip = host.node_ip;
   config.external_network = host.disables(component::network);
   config.client_cidrs = {host.cluster_cidr, host.service_cidr};

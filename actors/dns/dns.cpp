@@ -1,8 +1,11 @@
 #include "actors/dns/dns.hpp"
+#include "actors/dns/standby.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "net/asio/guard.hpp"
+#include "net/dns/handover.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/address.hpp"
 #include "policies/api/services/serving_hosts.hpp"
@@ -17,10 +20,25 @@ constexpr health::problem_kind dns_not_listening{
     "DNSNotListening", "Check that the node may add the address and listen on it.", std::chrono::seconds(30)};
 constexpr health::problem_kind external_name_not_resolved{
     "ExternalNameNotResolved", "Check that the node reaches its upstream DNS servers, and that they resolve the name."};
+constexpr health::problem_kind dns_handover_failed{
+    "DNSHandoverFailed", "DNS queries may have failed during a restart. End any process named troupe-dns.", {}, true};
 
 constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
 
 } // namespace
+
+dns_state::~dns_state() {
+  if (!index || !server.hand_over) return;
+  net::guarded("dns", [this] {
+    server.hand_over({config.domain, policies::services::dns_clients_of(config.client_cidrs, members, nodes),
+                      std::move(services), std::move(slices), std::move(namespaces)});
+  });
+}
+
+/// A server that replaces the standby gets queries from other hosts at once, so it must also know its clients.
+bool dns_state::is_synced() const {
+  return synced.size() == std::size(record_types) && (nodes_synced || !server.shares_sockets);
+}
 
 void dns_state::changed(const informer::update& u) {
   if (phase == dns_phase::off) return;
@@ -32,11 +50,12 @@ void dns_state::changed(const informer::update& u) {
       return node_addresses(c.before.pointer().get()) != node_addresses(c.after.pointer().get());
     };
     if (u.replace || std::ranges::any_of(u.changes, moved)) admit_clients();
-    return;
+    if (std::exchange(nodes_synced, true) || index) return;
+  } else {
+    informer::apply(kind == "services" ? services : kind == "namespaces" ? namespaces : slices, u);
+    synced.insert(kind);
   }
-  informer::apply(kind == "services" ? services : kind == "namespaces" ? namespaces : slices, u);
-  synced.insert(kind);
-  if (armed || synced.size() < std::size(record_types)) return;
+  if (armed || !is_synced()) return;
   armed = true;
   self->delayed_send(self, config.settle, tick_atom::value);
 }
@@ -68,6 +87,10 @@ void dns_state::place(dns_placement next) {
     phase = dns_phase::draining;
     if (proxy) self->send(proxy, open_atom::value, std::uint16_t{0});
     self->delayed_send(self, config.drain, stop_atom::value, ++drain);
+  } else if (phase == dns_phase::off && config.has_standby) {
+    // The server was removed together with a restart, and its clients still need time to move.
+    announce();
+    self->delayed_send(self, config.linger, stop_atom::value, ++drain);
   } else if (phase == dns_phase::off) {
     close();
   }
@@ -91,6 +114,7 @@ void dns_state::close() {
   needs.forget(roles::informer_of("nodes"));
   for (auto* table : {&services, &slices, &namespaces, &nodes}) table->clear();
   synced.clear();
+  nodes_synced = config.has_standby = false;
   index.reset();
   server = {};
   if (config.release_address) config.release_address(0);
@@ -101,7 +125,7 @@ void dns_state::close() {
 
 void dns_state::rebuild() {
   armed = false;
-  if (synced.size() < std::size(record_types)) return;
+  if (!is_synced()) return;
   const bool first = !index;
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces);
   if (server.publish) server.publish(index);
@@ -115,8 +139,8 @@ void dns_state::open() {
   if (starting) result = start().map([this](running_server started) { server = std::move(started); });
   if (config.placement.with_proxy && server.restore_address) result = server.restore_address();
   if (starting && server.publish) {
-    if (index) server.publish(index);
     admit_clients();
+    if (index) server.publish(index);
     announce();
   }
   dns_not_listening.set(*self, config.address, result ? "" : result.error());
@@ -130,10 +154,10 @@ void dns_state::open() {
     self->delayed_send(self, config.retry, retry_atom::value);
 }
 
-/// Queries go to a server only when it has its records. Until then, the report of the previous process stays.
+/// Queries go to a server only when it or its standby has records. Until then, the previous report stays.
 void dns_state::announce() {
   const bool listed = phase == dns_phase::serving || phase == dns_phase::draining;
-  if (listed && !index) return;
+  if (listed && !index && !server.shares_sockets) return;
   if (proxy && phase == dns_phase::serving && server.port != 0) self->send(proxy, open_atom::value, server.port);
   const auto port = listed && server.cluster_port != 0 ? std::to_string(server.cluster_port) : std::string();
   if (annotator) self->send(annotator, write_atom::value, port);
@@ -171,14 +195,30 @@ tl::expected<running_server, std::string> start_server(const dns_config& config,
     how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
     how.upstreams = how.look();
   }
+  const auto report = [problems, subject = config.address](const auto& result) {
+    if (!result) problems.record(dns_handover_failed.about(subject, result.error()));
+  };
+  const auto inherited = net::dns::request_sockets(standby_socket(config.run_dir));
+  report(inherited);
+  if (inherited) how.shared = inherited->pairs;
   auto made = service::start(how, seed);
   if (!made) return tl::unexpected(made.error());
   const std::shared_ptr<service> running = std::move(*made);
   spdlog::info("dns: listening address={} port={} cluster_port={}", config.address, running->port(),
                running->cluster_port());
-  return running_server{[running](auto index) { running->publish(std::move(index)); }, running->port(),
-                        [own = *address] { return net::netlink::add_loopback_address(own); }, running->cluster_port(),
-                        [running](policies::services::dns_clients clients) { running->admit(std::move(clients)); }};
+  running_server out{.port = running->port(), .cluster_port = running->cluster_port()};
+  out.publish = [running, report, path = standby_socket(config.run_dir), first = true](auto index) mutable {
+    running->publish(std::move(index));
+    if (std::exchange(first, false)) report(net::dns::end_handover(path, false));
+  };
+  out.restore_address = [own = *address] { return net::netlink::add_loopback_address(own); };
+  out.admit = [running](policies::services::dns_clients clients) { running->admit(std::move(clients)); };
+  out.shares_sockets = running->shares_sockets();
+  out.hand_over = [running, report, how, run_dir = config.run_dir](const policies::services::dns_snapshot& records) {
+    report(start_standby(run_dir, *running, how, records));
+    running->drain();
+  };
+  return out;
 }
 
 } // namespace
@@ -215,8 +255,13 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
 
 caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
                      dns_config config) {
+  const auto standby = standby_socket(config.run_dir);
+  config.has_standby = ::access(standby.c_str(), F_OK) == 0;
   if (const auto address = policies::services::parse_address(config.address))
-    config.release_address = [own = *address](std::uint16_t port) {
+    config.release_address = [own = *address, standby, problems = health::reporter(parent)](std::uint16_t port) {
+      if (port == 0)
+        if (const auto ended = net::dns::end_handover(standby, true); !ended)
+          problems.record(dns_handover_failed.about(own.to_string(), ended.error()));
       if (auto done = net::dns::release_loopback_address(own, port); !done)
         spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());
     };

@@ -9,6 +9,7 @@
 #include "actors/framework/informer/interface.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/dns/dns_snapshot.hpp"
 #include <functional>
 
 namespace troupe::actors::dns {
@@ -33,9 +34,11 @@ struct dns_config {
   std::function<dns_placement(const node_list&)> placement_of{}; ///< If null, the placement never changes.
   /// A server that is removed stays an endpoint for `drain`, and then responds for `linger` while proxies catch up.
   caf::timespan drain = std::chrono::seconds(6), linger = std::chrono::seconds(6);
-  /// Removes `address` from the host, given the port of this server or 0. May be null.
+  /// Removes `address` from the host, given the port of this server. Port 0 also stops the standby. May be null.
   std::function<void(std::uint16_t)> release_address{};
   bool external_network = false; ///< Pods may have addresses outside the cluster's CIDRs.
+  std::string run_dir{};         ///< Contains the socket of the standby process
+  bool has_standby = false;      ///< The previous server has left one.
 };
 
 /// Takes each new index.
@@ -47,6 +50,8 @@ struct running_server {
   std::function<tl::expected<void, std::string>()> restore_address{};
   std::uint16_t cluster_port = 0; ///< On the node's address; 0: none
   std::function<void(policies::services::dns_clients)> admit{}; ///< Sets the clients of that port. May be null.
+  bool shares_sockets = false; ///< The standby responds on `port` until the first index is published.
+  std::function<void(const policies::services::dns_snapshot&)> hand_over{}; ///< Starts the standby. May be null.
 };
 /// Starts the server; called again after `retry` if it fails.
 using starter = std::function<tl::expected<running_server, std::string>()>;
@@ -57,6 +62,10 @@ struct dns_state {
   static inline const char* name = "dns";
   using self_pointer = stateful<dns_state>*;
   explicit dns_state(self_pointer s) : self(s) {}
+  dns_state(const dns_state&) = delete;
+  dns_state& operator=(const dns_state&) = delete;
+  /// Hands the server over to the standby, whatever the reason for the actor's exit.
+  ~dns_state();
 
   void changed(const informer::update& u);
   void members_changed(const node_list& now);
@@ -64,6 +73,7 @@ struct dns_state {
   void place(dns_placement next);
   void continue_drain();
   void close();
+  [[nodiscard]] bool is_synced() const;
   void rebuild();
   void open();
   void announce();
@@ -81,6 +91,7 @@ struct dns_state {
   events::node_condition unavailable{"ClusterDNSUnavailable"};
   api::object_table services, slices, namespaces, nodes;
   std::set<std::string> synced; ///< resources of which a first list came
+  bool nodes_synced = false;
   bool armed = false; ///< a timer for `rebuild` runs
   bool checking = false; ///< a timer for `open` runs
   std::shared_ptr<const policies::services::dns_index> index;

@@ -3,6 +3,7 @@
 #include "net/asio/address.hpp"
 #include "net/asio/guard.hpp"
 #include "net/netlink/address.hpp"
+#include <boost/asio/post.hpp>
 #include <sstream>
 
 namespace troupe::actors::dns {
@@ -87,8 +88,9 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
     resolve(asked, stream, std::move(done));
   };
   const auto listen_locally = [&](std::uint16_t port) {
-    return wire::server::listen(context_, {.address = config.address, .port = port, .free_bind = true}, resolver)
-        .map([this](auto local) { server_ = std::move(local); });
+    const wire::server_config own{
+        .address = config.address, .port = port, .free_bind = true, .paused = true, .shared = config.shared};
+    return wire::server::listen(context_, own, resolver).map([this](auto local) { server_ = std::move(local); });
   };
   if (config.node_address.unspecified()) return listen_locally(config.port);
   // One client address stands for all pods of a node here, because they are masqueraded.
@@ -97,7 +99,9 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
                              .connections_max = 512,
                              .client_in_flight_max = 1000,
                              .client_connections_max = 128,
-                             .free_bind = true};
+                             .free_bind = true,
+                             .paused = true,
+                             .shared = config.shared};
   const auto routes = config.external_network ? std::make_shared<client_routes>(config.node_address) : nullptr;
   shared.admits = [this, routes](const text::ip_address& client) {
     const auto clients = clients_.load();
@@ -131,11 +135,35 @@ service::~service() {
   if (thread_.joinable()) thread_.join();
 }
 
+void service::publish(std::shared_ptr<const policies::services::dns_index> index) {
+  if (index_.exchange(std::move(index))) return;
+  boost::asio::post(context_, [this] {
+    server_->resume();
+    if (cluster_server_) cluster_server_->resume();
+  });
+}
+
+void service::drain() {
+  // This thread takes over the context, so that it can inspect the servers between handlers.
+  context_.stop();
+  thread_.join();
+  context_.restart();
+  server_->drain();
+  if (cluster_server_) cluster_server_->drain();
+  const auto deadline = std::chrono::steady_clock::now() + wire::forwarder_config().timeout;
+  while (!server_->is_drained() || (cluster_server_ && !cluster_server_->is_drained()))
+    if (context_.run_one_until(deadline) == 0) return spdlog::warn("dns: stopped_with_open_queries");
+}
+
+std::vector<wire::server_sockets> service::sockets() const {
+  std::vector<wire::server_sockets> out{server_->sockets()};
+  if (cluster_server_) out.push_back(cluster_server_->sockets());
+  return out;
+}
+
 void service::resolve(const wire::message& asked, bool stream, reply done) {
   auto index = index_.load();
   auto& q = asked.questions[0];
-  // Not yet synced: a wrong "no such name" would be kept by clients.
-  if (!index) return done(wire::reply_to(asked, wire::rcode::server_failure));
   auto answer = policies::services::answer_dns(*index, q.name, static_cast<std::uint16_t>(q.kind));
   if (answer.outcome == dns_outcome::outside) return forward(asked, stream, std::move(done));
   auto out = to_message(asked, answer, index->domain);

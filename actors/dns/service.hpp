@@ -40,6 +40,7 @@ struct service_config {
   std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
   lookup_failure_handler on_lookup_failure{}; ///< May be null.
   bool external_network = false; ///< Pods may have addresses outside the cluster's CIDRs.
+  std::vector<net::dns::server_sockets> shared{}; ///< Of the previous server. They must stay open during `start`.
 };
 
 /// The name servers of a resolv.conf's text, without `except`, which would be asked in a circle.
@@ -55,8 +56,13 @@ public:
   service(const service&) = delete;
   service& operator=(const service&) = delete;
 
-  /// From any thread.
-  void publish(std::shared_ptr<const policies::services::dns_index> index) { index_.store(std::move(index)); }
+  /// Any thread may call this. The server reads no query before the first call, because clients cache negative answers.
+  void publish(std::shared_ptr<const policies::services::dns_index> index);
+  /// Stops reading queries, and blocks until those in progress have responses, but for at most two seconds.
+  void drain();
+  [[nodiscard]] std::vector<net::dns::server_sockets> sockets() const;
+  /// Whether the previous server also responds on `port()`.
+  [[nodiscard]] bool shares_sockets() const { return server_->shares_sockets(); }
   [[nodiscard]] std::uint16_t port() const { return server_->port(); }
   /// Sets the clients of the second listener, which has none at first. Any thread may call it.
   void admit(policies::services::dns_clients clients) {

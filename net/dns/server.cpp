@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/udp.hpp>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <set>
 
@@ -38,6 +39,7 @@ struct server::core : std::enable_shared_from_this<core> {
         asking(c.client_in_flight_max), connected(c.client_connections_max) {}
 
   error_code open();
+  error_code share(const server_sockets& other);
   [[nodiscard]] bool admits(const text::ip_address& client) const { return !config.admits || config.admits(client); }
   void receive();
   void datagram(std::size_t size);
@@ -54,7 +56,8 @@ struct server::core : std::enable_shared_from_this<core> {
   udp::endpoint from;
   std::size_t in_flight = 0;
   client_budget asking, connected;
-  bool closed = false;
+  bool closed = false, draining = false, is_shared = false;
+  bool receiving = false, accepting = false; ///< An operation is pending on the socket.
 };
 
 /// One client over TCP: question after question (RFC 7766), each answered before the next is read.
@@ -67,13 +70,20 @@ public:
   connection& operator=(const connection&) = delete;
 
   void read() {
+    if (core_->draining && is_idle()) return close();
     start_timer(timer_, core_->config.idle, [self = shared_from_this()] { self->close(); });
     start_read(socket_, asio::buffer(head_), [self = shared_from_this()](error_code e) {
       if (e) return self->close();
+      self->answered_ = false;
       self->bytes_.resize(static_cast<std::size_t>(self->head_[0] << 8 | self->head_[1]));
       start_read(self->socket_, asio::buffer(self->bytes_),
                  [self](error_code failed) { failed ? self->close() : self->answer(); });
     });
+  }
+  /// A server may close a connection between queries, and the client then reconnects (RFC 7766, section 6.2.4).
+  [[nodiscard]] bool is_idle() const {
+    error_code gone;
+    return answered_ && socket_.available(gone) == 0;
   }
   void close() {
     error_code ignored;
@@ -94,8 +104,10 @@ private:
     bytes_ = {static_cast<std::uint8_t>(body.size() >> 8), static_cast<std::uint8_t>(body.size() & 255)};
     bytes_.insert(bytes_.end(), body.begin(), body.end());
     if (!socket_.is_open()) return;
-    start_write(socket_, asio::buffer(bytes_),
-                [self = shared_from_this()](error_code e) { e ? self->close() : self->read(); });
+    start_write(socket_, asio::buffer(bytes_), [self = shared_from_this()](error_code e) {
+      self->answered_ = true;
+      e ? self->close() : self->read();
+    });
   }
 
   std::shared_ptr<core> core_;
@@ -104,6 +116,7 @@ private:
   text::ip_address client_; ///< its share of the connections is taken
   std::array<std::uint8_t, 2> head_;
   std::vector<std::uint8_t> bytes_;
+  bool answered_ = false;
 };
 
 std::optional<rcode> refusal(const message& asked) {
@@ -117,9 +130,24 @@ std::size_t datagram_room(const message& asked) {
   return std::clamp<std::size_t>(asked.udp_size.value_or(512), 512, 1232);
 }
 
+error_code server::core::share(const server_sockets& other) {
+  error_code e;
+  is_shared = true;
+  socket.assign(config.address.v6 ? udp::v6() : udp::v4(), ::fcntl(other.udp, F_DUPFD_CLOEXEC, 0), e);
+  if (!e) socket.non_blocking(true, e);
+  if (!e) acceptor.assign(config.address.v6 ? tcp::v6() : tcp::v4(), ::fcntl(other.tcp, F_DUPFD_CLOEXEC, 0), e);
+  return e;
+}
+
 error_code server::core::open() {
   error_code e;
   const auto address = to_asio(config.address);
+  for (const auto& other : config.shared) {
+    udp::endpoint bound;
+    auto size = static_cast<socklen_t>(bound.capacity());
+    if (::getsockname(other.udp, bound.data(), &size) != 0) return {errno, boost::system::system_category()};
+    if (bound.address() == address && (config.port == 0 || config.port == bound.port())) return share(other);
+  }
   // The kernel applies this option to IPv6 sockets too.
   const asio::detail::socket_option::boolean<IPPROTO_IP, IP_FREEBIND> free_bind(config.free_bind);
   socket.open(udp::endpoint(address, 0).protocol(), e);
@@ -137,6 +165,8 @@ error_code server::core::open() {
 }
 
 void server::core::receive() {
+  receiving = !draining;
+  if (!receiving) return;
   socket.async_receive_from(asio::buffer(buffer), from, [self = shared_from_this()](error_code e, std::size_t n) {
     if (self->closed) return;
     if (!e) guarded("dns", [&] { self->datagram(n); });
@@ -166,6 +196,8 @@ void server::core::datagram(std::size_t size) {
 }
 
 void server::core::accept() {
+  accepting = !draining;
+  if (!accepting) return;
   start_accept(acceptor, acceptor.get_executor(), [self = shared_from_this()](error_code e, tcp::socket s) {
     if (self->closed) return;
     error_code gone;
@@ -177,7 +209,7 @@ void server::core::accept() {
       self->connections.insert(c);
       c->read();
     }
-    if (!e) return self->accept();
+    if (!e || self->draining) return self->accept();
     // Out of descriptors, as a rule: try again a little later.
     start_timer(self->pause, std::chrono::milliseconds(100), [self] {
       if (!self->closed) self->accept();
@@ -207,6 +239,26 @@ server::~server() {
   if (core_) core_->close();
 }
 std::uint16_t server::port() const { return core_->acceptor.local_endpoint().port(); }
+server_sockets server::sockets() const { return {core_->socket.native_handle(), core_->acceptor.native_handle()}; }
+bool server::shares_sockets() const { return core_->is_shared; }
+
+void server::resume() {
+  if (!core_->receiving) core_->receive();
+  if (!core_->accepting) core_->accept();
+}
+
+void server::drain() {
+  core_->draining = true;
+  core_->socket.cancel();
+  core_->acceptor.cancel();
+  const auto all = core_->connections;
+  for (const auto& each : all)
+    if (each->is_idle()) each->close();
+}
+
+bool server::is_drained() const {
+  return !core_->receiving && !core_->accepting && core_->in_flight == 0 && core_->connections.empty();
+}
 
 tl::expected<server, std::string> server::listen(asio::io_context& context, const server_config& config,
                                                  resolver resolve) {
@@ -219,9 +271,9 @@ tl::expected<server, std::string> server::listen(asio::io_context& context, cons
     e = c->open();
   }
   if (e) return tl::unexpected("cannot listen: " + e.message());
-  c->receive();
-  c->accept();
-  return server(std::move(c));
+  server out(std::move(c));
+  if (!config.paused) out.resume();
+  return out;
 }
 
 } // namespace troupe::net::dns

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <tl/expected.hpp>
+#include <vector>
 
 namespace troupe::net::dns {
 
@@ -28,6 +29,11 @@ private:
   std::map<text::ip_address, std::size_t> taken_; ///< never zero
 };
 
+/// The descriptors of a server's UDP socket and TCP listener. The server or the caller owns them.
+struct server_sockets {
+  int udp = -1, tcp = -1;
+};
+
 struct server_config {
   text::ip_address address;
   std::uint16_t port = 53;   ///< 0: any free one, the same for both transports
@@ -39,6 +45,9 @@ struct server_config {
   bool free_bind = false;                 ///< The host need not have the address yet.
   /// Clients for which it returns false get no response at all. If null, all clients are served.
   std::function<bool(const text::ip_address& client)> admits{};
+  bool paused = false; ///< Queries wait in the sockets until `resume` is called.
+  /// Sockets of another server. If a pair is bound to `address` and `port`, this server uses copies of it.
+  std::vector<server_sockets> shared{};
 };
 
 /// Answers DNS over UDP and TCP. All of it runs on the thread of its context.
@@ -52,6 +61,14 @@ public:
   server& operator=(server&&) noexcept;
   ~server(); ///< Closes all sockets; answers that come later go nowhere.
   [[nodiscard]] std::uint16_t port() const;
+  [[nodiscard]] server_sockets sockets() const;
+  /// Whether the sockets are from `server_config::shared`.
+  [[nodiscard]] bool shares_sockets() const;
+  void resume();
+  /// Leaves new queries and connections to another server with the same sockets.
+  void drain();
+  /// Whether all queries that were read before `drain` have their responses.
+  [[nodiscard]] bool is_drained() const;
 
 private:
   struct core;

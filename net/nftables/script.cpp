@@ -134,6 +134,15 @@ std::vector<std::string> script_writer::replace(const change& all, std::size_t e
   std::vector<std::string> out{fresh_table(config_) + missing_chains(config_, all.added, chains_) +
                                for_own_client_maps(config_, all.added, {}, &client_maps::create)};
   auto content = elements_of(all.added, all.hairpins_added, all.outlying_added);
+  if (content.size() > elements_max) {
+    // DNS must not wait for a later transaction.
+    constexpr std::uint16_t dns_port = 53;
+    elements urgent;
+    for (const auto& [f, b] : all.added)
+      if (f.port == dns_port && urgent.size() + b.endpoints.size() < elements_max) add_elements(urgent, f, b);
+    out.back() += commands(config_, verb::add, urgent.begin(), urgent.end());
+    for (const auto& each : urgent) content.erase(each.first);
+  }
   std::size_t left = elements_max;
   for (auto at = content.cbegin(); at != content.cend();) {
     if (left == 0) {

@@ -18,6 +18,9 @@ struct proxy_config {
   bool answers_health_checks = false;     ///< it listens at the `healthCheckNodePort`s of services
   bool has_node = true; ///< false: `node_name` has no Node, and the pods of the Node at `node_ip` are the local ones
   std::string health_address{}; ///< For kube-proxy's health port. If empty, it and the metrics port stay closed.
+  /// The first table waits up to `check` for the port of this process's DNS server. A table without that port would
+  /// interrupt the queries that the previous table sends there.
+  bool awaits_dns = false;
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
   caf::timespan check = std::chrono::seconds(5);        ///< how often it looks whether the tables are still there

@@ -171,8 +171,9 @@ void proxy_state::members_changed(const node_list& now) {
 }
 
 void proxy_state::dns_port_changed(std::uint16_t port) {
+  config.awaits_dns = false;
   auto address = services_policy::parse_address(config.dns_address);
-  if (!address) return;
+  if (!address) return settle();
   // No Service has an empty namespace.
   local_dns = port != 0;
   routes.replace({"", "dns"},
@@ -200,7 +201,8 @@ void proxy_state::changed(const informer::update& u) {
 
 void proxy_state::settle() {
   status->change_queued();
-  if (armed || writing || !services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
+  if (armed || writing || config.awaits_dns) return;
+  if (!services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
   armed = true;
   self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
 }
@@ -306,6 +308,7 @@ void proxy_state::write(bool replace) {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void proxy_state::check() {
+  if (std::exchange(config.awaits_dns, false)) settle();
   health_check_port_closed.set(*self, config.node_name, health.open_missing());
   status->open_ports();
   if (reminder.is_due_after(config.check))

@@ -132,5 +132,28 @@ TEST_F(dns_test, reports_a_lasting_failure_until_it_ends) {
   EXPECT_FALSE(lists_problem(sys, "DNSNotListening"));
 }
 
+TEST_F(dns_test, takes_over_from_the_standby_and_hands_over_when_it_exits) {
+  auto received = std::make_shared<std::vector<std::string>>();
+  actors::notify(dir, offer_atom::value, std::string("service_proxy"),
+                 caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(dns_peer, received))));
+  running_server inherited{[this](const auto& index) { published.push_back(index); }, 40053};
+  inherited.shares_sockets = true;
+  inherited.hand_over = [=](const auto& last) { received->push_back(std::to_string(last.services.size())); };
+  d = own(sys.spawn(dns, dir, config, starter([=] { return inherited; })));
+  run();
+  EXPECT_EQ(*received, std::vector<std::string>{"40053"}) << "the proxy must keep the standby's port";
+  update(services, true, {{{}, service_named("web")}});
+  for (auto& t : {slices, namespaces})
+    update(t, true, {});
+  pass(100ms);
+  EXPECT_TRUE(published.empty()) << "queries from other nodes would be dropped";
+  update({"", "nodes"}, true, {});
+  pass(100ms);
+  EXPECT_EQ(published.size(), 1u);
+  caf::anon_send_exit(d, caf::exit_reason::user_shutdown);
+  run();
+  EXPECT_EQ(received->back(), "1");
+}
+
 } // namespace
 } // namespace troupe::actors::dns

@@ -1,5 +1,7 @@
 #include "actors/dns/service.hpp"
+#include "net/dns/handover.hpp"
 #include <boost/asio/ip/udp.hpp>
+#include <future>
 #include <gtest/gtest.h>
 
 namespace troupe::actors::dns {
@@ -9,7 +11,8 @@ namespace asio = boost::asio;
 namespace wire = net::dns;
 constexpr std::uint32_t loopback = 0x7f000001;
 
-wire::message ask(std::uint16_t port, const std::string& name, bool recursion = true) {
+wire::message ask(std::uint16_t port, const std::string& name, bool recursion = true,
+                  const std::function<void()>& after_send = [] {}) {
   asio::io_context mine;
   asio::ip::udp::socket client(mine, asio::ip::udp::v4());
   client.connect({asio::ip::address_v4(loopback), port});
@@ -17,6 +20,7 @@ wire::message ask(std::uint16_t port, const std::string& name, bool recursion = 
   m.recursion_desired = recursion;
   m.questions = {{name, wire::type::a, 1}};
   client.send(asio::buffer(wire::encode(m)));
+  after_send();
   std::vector<std::uint8_t> in(4096);
   in.resize(client.receive(asio::buffer(in)));
   return wire::decode(in).value_or(wire::message{});
@@ -41,9 +45,9 @@ std::unique_ptr<service> start(service_config c) {
 
 TEST(service_test, answers_from_the_last_index) {
   auto s = start({});
-  EXPECT_EQ(ask(s->port(), "web.shop.svc.cluster.local").code, wire::rcode::server_failure) << "nothing is known yet";
-  s->publish(index_with(R"({"clusterIP":"10.96.0.9"})"));
-  auto m = ask(s->port(), "web.shop.svc.cluster.local");
+  // A query that arrives before the records waits for them.
+  auto m = ask(s->port(), "web.shop.svc.cluster.local", true,
+               [&] { s->publish(index_with(R"({"clusterIP":"10.96.0.9"})")); });
   ASSERT_EQ(m.answers.size(), 1u);
   EXPECT_EQ(m.answers[0].data, wire::a_data(0x0a600009));
 }
@@ -113,7 +117,8 @@ TEST(service_test, upstreams_are_those_of_resolv_conf_but_never_itself) {
 
 TEST(service_test, reports_an_external_name_only_if_the_upstream_fails) {
   std::atomic<int> failures{0};
-  auto upstream = start({}); // It responds with SERVFAIL until it has an index.
+  auto upstream = start({});
+  upstream->publish(index_with("{}")); // It has no upstream itself, so other domains get SERVFAIL.
   auto s = start({.upstreams = {boost::asio::ip::address_v4(loopback)},
                   .upstream_port = upstream->port(),
                   .on_lookup_failure = [&](const std::string&) { ++failures; }});
@@ -126,6 +131,41 @@ TEST(service_test, reports_an_external_name_only_if_the_upstream_fails) {
   for (const bool recursion : {true, false})
     EXPECT_EQ(ask(s->port(), "web.shop.svc.cluster.local", recursion).answers.size(), 1u);
   EXPECT_EQ(failures, 1);
+}
+
+TEST(service_test, the_next_server_answers_queries_that_arrive_during_a_handover) {
+  const auto path = testing::TempDir() + "dns-handover-" + std::to_string(::getpid());
+  const auto records = index_with(R"({"clusterIP":"10.96.0.9"})");
+  auto previous = start({});
+  previous->publish(records);
+  const auto port = previous->port();
+  EXPECT_TRUE(wire::request_sockets(path).value().pairs.empty());
+  const auto listener = wire::listen_for_handover(path).value();
+  const auto standby = std::async(std::launch::async, [&] {
+    const auto client = wire::serve_handover(listener.number(), path, previous->sockets(), std::chrono::seconds(30));
+    previous->drain();
+    previous.reset();
+  });
+  const auto next = start({.shared = wire::request_sockets(path).value().pairs});
+  ASSERT_TRUE(next->shares_sockets());
+  EXPECT_EQ(ask(port, "web.shop.svc.cluster.local").answers.size(), 1u);
+  ASSERT_TRUE(wire::end_handover(path, true));
+  EXPECT_EQ(ask(port, "web.shop.svc.cluster.local", true, [&] { next->publish(records); }).answers.size(), 1u);
+}
+
+TEST(service_test, draining_finishes_a_forwarded_query) {
+  auto upstream = start({});
+  auto s = start({.upstreams = {boost::asio::ip::address_v4(loopback)}, .upstream_port = upstream->port()});
+  const api::object_table none;
+  s->publish(policies::services::make_dns_index("mine.test", none, none, none));
+  std::future<void> drained;
+  const auto response = ask(s->port(), "web.shop.svc.cluster.local", true, [&] {
+    ask(s->port(), "a.b.svc.mine.test"); // Its response proves that the server has read the first query.
+    drained = std::async(std::launch::async, [&] { s->drain(); });
+    EXPECT_EQ(drained.wait_for(std::chrono::milliseconds(20)), std::future_status::timeout);
+    upstream->publish(index_with(R"({"clusterIP":"10.97.0.9"})"));
+  });
+  EXPECT_EQ(response.answers.size(), 1u);
 }
 
 } // namespace

@@ -265,5 +265,19 @@ TEST_F(proxy_test, reports_a_lasting_failure_until_it_ends) {
   EXPECT_FALSE(lists_problem(sys, "ServiceRulesNotWritten"));
 }
 
+TEST_F(proxy_test, the_first_table_waits_a_limited_time_for_the_dns_port) {
+  for (const bool dns_starts : {true, false}) {
+    log = std::make_shared<kernel_log>();
+    const proxy_config config{.service_cidr = "10.96.0.0/16", .dns_address = "10.96.0.10", .awaits_dns = true};
+    p = own(sys.spawn(proxy, env, dir, config, own(sys.spawn(fake_kernel, log))));
+    start();
+    EXPECT_TRUE(log->jobs.empty());
+    if (dns_starts) actors::notify(p, open_atom::value, std::uint16_t{40053});
+    pass(dns_starts ? 1s : 6s);
+    ASSERT_EQ(log->jobs.size(), 1u);
+    EXPECT_EQ(log->jobs[0].what->added.contains({true, false, 0x0a60000a, 53}), dns_starts);
+  }
+}
+
 } // namespace
 } // namespace troupe::actors::proxy
