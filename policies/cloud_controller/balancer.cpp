@@ -45,6 +45,8 @@ std::optional<json::object> balancer_node(corev1::node node) {
                    {"kubeletPort", node.status().daemon_endpoints().kubelet_endpoint().port()},
                    {"ready", api::is_node_ready(node)}};
   if (const auto second = services::secondary_address(node); !second.empty()) out["secondaryAddress"] = second;
+  const auto external = node.status().addresses().find_if([](auto each) { return each.type() == "ExternalIP"; });
+  if (!external.address().empty()) out["externalAddress"] = external.address();
   if (node.labels().contains("troupe.dev/hollow")) out["hollow"] = true;
   if (not_serving == services::no_gateways) out["noGateways"] = true;
   if (auto ports = services::ingress_ports_of(node); !ports.empty()) {

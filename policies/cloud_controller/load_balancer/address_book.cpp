@@ -49,9 +49,12 @@ bool has_family(corev1::service service, text::ip_family family) {
   return services::primary_family_of(service) == family || service.spec().ip_families().size() > 1;
 }
 
-/// Returns the node's addresses in the families of the Service.
+/// Returns the node's addresses in the families of the Service. Clients use the first, so it is the external one.
 std::vector<std::string_view> addresses_for(corev1::service service, const api::json::value& node) {
-  std::vector out{api::string_at(node, {"address"}), api::string_at(node, {"secondaryAddress"})};
+  std::vector out{api::string_at(node, {"externalAddress"}), api::string_at(node, {"address"}),
+                  api::string_at(node, {"secondaryAddress"})};
+  // A Service that requests an internal address must not become public.
+  if (const auto asked = service.spec().load_balancer_ip(); !asked.empty() && asked != out[0]) out[0] = {};
   std::erase_if(out, [&](auto address) { return address.empty() || !has_family(service, text::family_of(address)); });
   return out;
 }

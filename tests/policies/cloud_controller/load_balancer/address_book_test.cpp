@@ -124,5 +124,13 @@ TEST_F(address_book_test, ingress_ports_go_only_to_an_earlier_holder_or_a_gatewa
   EXPECT_EQ(ask(later), "192.0.2.1 192.0.2.2");
 }
 
+TEST_F(address_book_test, the_external_address_of_a_node_precedes_its_internal_one) {
+  nodes.at(0).as_object()["externalAddress"] = "198.51.100.1";
+  nodes.at(1).as_object()["externalAddress"] = "2001:db8::2";
+  EXPECT_EQ(ask(service("one", 80)), "198.51.100.1 192.0.2.1 192.0.2.2");
+  EXPECT_EQ(ask(service("two", 81, R"("loadBalancerIP":"198.51.100.1",)")), "198.51.100.1 192.0.2.1");
+  EXPECT_EQ(ask(service("private", 82, R"("loadBalancerIP":"192.0.2.1",)")), "192.0.2.1");
+}
+
 } // namespace
 } // namespace troupe::policies::load_balancer
