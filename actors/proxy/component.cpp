@@ -30,6 +30,7 @@ network::routes_config routes_config_of(const process_config& host) {
   routes.pod_cidr = host.pod_cidrs();
   routes.cluster_cidr = host.cluster_cidr;
   routes.service_cidr = host.service_cidr;
+  routes.direct = host.network != "vxlan";
   routes.wireguard = host.uses_wireguard();
   return routes;
 }
@@ -68,6 +69,7 @@ child_list service_children(const process_config& host, const environment_ptr& e
   config.dns_address = host.dns_address;
   config.node_ip = host.node_ips();
   config.own_ports = host.own_tcp_ports();
+  config.awaits_dns = host.runs(component::dns);
   config.answers_health_checks = true;
   config.has_node = host.worker;
   config.health_address = host.link_address;

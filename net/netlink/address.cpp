@@ -40,7 +40,12 @@ tl::expected<std::vector<address>, std::string> addresses() {
       const auto type = mnl_attr_get_type(at);
       if (type == IFA_LOCAL || (type == IFA_ADDRESS && a.ip.unspecified())) a.ip = address_in(at);
     });
-    a.stable = !a.ip.v6 || (info->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED | IFA_F_TENTATIVE)) == 0;
+    a.temporary = a.ip.v6 && (info->ifa_flags & IFA_F_TEMPORARY) != 0; // For IPv4, the bit means "secondary".
+    a.tentative = (info->ifa_flags & IFA_F_TENTATIVE) != 0;
+    a.duplicate = (info->ifa_flags & IFA_F_DADFAILED) != 0;
+    a.deprecated = (info->ifa_flags & IFA_F_DEPRECATED) != 0;
+    a.stable = !a.ip.v6 || !(a.temporary || a.tentative || a.deprecated);
+    a.host_scope = info->ifa_scope == RT_SCOPE_HOST;
     if (!a.ip.unspecified()) out.push_back(a);
   });
   if (error != 0) return failure("list IP addresses", error);

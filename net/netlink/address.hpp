@@ -14,7 +14,12 @@ struct address {
   ip_address ip;
   int bits = 32;
   bool permanent = true; ///< false: it has a lifetime, as after DHCP
-  bool stable = true;    ///< It is not an IPv6 address that is temporary, deprecated or still tentative.
+  bool stable = true;
+  bool temporary = false;  ///< An IPv6 privacy address
+  bool tentative = false;  ///< Duplicate address detection has not succeeded.
+  bool duplicate = false;  ///< That detection has failed.
+  bool deprecated = false; ///< Its preferred lifetime is over.
+  bool host_scope = false; ///< Only this host can use it.
 };
 
 /// All addresses of the calling thread's network namespace.

@@ -63,6 +63,9 @@ link read_link(const nlmsghdr* h) {
   out.index = static_cast<std::uint32_t>(info->ifi_index);
   out.up = (info->ifi_flags & IFF_UP) != 0;
   out.loopback = (info->ifi_flags & IFF_LOOPBACK) != 0;
+  constexpr unsigned lower_up = 1U << 16; // IFF_LOWER_UP, which <net/if.h> lacks
+  out.has_carrier = (info->ifi_flags & lower_up) != 0;
+  out.has_next_hops = (info->ifi_flags & (IFF_NOARP | IFF_POINTOPOINT)) == 0;
   for_attributes(h, sizeof *info, [&](const nlattr* a) { read_attribute(a, out); });
   return out;
 }

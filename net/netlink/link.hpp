@@ -26,6 +26,8 @@ struct link {
   bool up = false, loopback = false;
   hardware_address hardware{};          ///< zeros where it has none of this length
   std::optional<netlink::vxlan> tunnel; ///< of kind "vxlan"
+  bool has_carrier = true;
+  bool has_next_hops = true; ///< False for a layer-3 device such as WireGuard or TUN, which ignores a route's gateway
 };
 
 [[nodiscard]] tl::expected<std::vector<link>, std::string> links();

@@ -27,15 +27,15 @@ namespace {
 
 using outcome = tl::expected<void, std::string>;
 
-tl::unexpected<std::string> failure(std::string_view what) {
+tl::unexpected<std::string> errno_failure(std::string_view what) {
   return tl::unexpected(fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
 /// Errors refer to the file as `name`.
 outcome write_file(const std::string& path, const std::string& text, const std::string& name) {
   const process::fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  if (!file) return failure("open " + name);
-  if (::write(file.number(), text.data(), text.size()) < 0) return failure("write " + name);
+  if (!file) return errno_failure("open " + name);
+  if (::write(file.number(), text.data(), text.size()) < 0) return errno_failure("write " + name);
   return {};
 }
 
@@ -49,9 +49,9 @@ outcome write_sysctl(const std::string& name, const std::string& value) {
 outcome pin(const std::string& source, const std::string& path) {
   if (path.empty()) return {};
   int n = ::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (n < 0) return failure("create " + path);
+  if (n < 0) return errno_failure("create " + path);
   ::close(n);
-  if (::mount(source.c_str(), path.c_str(), nullptr, MS_BIND, nullptr) != 0) return failure("pin " + path);
+  if (::mount(source.c_str(), path.c_str(), nullptr, MS_BIND, nullptr) != 0) return errno_failure("pin " + path);
   return {};
 }
 
@@ -88,15 +88,15 @@ private:
 /// Makes them with a user namespace above, and brings the thread into all but that one.
 outcome enter_owned(const namespace_request& r, int flags) {
   const holder first(flags | CLONE_NEWUSER);
-  if (!first.lives()) return failure("create a user namespace");
+  if (!first.lives()) return errno_failure("create a user namespace");
   for (const auto& map : {first.file("uid_map"), first.file("gid_map")})
     if (auto done = write_file(map, fmt::format("0 {} {}", r.first_user, users_of_namespace), map); !done) return done;
   if (auto done = pin(first.file("ns/user"), r.user); !done) return done;
   for (auto [name, flag] : {std::pair{"ns/net", CLONE_NEWNET}, {"ns/ipc", CLONE_NEWIPC}, {"ns/uts", CLONE_NEWUTS}}) {
     if ((flags & flag) == 0) continue;
     const process::fd space(::open(first.file(name).c_str(), O_RDONLY | O_CLOEXEC));
-    if (!space) return failure("open a namespace");
-    if (::setns(space.number(), flag) != 0) return failure("enter a namespace");
+    if (!space) return errno_failure("open a namespace");
+    if (::setns(space.number(), flag) != 0) return errno_failure("enter a namespace");
   }
   return {};
 }
@@ -107,9 +107,9 @@ outcome make_in_this_thread(const namespace_request& r) {
   if (!r.user.empty()) {
     if (auto done = enter_owned(r, flags); !done) return done;
   } else if (flags != 0 && ::unshare(flags) != 0) {
-    return failure("unshare");
+    return errno_failure("unshare");
   }
-  if (!r.uts.empty() && ::sethostname(r.hostname.data(), r.hostname.size()) != 0) return failure("set host name");
+  if (!r.uts.empty() && ::sethostname(r.hostname.data(), r.hostname.size()) != 0) return errno_failure("set host name");
   if (!r.net.empty())
     if (auto up = set_up("lo"); !up) return up;
   for (auto& [name, value] : r.sysctls)
@@ -140,7 +140,7 @@ outcome pin_shared(const std::string& source, const std::string& path) {
   const auto share = [&] { return ::mount(nullptr, parent.c_str(), nullptr, MS_SHARED | MS_REC, nullptr) == 0; };
   // Otherwise `ip netns add` would bind the directory later, and hide pins that could then never be removed.
   if (!share() && (::mount(parent.c_str(), parent.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0 || !share()))
-    return failure("share " + parent);
+    return errno_failure("share " + parent);
   return pin(source, path);
 }
 
@@ -148,7 +148,7 @@ outcome unpin(const std::string& path) {
   if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) return {};
   const auto slash = path.rfind('/');
   if (auto done = owned::directory(path.substr(0, slash)).unmount(path.substr(slash + 1)); !done) return done;
-  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return failure("remove " + path);
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_failure("remove " + path);
   return {};
 }
 
@@ -161,8 +161,8 @@ outcome in_network(const std::string& path, const std::function<void()>& work) {
   return on_own_thread([&]() -> outcome {
     {
       const process::fd space(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-      if (!space) return failure("open " + path);
-      if (::setns(space.number(), CLONE_NEWNET) != 0) return failure("enter " + path);
+      if (!space) return errno_failure("open " + path);
+      if (::setns(space.number(), CLONE_NEWNET) != 0) return errno_failure("enter " + path);
     }
     work();
     return {};

@@ -30,6 +30,12 @@ void read_attribute(const nlattr* a, route& out, std::uint32_t& table) {
     case RTA_OIF: out.index = mnl_attr_get_u32(a); break;
     case RTA_PREFSRC: out.source = address_in(a); break;
     case RTA_PRIORITY: out.metric = mnl_attr_get_u32(a); break;
+    case RTA_MULTIPATH:
+      if (mnl_attr_get_payload_len(a) >= sizeof(rtnexthop)) {
+        const auto* hop = static_cast<const rtnexthop*>(mnl_attr_get_payload(a));
+        out.first_hop_index = static_cast<std::uint32_t>(hop->rtnh_ifindex);
+      }
+      break;
     default: break;
   }
 }
@@ -57,6 +63,23 @@ tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
   });
   if (error != 0) return failure("list routes", error);
   return out;
+}
+
+tl::expected<std::optional<text::ip_address>, std::string> source_address_for(const text::ip_address& destination) {
+  request<rtmsg> m(RTM_GETROUTE, NLM_F_ACK);
+  m.body->rtm_family = socket_family(destination);
+  m.body->rtm_dst_len = static_cast<std::uint8_t>(destination.bits());
+  put_address(m.header, RTA_DST, destination);
+  std::optional<text::ip_address> out;
+  const auto error = exchange(m.header, [&](const nlmsghdr* h) {
+    for_attributes(h, sizeof(rtmsg), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == RTA_PREFSRC) out = address_in(a);
+    });
+  });
+  // These stand for no route, for routes of type unreachable, prohibit and blackhole, and for a disabled family.
+  for (const int expected : {0, ENETUNREACH, EHOSTUNREACH, EACCES, EINVAL, EOPNOTSUPP})
+    if (error == expected) return out;
+  return failure("look up the route to " + destination.to_string(), error);
 }
 
 tl::expected<void, std::string> put_route(const route& r) {

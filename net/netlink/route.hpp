@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/text/ip.hpp"
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -17,11 +18,17 @@ struct route {
   std::uint32_t metric = 0;
   std::uint8_t protocol = 0; ///< who made it (RTPROT_*)
   bool unreachable = false;  ///< The route rejects packets, and has no interface.
+  std::uint32_t first_hop_index = 0; ///< The interface of the first of several next hops
   bool operator==(const route&) const = default;
 };
 
 /// Returns the unicast routes, and optionally the unreachable ones.
 [[nodiscard]] tl::expected<std::vector<route>, std::string> routes(bool with_unreachable = false);
+
+/// Returns the source address of connections to `destination`, or nothing if no route leads there. Unlike `routes`,
+/// this covers the rules and tables of policy routing, which VPNs use.
+[[nodiscard]] tl::expected<std::optional<text::ip_address>, std::string>
+source_address_for(const text::ip_address& destination);
 
 /// Adds the route, in place of one to the same destination with the same metric. An IPv4 next hop need not be in a
 /// range of the interface.

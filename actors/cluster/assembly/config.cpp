@@ -67,8 +67,10 @@ void declare_identity(settings::table& table) {
       .persist(settings::persistence::fixed);
   table
       .add("node-ip", "IP", settings::parsed_field{set_addresses, [&config] { return config.node_ips(); }},
-           "Address of the node, or IPV4,IPV6 in a dual-stack cluster (default: the addresses of the first interface)")
+           "Address of the node, or IPV4,IPV6 in a dual-stack cluster (default: chosen from the routes)")
       .normalize(normalized_by(parse_node_ips));
+  table.add("node-interface", "NAME", &table.edit<address_options>().interface,
+            "Network interface whose addresses the node uses, unless --node-ip is set");
 
   auto& requested = table.edit<requested_network>();
   table.section(settings::help_group::network, settings::scope::cluster);
@@ -88,8 +90,9 @@ void declare_identity(settings::table& table) {
       .persist(settings::persistence::fixed);
   table
       .add("network", "MODE", &requested.network,
-           "Transport for pod traffic between nodes: auto for direct routes or VXLAN, or wireguard (default: auto)")
-      .one_of({"auto", "wireguard"})
+           "Transport for pod traffic between nodes: vxlan, wireguard, or auto for direct routes where possible "
+           "and VXLAN elsewhere (default: auto)")
+      .one_of({"auto", "vxlan", "wireguard"})
       .ignore_case()
       .persist(settings::persistence::fixed);
 }

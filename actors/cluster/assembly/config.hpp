@@ -14,6 +14,10 @@ struct requested_network {
   std::string cluster_cidr, service_cidr, domain, network{};
 };
 
+struct address_options {
+  std::string interface{};
+};
+
 struct link_options {
   std::optional<std::uint16_t> port; ///< If unset, the node keeps its saved port, or tries the usual one.
   std::uint32_t silence_ms = 2'000;

@@ -61,7 +61,7 @@ void describe_runtime(const cluster_config& config, kubelet::kubelet_config& nod
 
 void configure_runtime(const cluster_config& config, runtime::embedded_config& node) {
   constexpr std::uint32_t pod_mtu_max = 9000; // Jumbo frames. Only the loopback device has a larger MTU.
-  node.mtu = std::min(network::pod_mtu(config.instance, config.node_ip), pod_mtu_max);
+  node.mtu = std::min(network::pod_mtu(config.instance, config.node_ip, config.network), pod_mtu_max);
   if (config.uses_wireguard()) node.mtu -= policies::network::wireguard_overhead;
   node.all_pods = limits_of_all_pods(config);
   node.image_pulls = static_cast<std::uint32_t>(config.options.get<kubelet::kubelet_config>().pulls.pulls_max);

@@ -11,6 +11,7 @@ struct link_view {
   std::string name, address;
   bool up = false;
   std::string error; ///< why it is not up, if it is for this node to dial
+  std::string remote{}; ///< The host and port at the other end of the connection. It is not serialized.
 };
 
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, link_view& x) {

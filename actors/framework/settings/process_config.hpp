@@ -33,7 +33,8 @@ struct saved_identity {
   std::string service_cidr = "10.96.0.0/16";
   std::string dns_address = "10.96.0.10";
   std::string domain = "cluster.local";
-  std::string network = "auto"; ///< How pod traffic crosses nodes: "auto" or "wireguard"
+  std::string network = "auto"; ///< How pod traffic crosses nodes: "auto", "vxlan" or "wireguard"
+  std::string node_subnet{};    ///< See `address_choice::subnet`.
 
   [[nodiscard]] component_set components() const {
     return assigned.value_or(policies::cluster::components_of_roles(control_plane, worker));

@@ -108,7 +108,7 @@ tl::expected<machine_state, std::string> read_machine(const std::string& instanc
       continue;
     }
     if (!l.up || l.loopback) continue;
-    auto& i = out.machine.interfaces.emplace_back(policy::interface{l.name, l.mtu, {}});
+    auto& i = out.machine.interfaces.emplace_back(policy::interface{l.name, l.mtu, {}, l.has_next_hops});
     for (auto& a : *addresses)
       if (a.index == l.index) i.addresses.push_back({a.ip, a.bits});
   }
@@ -143,6 +143,7 @@ tl::expected<kernel_report, std::string> reconcile(const policy::cluster_view& c
   auto plan = policy::plan_layout(cluster, state->machine);
   kernel_report out;
   out.tunnel = plan.wanted.device.has_value();
+  out.needs_tunnel = plan.needs_tunnel;
   out.problems = std::move(plan.problems);
   auto note = [&](const outcome& done) {
     if (!done) out.errors.push_back(done.error());
@@ -169,14 +170,20 @@ tl::expected<kernel_report, std::string> reconcile(const policy::cluster_view& c
   return out;
 }
 
-std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip) {
+std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip, std::string_view mode) {
   std::uint32_t mtu = 1500;
   auto state = read_machine(instance);
   if (!state) return mtu;
-  auto self = policies::services::parse_address(node_ip);
+  const auto self = policies::services::parse_address(node_ip);
+  bool tunnels = mode == "vxlan";
   for (auto& i : state->machine.interfaces)
-    for (auto& a : i.addresses)
-      if (self && a.address == *self) mtu = i.mtu;
+    for (auto& a : i.addresses) {
+      if (a.address != self) continue;
+      mtu = i.mtu;
+      tunnels |= mode == "auto" && !i.has_next_hops;
+    }
+  // Pods that start before the first peer joins must fit through the tunnel too.
+  if (tunnels) mtu = policy::overlay_mtu(mtu, text::family_of(node_ip));
   return state->present.device ? std::min(mtu, state->present.device->mtu) : mtu;
 }
 

@@ -26,8 +26,10 @@ struct machine_state {
                                                                  net::nftables::firewall_memory& filters);
 
 /// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not
-/// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit.
-[[nodiscard]] std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip);
+/// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit,
+/// or will need one for every peer. `mode` is the value of --network.
+[[nodiscard]] std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip,
+                                    std::string_view mode = {});
 
 /// Removes what a stopped instance has left in the kernel: its routes to other nodes and its tunnels. Blocks; fine
 /// if nothing is there. What could not be removed, one sentence each.

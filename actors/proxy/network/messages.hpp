@@ -24,6 +24,7 @@ struct kernel_report {
   std::vector<std::string> problems; ///< nodes that may not be reached; trying again does not help
   std::vector<std::string> errors;   ///< what the kernel refused
   std::vector<host_problem> host;
+  std::optional<bool> needs_tunnel{}; ///< See `layout_plan`.
 };
 
 /// The one that programs the kernel. It blocks, so it has a thread of its own.

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/annotator.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/network/kernel.hpp"
@@ -69,7 +70,8 @@ void routes_state::look() {
   node_problems = std::move(found.problems);
   // Most changes of nodes are reports of their health.
   auto addresses = outlying.all();
-  if (known && found.nodes == cluster.nodes && addresses == cluster.outlying) return;
+  const bool same_self = std::exchange(cluster.self.needs_tunnel, found.self_needs_tunnel) == found.self_needs_tunnel;
+  if (known && same_self && found.nodes == cluster.nodes && addresses == cluster.outlying) return;
   cluster.outlying = std::move(addresses);
   cluster.nodes = std::move(found.nodes);
   known = false;
@@ -100,7 +102,17 @@ void routes_state::disturbed() {
   if (!writing) next(config.repair);
 }
 
+void routes_state::annotate(bool needs_tunnel) {
+  if (!annotator) {
+    if (needs_tunnel == cluster.self.needs_tunnel || config.external_network) return;
+    annotator = events::spawn_annotator(*self, directory, {config.node_name}, policy::needs_tunnel_annotation);
+    self->link_to(annotator);
+  }
+  self->send(annotator, write_atom::value, std::string(needs_tunnel ? "true" : ""));
+}
+
 void routes_state::done(const kernel_report& r) {
+  if (r.needs_tunnel) annotate(*r.needs_tunnel);
   for (auto& e : r.errors) spdlog::error("routes: step_failed error=\"{}\"", e);
   if (r.steps > 0)
     spdlog::info("routes: written nodes={} steps={} tunnel={}", cluster.nodes.size(), r.steps, r.tunnel);
@@ -168,6 +180,7 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
   auto& s = self->state;
   s.config = std::move(config);
   s.kernel = std::move(kernel);
+  s.directory = directory;
   // They end together: the kernel actor has a thread that nobody else would end.
   self->link_to(s.kernel);
   if (!view) {

@@ -32,8 +32,10 @@ struct routes_state {
 
   self_pointer self;
   routes_config config;
-  policies::network::cluster_view cluster; ///< all but its nodes and outlying addresses is fixed
+  policies::network::cluster_view cluster; ///< Only its nodes and outlying addresses change.
   kernel_actor kernel;
+  directory::directory_actor directory;
+  caf::actor annotator; ///< Most nodes never need one.
   api::object_table objects;
   bool nodes_listed = false;
   policies::services::outlying_addresses outlying;
@@ -51,6 +53,7 @@ struct routes_state {
   caf::timespan retry_after{0};
 
 private:
+  void annotate(bool needs_tunnel);
   void next(caf::timespan after);
   void set_host_problems(std::vector<host_problem> now);
   void tell(std::vector<std::string> fresh);

@@ -115,8 +115,9 @@ std::string network_conflict(const cluster_settings& expected, const cluster_set
 }
 
 std::string join_network_conflict(const join_request& request, const cluster_settings& actual) {
-  if (actual.network == "wireguard" && !request.wireguard)
-    return "troupe on this host does not support --network wireguard: install the version that the cluster runs";
+  if ((actual.network == "wireguard" && !request.wireguard) || (actual.network == "vxlan" && !request.vxlan))
+    return fmt::format("troupe on this host does not support --network {}: install the version that the cluster runs",
+                       actual.network);
   if (services::has_ipv6(actual.cluster_cidr) && !request.ipv6)
     return "troupe on this host does not support IPv6: install the version that the cluster runs";
   if (const auto family = text::family_of(request.address); services::item_for(family, actual.cluster_cidr).empty())

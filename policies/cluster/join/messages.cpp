@@ -89,6 +89,7 @@ std::string encode(const join_request& r) {
                    {"encryption", r.encryption},
                    {"keyRotation", r.key_rotation},
                    {"wireguard", r.wireguard},
+                   {"vxlan", r.vxlan},
                    {"ipv6", r.ipv6},
                    {"expected", document(r.expected)}};
   write_placement(out, r.placed);
@@ -109,6 +110,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.signing_request = text_of(*o, "request");
   r.encryption = api::bool_at(*o, {"encryption"});
   r.key_rotation = api::bool_at(*o, {"keyRotation"});
+  r.vxlan = api::bool_at(*o, {"vxlan"});
   r.wireguard = api::bool_at(*o, {"wireguard"});
   r.ipv6 = api::bool_at(*o, {"ipv6"});
   if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);

@@ -41,6 +41,7 @@ struct join_request {
   std::optional<cluster::placement> placed{}; ///< Replaces the roles. Older releases do not send it.
   bool key_rotation = true;                   ///< Its release supports key rotation.
   bool ipv6 = true;                           ///< Its release supports IPv6 and dual-stack clusters.
+  bool vxlan = true;                          ///< Its release supports --network vxlan.
   [[nodiscard]] cluster::component_set components() const {
     return placed ? placed->components : cluster::components_of_roles(control_plane, worker);
   }

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/proxy/interface/subnet.hpp"
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
@@ -15,6 +16,10 @@ using hardware_address = std::array<std::uint8_t, 6>;
 inline constexpr std::uint8_t route_protocol = 116;
 /// The bytes that VXLAN adds: Ethernet 14, IPv4 20 or IPv6 40, UDP 8, VXLAN 8 (RFC 7348, section 5).
 [[nodiscard]] constexpr std::uint32_t overlay_overhead(ip_family outer) { return outer == ip_family::ipv6 ? 70 : 50; }
+/// Returns the MTU of a tunnel over a device. IPv4 needs at least 68 bytes (RFC 791).
+[[nodiscard]] constexpr std::uint32_t overlay_mtu(std::uint32_t device_mtu, ip_family outer) {
+  return std::max(device_mtu, 68 + overlay_overhead(outer)) - overlay_overhead(outer);
+}
 /// The bytes that WireGuard adds, including room for an outer IPv6 header, as in its default MTU of 1420.
 inline constexpr std::uint32_t wireguard_overhead = 80;
 /// The port that the kernel and other pod networks use by default.

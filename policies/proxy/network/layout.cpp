@@ -67,7 +67,6 @@ underlay underlay_of(const machine_view& machine, const ip_address& self) {
 
 tunnel tunnel_of(const cluster_view& c, const underlay& under) {
   const auto mtu = under.device ? under.device->mtu : mtu_default;
-  const auto overhead = overlay_overhead(c.self.address.family());
   tunnel out{overlay_name(c.instance),
              overlay_number(c.cluster_id),
              c.overlay_port,
@@ -75,8 +74,7 @@ tunnel tunnel_of(const cluster_view& c, const underlay& under) {
              under.device || c.self.address.v6 ? c.self.address : ip_address(),
              {c.self.pods.first_host()},
              overlay_hardware(c.self.address),
-             // Less would be no IPv4 link any more (RFC 791).
-             std::max<std::uint32_t>(mtu, 68 + overhead) - overhead};
+             overlay_mtu(mtu, c.self.address.family())};
   if (c.self.secondary) out.addresses.insert(c.self.secondary->pods.first_host());
   return out;
 }
@@ -109,7 +107,8 @@ void add_pod_route(layout_plan& out, const cluster_view& c, const machine_view& 
     if (stack.pods.contains(f))
       out.problems.push_back(
           fmt::format("node {}: another route to {} may divert traffic from its pods", n.name, to_text(f)));
-  if (c.direct && under.device && !stack.address.unspecified() && under.range.contains(stack.address)) {
+  const bool direct = c.direct && !(c.self.needs_tunnel && n.needs_tunnel);
+  if (direct && under.device && !stack.address.unspecified() && under.range.contains(stack.address)) {
     out.wanted.routes.insert({stack.pods, stack.address, under.device->name, {}});
     return;
   }
@@ -138,13 +137,17 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
   };
   note(self);
   for (auto& object : nodes) {
-    if (object->name() == self.name) continue;
+    const bool needs_tunnel = object->annotations().contains(needs_tunnel_annotation);
+    if (object->name() == self.name) {
+      out.self_needs_tunnel = needs_tunnel;
+      continue;
+    }
     auto address = internal_address(*object, cluster.family());
     auto pods = pod_range(*object, cluster);
     if (!address || !pods) continue;
     // A host without a Node shares its machine with this one, such as a stock kubelet, whose pods need no route.
     if (*address == self.address && !nodes.find({"", self.name})) continue;
-    node fresh{std::string(object->name()), *address, *pods};
+    node fresh{std::string(object->name()), *address, *pods, {}, needs_tunnel};
     if (secondary) fresh.secondary = secondary_stack(*object, *pods, cluster, secondary->pods);
     std::string problem;
     auto after = by_range.upper_bound(fresh.pods.base);
@@ -174,6 +177,8 @@ layout_plan plan_layout(const cluster_view& c, const machine_view& machine) {
     if (c.secondary) out.wanted.routes.insert({c.secondary->pods, {}, {}, {}});
     return out;
   }
+  if (under.device)
+    out.needs_tunnel = !under.device->has_next_hops || (second.device && !second.device->has_next_hops);
   for (auto& n : c.nodes) {
     add_pod_route(out, c, machine, under, n, {n.address, n.pods});
     if (n.secondary) add_pod_route(out, c, machine, second, n, *n.secondary);

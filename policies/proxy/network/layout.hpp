@@ -20,6 +20,10 @@
 /// follow from the nodes' addresses.
 namespace troupe::policies::network {
 
+/// A Node has this annotation if its address is on a device without next hops. Two such nodes use the tunnel even in
+/// one subnet. Older releases do not set it, and would not have a tunnel to receive the packets.
+inline constexpr std::string_view needs_tunnel_annotation = "troupe.dev/needs-tunnel";
+
 /// A node's part in the secondary family of a dual-stack cluster.
 struct node_stack {
   ip_address address; ///< If it is unspecified, the pods are reached through the tunnel.
@@ -33,12 +37,14 @@ struct node {
   ip_address address; ///< In the primary family, which the tunnel uses for the pod traffic of both families
   subnet pods;
   std::optional<node_stack> secondary{};
+  bool needs_tunnel = false; ///< It has the annotation.
   bool operator==(const node&) const = default;
 };
 
 struct node_list {
   std::vector<node> nodes;           ///< in order of name
   std::vector<std::string> problems; ///< why a node's pods are not reached, one sentence each
+  bool self_needs_tunnel = false;    ///< The local Node has the annotation.
 };
 
 /// The other nodes of the cluster: those with an InternalIP of the primary family and a pod CIDR inside the cluster's.
@@ -57,6 +63,7 @@ struct interface {
   std::string name;
   std::uint32_t mtu = 1500;
   std::vector<interface_address> addresses;
+  bool has_next_hops = true;
 };
 
 /// What this node knows of its machine.
@@ -117,6 +124,7 @@ struct layout {
 struct layout_plan {
   layout wanted;
   std::vector<std::string> problems; ///< one sentence each
+  std::optional<bool> needs_tunnel{}; ///< For the annotation. Unset while the host lacks the node's address.
 };
 
 /// Which nodes are reached directly and which through the tunnel; there is a tunnel only if somebody is behind it.

@@ -154,5 +154,19 @@ TEST(layout, each_family_takes_its_own_way) {
   EXPECT_EQ(wanted.peers, (std::set<peer>{{next_hop, peer_b.hardware, ip_b}}));
 }
 
+TEST(layout, a_subnet_without_next_hops_uses_the_tunnel_once_both_nodes_announce_it) {
+  const machine_view vpn{{{"wg0", 1420, {{ip_a, 24}}, false}}, {anywhere}};
+  auto view = cluster({b});
+  EXPECT_EQ(plan_layout(view, machine()).needs_tunnel, false);
+  EXPECT_EQ(plan_layout(view, {}).needs_tunnel, std::nullopt);
+  EXPECT_EQ(plan_layout(view, vpn).needs_tunnel, true);
+  view.self.needs_tunnel = true;
+  EXPECT_FALSE(plan_layout(view, vpn).wanted.device) << "an older release has no tunnel";
+  view.nodes[0].needs_tunnel = true;
+  const auto wanted = plan_layout(view, vpn).wanted;
+  EXPECT_EQ(wanted.routes, std::set{tunnel_b});
+  EXPECT_EQ(wanted.device.value().mtu, 1370U);
+}
+
 } // namespace
 } // namespace troupe::policies::network
