@@ -26,9 +26,12 @@ struct key_version {
 };
 
 struct key_status {
-  key_version running;  ///< As the node has reported it
-  key_version wanted;   ///< If this is newer, the node must get it and restart.
+  key_version running{}; ///< As the node has reported it
+  key_version wanted{}; ///< If this is newer, the node must get it.
   bool creates = false; ///< The node creates the wanted version, instead of requesting it from an API server.
+  bool reloads = false; ///< Its release loads keys without a restart, and supports catching up after a CA rotation.
+  bool deferred = false; ///< The node was offline, so the rotation does not wait for it to get the wanted version.
+  bool revoked = false; ///< The node may not catch up, and must join again.
   bool operator==(const key_status&) const = default;
 };
 

@@ -21,12 +21,12 @@ using joining::key_kind;
 using joining::rotation_step;
 
 constexpr const char* keys_path = "/troupe/v1/keys";
-constexpr std::chrono::milliseconds poll_interval{200};
+constexpr std::chrono::milliseconds poll_interval{50};
 constexpr std::chrono::seconds restart_limit{20};
 
 struct rotate_settings : cluster_choice {
   std::string timeout = "2m", grace = "90s";
-  bool yes = false, keep_old = false, clients_restarted = false;
+  bool yes = false, keep_old = false, clients_restarted = false, revoke = false, cancel = false;
 };
 
 std::chrono::seconds duration_flag(std::string_view flag, const std::string& value) {
@@ -35,7 +35,7 @@ std::chrono::seconds duration_flag(std::string_view flag, const std::string& val
   return std::chrono::seconds(*seconds);
 }
 
-/// Every request reads the kubeconfig and connects again, because a step restarts the server and can replace the file.
+/// Every request reads the kubeconfig and connects again, because a step can replace the file and the CA.
 api_result<json::object> exchange_keys(const rotate_settings& s, const json::object* request) {
   const auto cluster = open_cluster(s, std::chrono::seconds(10));
   if (!cluster) return tl::make_unexpected(api_error{0, cluster.error()});
@@ -44,7 +44,7 @@ api_result<json::object> exchange_keys(const rotate_settings& s, const json::obj
 
 bool is_temporary(const api_error& error) { return error.code < 400 || error.code >= 429; }
 
-/// Waits for a server that is unavailable, because an interrupted rotation can be restarting it.
+/// Waits for a server that is unavailable, because an older release restarts during a rotation.
 json::object key_status(const rotate_settings& s) {
   unwrap(find_cluster(s));
   const auto deadline =
@@ -61,20 +61,36 @@ json::object key_status(const rotate_settings& s) {
   return unwrap(std::move(status));
 }
 
-/// Sends `request`, and then lets nodes restart until all have applied the newest step. Returns the final status.
+bool is_canceled(const json::object& status) { return api::bool_at(status, {"canceled"}); }
+
+/// Returns the first step that is not complete, or null if no rotation is in progress.
+const rotation_step* unfinished_step(const json::object& status) {
+  const auto name = cell(status, "step");
+  return cell(status, "pending").empty() ? joining::step_after(name) : joining::find_step(name);
+}
+
+std::string_view description_of(const rotation_step& step, bool canceled) {
+  if (!canceled || step.action == key_action::add) return step.description;
+  return step.action == key_action::use ? "Returning to the old key" : "Removing the new key";
+}
+
+/// Sends `request`, and then advances the rollout until all online nodes have the newest step. Returns the final
+/// status.
 json::object roll_out(const rotate_settings& s, const rotation_step& step, json::object request) {
   const auto timeout = duration_flag("--timeout", s.timeout);
   auto deadline = std::chrono::steady_clock::now() + timeout;
   std::string pending, error;
   bool announced = false;
   for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(poll_interval)) {
+    request["revoke"] = s.revoke;
+    request["canceled"] = s.cancel;
     const auto status = exchange_keys(s, &request);
     error = status ? "" : status.error().message;
     if (!status && !is_temporary(status.error())) throw command_error(error);
     if (!status) continue;
     request.clear();
-    if (!std::exchange(announced, true)) fmt::print(stderr, "{}\n", step.description);
-    if (cell(*status, "step") != step.name)
+    if (!std::exchange(announced, true)) fmt::print(stderr, "{}\n", description_of(step, s.cancel));
+    if (cell(*status, "step") != step.name || (!s.cancel && is_canceled(*status)))
       throw command_error("another command has changed the rotation; see 'troupe rotate status'");
     if (cell(*status, "pending").empty()) return *status;
     if (std::exchange(pending, cell(*status, "pending")) == pending) continue;
@@ -83,8 +99,11 @@ json::object roll_out(const rotate_settings& s, const rotation_step& step, json:
     fmt::print(stderr, "  waiting for {} ({} left)\n", names.front().as_string().c_str(), names.size());
   }
   throw command_error(fmt::format("no progress for {}: {}\nStart the nodes that are down, or remove them with 'troupe "
-                                  "node remove'. Then run this command again.",
-                                  s.timeout, error.empty() ? "waiting for " + pending : error));
+                                  "node remove'. Then run this command again.{}",
+                                  s.timeout, error.empty() ? "waiting for " + pending : error,
+                                  s.cancel || joining::step_undoing(step.name) == nullptr
+                                      ? ""
+                                      : " To keep the old key instead, run 'troupe rotate cancel'."));
 }
 
 /// Removes a key from the data of all ServiceAccount token Secrets. Their controller then fills it in again.
@@ -133,31 +152,34 @@ void check_step(const rotate_settings& s, const rotation_step& step, const json:
   const auto own = unwrap(find_cluster(s)).certificate_pem;
   if (!own.empty() &&
       !certificates::verify(own, signer, certificates::purpose::client, std::chrono::system_clock::now()))
-    throw command_error("your certificate is from the old CA, so the last step would lock you out.\nCopy "
+    throw command_error("your certificate is from the CA that the last step removes, which would lock you out.\n"
+                        "Copy "
                         "<data-dir>/kubeconfig from a control-plane node, and run this command again.");
 }
 
 void let_pods_reload_tokens(const rotate_settings& s) {
   const auto grace = duration_flag("--grace", s.grace);
   refill_token_secrets(*connect_cluster(s), "token");
+  if (s.revoke) return;
   fmt::print(stderr, "Waiting {} s for pods to reload their tokens\n", grace.count());
   std::this_thread::sleep_for(grace);
 }
 
 /// Returns the first step that is not complete if `key` is being rotated, or else the key's first step.
 const rotation_step* starting_step(key_kind key, const json::object& status) {
-  const auto name = cell(status, "step");
-  const auto* unfinished = cell(status, "pending").empty() ? joining::step_after(name) : joining::find_step(name);
+  const auto* unfinished = unfinished_step(status);
   if (unfinished != nullptr && unfinished->key == key) return unfinished;
   return std::ranges::find(joining::rotation_steps, key, &rotation_step::key);
 }
 
-void run_steps(const rotate_settings& s, key_kind key) {
+/// Returns false if --keep-old has stopped the rotation.
+bool run_steps(const rotate_settings& s, key_kind key) {
   auto status = key_status(s);
-  for (const auto* step = starting_step(key, status); step != nullptr; step = joining::step_after(step->name)) {
+  for (const auto* step = s.cancel ? unfinished_step(status) : starting_step(key, status); step != nullptr;
+       step = joining::step_after(step->name)) {
     json::object request;
     if (cell(status, "step") != step->name || cell(status, "pending").empty()) {
-      if (step->action == key_action::drop && s.keep_old) return;
+      if (step->action == key_action::drop && s.keep_old) return false;
       check_step(s, *step, status);
       if (step->action == key_action::drop && key == key_kind::service_account) let_pods_reload_tokens(s);
       request = {{"step", step->name}, {"after", api::int_at(status, {"version"})}};
@@ -165,31 +187,116 @@ void run_steps(const rotate_settings& s, key_kind key) {
     status = roll_out(s, *step, std::move(request));
   }
   const auto cluster = connect_cluster(s);
-  if (key == key_kind::encryption) reencrypt(*cluster);
-  if (key != key_kind::authority) return;
+  if (key == key_kind::encryption && !s.cancel) reencrypt(*cluster);
+  if (key != key_kind::authority) return true;
   refill_token_secrets(*cluster, "ca.crt");
   delete_old_trust_bundles(*cluster, cell(status, "authority"));
+  return true;
 }
 
-void show_key_status(const rotate_settings& s) {
+/// Returns the backup's `location` and an `error`. A failure does not fail the command, because running it again would
+/// start another rotation.
+json::object take_backup(const rotate_settings& s) {
+  fmt::print(stderr, "Taking a backup with the current keys\n");
+  const auto cluster = unwrap(open_cluster(s, std::chrono::minutes(11)));
+  const auto deadline = std::chrono::steady_clock::now() + restart_limit;
+  const auto path = std::string(keys_path) + "/backup";
+  auto taken = cluster->post(path, "{}");
+  while (!taken && is_temporary(taken.error()) && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(poll_interval);
+    taken = cluster->post(path, "{}");
+  }
+  if (taken) return *taken;
+  const auto& error = taken.error();
+  return {{"location", ""}, {"error", error.code == 405 ? "the API server runs an older release" : error.message}};
+}
+
+void report_backup(const json::object& backup) {
+  const auto location = cell(backup, "location"), error = cell(backup, "error");
+  if (location.empty())
+    return fmt::print(stderr,
+                      "Warning: no backup was taken: {}\nRun 'troupe store snapshot save FILE' now, because earlier "
+                      "backups contain other keys.\n",
+                      error);
+  fmt::print(stderr, "Backup saved at {}\n", location);
+  if (!error.empty()) fmt::print(stderr, "Warning: {}\n", error);
+}
+
+void show_key_status(const rotate_settings& s, const json::object& backup = {}) {
   auto status = key_status(s);
   const auto* step = joining::find_step(cell(status, "step"));
   const auto pending = cell(status, "pending");
-  const auto* next = joining::step_after(cell(status, "step"));
-  const bool in_progress = step != nullptr && (!pending.empty() || next != nullptr);
+  const auto* next = unfinished_step(status);
   const bool waits_for_clients = pending.empty() && next != nullptr && needs_client_restarts(*next, status);
   status["waitingForClients"] = waits_for_clients;
-  status["inProgress"] = in_progress ? joining::key_name(step->key) : "";
+  status["inProgress"] = next != nullptr ? joining::key_name(next->key) : "";
+  if (!backup.empty()) status["backup"] = backup;
   if (s.json()) return print_document(status, s.format);
-  if (!in_progress) return fmt::print("No rotation is in progress.\n");
-  fmt::print("Step: {} ({})\n", step->description, pending.empty() ? "complete" : "waiting for " + pending);
+  if (const auto behind = cell(status, "behind"); !behind.empty())
+    fmt::print("These nodes were offline, and get the current keys when they return: {}\n", behind);
+  if (const auto revoked = cell(status, "revoked"); !revoked.empty())
+    fmt::print("These workers were offline when the CA was revoked, and must join again: {}\n{}\n", revoked,
+               joining::rejoin_advice);
+  if (next == nullptr) return fmt::print("No rotation is in progress.\n");
+  fmt::print("Step: {} ({})\n", description_of(*step, is_canceled(status)),
+             pending.empty() ? "complete" : "waiting for " + pending);
+  if (is_canceled(status)) return fmt::print("To continue, run 'troupe rotate cancel'.\n");
   if (waits_for_clients) fmt::print("Restart the pods that use the API, and replace your copies of the kubeconfig.\n");
   fmt::print("To continue, run 'troupe rotate {} --yes{}'.\n", joining::key_name(step->key),
              waits_for_clients ? " --clients-restarted" : "");
 }
 
+void finish_rotation(const rotate_settings& s, key_kind key) {
+  if (!run_steps(s, key)) return show_key_status(s);
+  const auto backup = take_backup(s);
+  report_backup(backup);
+  show_key_status(s, backup);
+}
+
+/// An older API server would ignore the request.
+void require_current_server(const json::object& status, std::string_view feature) {
+  if (!status.contains("canceled"))
+    throw command_error(fmt::format("this API server does not support {}; upgrade it first", feature));
+}
+
+/// Returns when the API server has loaded the keys that start to undo the rotation.
+void request_cancellation(const rotate_settings& s) {
+  const auto deadline = std::chrono::steady_clock::now() + duration_flag("--timeout", s.timeout);
+  const json::object request{{"step", "cancel"}};
+  for (bool accepted = false;; std::this_thread::sleep_for(poll_interval)) {
+    const auto status = exchange_keys(s, accepted ? nullptr : &request);
+    if (!status && !is_temporary(status.error())) throw command_error(status.error().message);
+    if (status && is_canceled(*status)) return;
+    if (status) accepted = joining::step_undoing(cell(*status, "step")) == nullptr;
+    if (std::chrono::steady_clock::now() >= deadline)
+      throw command_error(fmt::format("no progress for {}: {}\nStart or remove the node on which the last step was "
+                                      "requested, and run this command again.",
+                                      s.timeout,
+                                      status ? "waiting for " + cell(*status, "pending") : status.error().message));
+  }
+}
+
+void cancel_rotation(rotate_settings s) {
+  s.cancel = true;
+  (void)duration_flag("--grace", s.grace);
+  const auto status = key_status(s);
+  const auto* step = unfinished_step(status);
+  if (step == nullptr) return show_key_status(s);
+  require_current_server(status, "canceling a rotation");
+  if (step->key == key_kind::encryption)
+    fmt::print(stderr, "The store keeps its key. All API servers still get the new secret, so that they agree.\n");
+  else if (joining::step_undoing(cell(status, "step")) != nullptr)
+    request_cancellation(s);
+  else if (!is_canceled(status))
+    throw command_error(fmt::format("a key is already being removed, so the rotation cannot be canceled; finish it "
+                                    "with 'troupe rotate {} --yes'",
+                                    joining::key_name(step->key)));
+  finish_rotation(s, step->key);
+  fmt::print(stderr, "The rotation was canceled.\n");
+}
+
 std::string_view effects_of(key_kind key) {
-  if (key == key_kind::encryption) return "All encrypted objects are rewritten. Only API server hosts restart.";
+  if (key == key_kind::encryption) return "All encrypted objects are rewritten.";
   if (key == key_kind::service_account)
     return "Pods get new tokens. ServiceAccount tokens that are used outside the cluster stop working.";
   return "All join tokens are deleted. Copies of kubeconfigs and the certificates of stock kubelets stop working.\n"
@@ -200,15 +307,16 @@ void rotate_key(const rotate_settings& s, key_kind key) {
   (void)duration_flag("--timeout", s.timeout);
   (void)duration_flag("--grace", s.grace);
   const auto status = key_status(s);
+  if (s.revoke) require_current_server(status, "--revoke");
+  if (is_canceled(status) && unfinished_step(status) != nullptr)
+    throw command_error("the cancellation of a rotation is in progress; finish it with 'troupe rotate cancel'");
   if (!s.yes) {
-    fmt::print(stderr, "The Troupe process restarts on one node after another. Containers keep running.\n{}\n",
-               effects_of(key));
+    fmt::print(stderr, "The nodes load the new key one after another. Containers keep running.\n{}\n", effects_of(key));
+    if (s.revoke && key == key_kind::authority) fmt::print(stderr, "Workers that are offline must join again.\n");
     throw command_error("nothing was changed: add --yes to rotate the key");
   }
   if (key == key_kind::authority && api::bool_at(status, {"encryptionDependsOnCA"})) run_steps(s, key_kind::encryption);
-  run_steps(s, key);
-  show_key_status(s);
-  if (!s.keep_old) fmt::print(stderr, "Take a new backup now, because earlier ones contain the old keys.\n");
+  finish_rotation(s, key);
 }
 
 CLI::App* declare_rotation(CLI::App& rotate, const std::shared_ptr<rotate_settings>& s, key_kind key,
@@ -216,8 +324,16 @@ CLI::App* declare_rotation(CLI::App& rotate, const std::shared_ptr<rotate_settin
   auto* command = rotate.add_subcommand(std::string(joining::key_name(key)), summary);
   command->add_flag("--yes", s->yes, "Perform the rotation. Without this flag, the command only shows its effects");
   add_with_default(*command, "--timeout", s->timeout, "How long to wait for each node")->type_name("DURATION");
-  if (key != key_kind::encryption)
-    command->add_flag("--keep-old", s->keep_old, "Stop while the old key is still trusted. Run again to remove it");
+  if (key != key_kind::encryption) {
+    auto* keep_old =
+        command->add_flag("--keep-old", s->keep_old, "Stop while the old key is still trusted. Run again to remove it");
+    command
+        ->add_flag("--revoke", s->revoke,
+                   key == key_kind::authority
+                       ? "Revoke the old CA at once. Workers that are offline must join again"
+                       : "Revoke the old key at once, without waiting for pods to reload their tokens")
+        ->excludes(keep_old);
+  }
   declare_choice(*command, s);
   command->footer(fmt::format("{}\n\nExamples:\n  troupe rotate {} --yes", effects_of(key), joining::key_name(key)));
   return command;
@@ -229,7 +345,7 @@ command_runner declare_rotate(CLI::App& app) {
   auto s = std::make_shared<rotate_settings>();
   auto* rotate = app.add_subcommand("rotate", "Replace the CA or another key of the cluster");
   rotate->require_subcommand(1);
-  rotate->footer("If a rotation is interrupted, run the same command again.\n\n"
+  rotate->footer("If a rotation is interrupted, run the same command again, or cancel it.\n\n"
                  "Examples:\n  troupe rotate ca --yes\n  troupe rotate status");
   auto* ca = declare_rotation(*rotate, s, key_kind::authority, "Replace the CA and the certificates of all nodes");
   ca->add_flag("--clients-restarted", s->clients_restarted,
@@ -239,6 +355,13 @@ command_runner declare_rotate(CLI::App& app) {
   add_with_default(*tokens, "--grace", s->grace, "How long pods can use their old tokens after they get new ones")
       ->type_name("DURATION");
   auto* encryption = declare_rotation(*rotate, s, key_kind::encryption, "Replace the secret that encrypts the store");
+  auto* cancel = rotate->add_subcommand("cancel", "Undo an unfinished rotation and keep the old key");
+  add_with_default(*cancel, "--timeout", s->timeout, "How long to wait for each node")->type_name("DURATION");
+  add_with_default(*cancel, "--grace", s->grace, "How long pods can still use tokens from the new key")
+      ->type_name("DURATION");
+  cancel->add_flag("--yes", s->yes)->group(""); // Scripts pass it to all the other rotation commands.
+  declare_choice(*cancel, s);
+  cancel->footer("Certificates and tokens from the new key stop working.\n\nExamples:\n  troupe rotate cancel");
   auto* status = rotate->add_subcommand("status", "Show the progress of a rotation");
   declare_choice(*status, s);
   status->footer("Examples:\n  troupe rotate status\n  troupe rotate status -o json");
@@ -246,6 +369,8 @@ command_runner declare_rotate(CLI::App& app) {
     if (!*rotate) return std::nullopt;
     if (*status)
       show_key_status(*s);
+    else if (*cancel)
+      cancel_rotation(*s);
     else
       rotate_key(*s, *ca ? key_kind::authority : *encryption ? key_kind::encryption : key_kind::service_account);
     return 0;

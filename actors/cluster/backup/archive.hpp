@@ -27,6 +27,8 @@ public:
 
 class local_archive : public archive {
 public:
+  /// Returns where a user finds the backup. It does not block.
+  [[nodiscard]] virtual std::string path_of(const std::string& name) const { return name; }
   [[nodiscard]] virtual outcome<std::unique_ptr<draft>> create(const std::string& name) = 0;
   [[nodiscard]] virtual outcome<storage::backup::reader::source> read(const std::string& name) = 0;
 };

@@ -50,6 +50,8 @@ public:
     return tl::unexpected(fmt::format("read {}: {}", path_.string(), error.message()));
   }
 
+  [[nodiscard]] std::string path_of(const std::string& name) const override { return path_ / name; }
+
   outcome<void> remove(const std::string& name) override { return net::owned::directory(path_).remove(name); }
 
   outcome<std::unique_ptr<draft>> create(const std::string& name) override {

@@ -1,4 +1,5 @@
 #include "actors/cluster/backup/schedule.hpp"
+#include "actors/cluster/backup/interface.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -29,6 +30,7 @@ struct schedule_state {
   void start_round(bool list_only);
   void round_ended(const caf::error& reason);
   void check();
+  void respond(const backup_result& result);
 
   self_pointer self;
   environment_ptr env;
@@ -39,6 +41,9 @@ struct schedule_state {
   std::shared_ptr<backup_result> round_result; ///< Belongs to the round until it has exited
   std::shared_ptr<std::atomic<bool>> canceled = std::make_shared<std::atomic<bool>>(false);
   backup_result last;
+  /// The requests for a backup outside the schedule: those for the next round, and those for the current one
+  std::vector<response_promise<std::string, std::string>> waiting, served;
+  api::time_point round_started{};
   std::optional<api::time_point> next_round; ///< Unset until the first listing has ended
   std::uint64_t timer = 0;                   ///< Identifies the current timer
   std::shared_ptr<metrics::cell> saved_at, uploaded_at, failures;
@@ -47,14 +52,28 @@ struct schedule_state {
 void schedule_state::start_round(bool list_only) {
   round_result = std::make_shared<backup_result>();
   const auto store = [to = round_result](backup_result result) { *to = std::move(result); };
-  round = spawn_round(*self, env, directory, config, {list_only, canceled, store});
+  auto settings = config;
+  served = std::exchange(waiting, {});
+  if (!served.empty()) settings.interval = {};
+  round_started = std::chrono::floor<std::chrono::seconds>(env->now());
+  round = spawn_round(*self, env, directory, std::move(settings), {list_only, canceled, store});
   self->monitor(round);
+}
+
+void schedule_state::respond(const backup_result& result) {
+  const policies::cluster::backup_names names(config.cluster_id, config.node_name);
+  std::string location;
+  if (result.saved && *result.saved >= round_started)
+    location = config.node_name + ":" + config.local->path_of(names.at(*result.saved));
+  for (const auto& promise : std::exchange(served, {}))
+    promise.deliver(location, result.failure.message);
 }
 
 void schedule_state::round_ended(const caf::error& reason) {
   round = nullptr;
   auto result = *round_result;
   if (reason) result.failure = {"BackupFailed", text_of(reason)};
+  respond(result);
   if (!result.failure.reason.empty()) {
     ++*failures;
     // A round that fails early does not find the backups that exist.
@@ -90,7 +109,12 @@ void schedule_state::check() {
                     problem.message,
                     "Check the store, the backup directory and the S3 settings. The backup is retried."},
                    last.failure.reason.empty() ? first_round : std::chrono::seconds(0));
-  const auto remaining = next_round.value_or(now) - now;
+  auto remaining = next_round.value_or(now) - now;
+  if (!waiting.empty()) {
+    // Two backups of the same second would have the same name.
+    const api::time_point second = std::chrono::floor<std::chrono::seconds>(now);
+    remaining = last.saved == second ? second + std::chrono::seconds(1) - now : api::duration{0};
+  }
   const bool clock_was_set_back = remaining > config.interval;
   if (!round && (remaining <= api::duration{0} || clock_was_set_back)) start_round(false);
   const auto longest = policies::cluster::backup_retry_delay(config.interval);
@@ -120,9 +144,19 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
   self->set_down_handler([&s](caf::down_msg& down) { s.round_ended(down.reason); });
   tell_state(self, [&s] { return describe(s); });
   s.start_round(true);
-  return {[&s](tick_atom, std::uint64_t timer) {
-    if (timer == s.timer) s.check();
-  }};
+  directory::offer(s.directory, roles::backup_schedule, self);
+  return {
+      [&s](tick_atom, std::uint64_t timer) {
+        if (timer == s.timer) s.check();
+      },
+      [&s](run_atom) -> caf::result<std::string, std::string> {
+        constexpr std::size_t waiting_max = 16;
+        if (s.waiting.size() >= waiting_max) return make_error(errc::overloaded, "too many backups are requested");
+        const auto promise = s.waiting.emplace_back(s.self->make_promise<std::string, std::string>());
+        s.check();
+        return promise;
+      },
+  };
 }
 
 } // namespace

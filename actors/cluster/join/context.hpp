@@ -17,13 +17,20 @@
 // What all operations of the registrar share: its configuration, its clients and access to the registry.
 namespace troupe::actors::join {
 
-struct registrar_config {
-  std::uint64_t node_id = 1;                  ///< of this process; its address comes first in join strings
-  net::certificates::credential authority;    ///< the cluster's CA
-  std::string trusted_authorities;            ///< The content of ca.crt
-  std::string authority_key_pem;              ///< The content of ca.key, for API server hosts
-  std::string service_account_key_pem;        ///< for API server hosts
-  policies::cluster::key_version key_version; ///< Of these files
+struct registrar_keys {
+  net::certificates::credential authority{};    ///< The CA that signs
+  std::string trusted_authorities{};            ///< The content of ca.crt
+  std::string authority_key_pem{};              ///< The content of ca.key, for API server hosts
+  std::string service_account_key_pem{};        ///< For API server hosts
+  policies::cluster::key_version key_version{}; ///< Of these files
+  std::vector<std::string> successions{};       ///< From the keyring
+  bool rotation_canceled = false;               ///< From the keyring
+};
+
+struct registrar_config : registrar_keys {
+  std::function<registrar_keys()> current_keys{}; ///< If set, it replaces the keys before each request.
+  bool takes_backups = false;                     ///< The host has a backup schedule.
+  std::uint64_t node_id = 1;                      ///< of this process; its address comes first in join strings
   policies::joining::cluster_settings settings;
   std::vector<std::string> api_addresses; ///< Those in the API server's certificate
   std::string program;                    ///< version

@@ -4,6 +4,7 @@
 #include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/join/serving_address.hpp"
 #include "policies/cluster/member_health.hpp"
@@ -124,7 +125,9 @@ template <class Reply> answer encoded_response(const Reply& reply) { return {200
 } // namespace
 
 task<answer> join_service::authority() const {
+  const auto& successions = context_.config.successions;
   const api::json::object body{{"authority", context_.config.trusted_authorities},
+                               {"successions", api::json::array(successions.begin(), successions.end())},
                                {"clock", context_.now()},
                                {"program", context_.config.program},
                                {"placement", true}};
@@ -244,6 +247,31 @@ task<answer> join_service::renew(const question& request) const {
     const bool committed = co_await session.commit(std::move(txn));
     if (committed) co_return encoded_response(reply);
   }
+}
+
+task<answer> join_service::catch_up(const question& request) {
+  if (!failures_.may_try(request.address, context_.steady_now()))
+    reject(api::too_many_requests("too many failed attempts to catch up; try again in a few seconds", 5));
+  const auto holder = requested_key(or_bad_request(joining::decode_renew_request(request.body)).signing_request);
+  registry_session session(context_);
+  const auto all = co_await session.read();
+  const auto known = all.joined.find(certificates::sha256(holder.public_der()));
+  const auto* found = known == all.joined.end() ? nullptr : all.node(known->second.value);
+  if (!found && !all.unreadable.empty()) reject(api::internal_error(all.unreadable));
+  if (!found) {
+    failures_.failed(request.address, context_.steady_now());
+    spdlog::warn("registrar: catch_up_rejected address={}", request.address);
+    reject(api::unauthorized("the cluster does not know this node's key; run 'troupe node remove NAME' on a "
+                             "control-plane node, and then reset this node and join it again"));
+  }
+  const auto& node = found->value;
+  if (node.removed) reject(removed());
+  or_reject(joining::check_catch_up(node, context_.config.key_version.number));
+  // A signing request can be replayed, so the response must be useless without the node's key.
+  joining::renew_reply reply{node, sign(context_, node, all, holder), context_.config.trusted_authorities, {node}};
+  reply.key_version = context_.config.key_version;
+  spdlog::info("registrar: node_caught_up id={} name={} address={}", node.id, node.name, request.address);
+  co_return encoded_response(reply);
 }
 
 } // namespace troupe::actors::join

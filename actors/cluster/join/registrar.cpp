@@ -25,6 +25,7 @@ const route routes[] = {
     {"GET", "ca", [](auto& s, auto&) { return s.joins.authority(); }},
     {"POST", "join", [](auto& s, auto& request) { return s.joins.join(request); }},
     {"POST", "renew", [](auto& s, auto& request) { return s.joins.renew(request); }},
+    {"POST", "catch-up", [](auto& s, auto& request) { return s.joins.catch_up(request); }},
     {"GET", "tokens", [](auto& s, auto&) { return s.tokens.list(); }},
     {"POST", "tokens", [](auto& s, auto& request) { return s.tokens.create(request); }},
     {"DELETE", "tokens/*", [](auto& s, auto& request) { return s.tokens.remove(item_of(request)); }},
@@ -34,6 +35,7 @@ const route routes[] = {
     {"POST", "components", [](auto& s, auto& request) { return s.components.change(request); }},
     {"GET", "keys", [](auto& s, auto&) { return s.keys.show(); }},
     {"POST", "keys", [](auto& s, auto& request) { return s.keys.rotate(request); }},
+    {"POST", "keys/backup", [](auto& s, auto&) { return s.keys.take_backup(); }},
     {"GET", "store", [](auto& s, auto&) { return s.store_members.show(); }},
     {"POST", "store/leader", [](auto& s, auto& request) { return s.store_members.transfer_leadership(request); }},
     {"POST", "store/voters", [](auto& s, auto& request) { return s.store_members.set_voters(request); }},
@@ -56,8 +58,8 @@ task<answer> dispatch(registrar_state& state, const question& request) {
   if (subject == "inspect" || subject == "chaos")
     reject(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node"));
   if (std::ranges::find(routes, subject, &route::path) == std::end(routes)) reject(api::unknown_resource());
-  // The CA is public, a join has a token, and a renewal has a node certificate.
-  if (subject != "ca" && subject != "join" && subject != "renew") or_reject(request.allowed);
+  // The CA is public, a join has a token, a catch-up has a node's key, and a renewal has a node certificate.
+  if (subject != "ca" && subject != "join" && subject != "renew" && subject != "catch-up") or_reject(request.allowed);
   const auto path = item_of(request).empty() ? subject : std::string_view(request.path);
   for (const auto& each : routes)
     if (matches(each.method, request.method) && matches(each.path, path)) return each.start(state, request);
@@ -65,6 +67,8 @@ task<answer> dispatch(registrar_state& state, const question& request) {
 }
 
 task<shared<answer>> serve(registrar_state& state, shared<question> request) {
+  auto& config = state.context.config;
+  if (config.current_keys) static_cast<registrar_keys&>(config) = config.current_keys();
   answer response;
   try {
     auto operation = dispatch(state, *request);
@@ -128,6 +132,7 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
       [self, &s](call_atom, const shared<question>& request) { return self->respond_with(serve(s, request)); },
       [&s, needs](nodes_atom, const shared<node_list>& records) {
         s.context.reachability.update(records, s.context.config.node_id, needs, s.context.env);
+        s.keys.records_changed(*records, needs);
         s.nodes.records_changed(records);
       },
       [&s](changed_atom, const shared<informer::update>& update) { s.nodes.objects_changed(*update); },

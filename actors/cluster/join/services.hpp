@@ -21,6 +21,9 @@ public:
   task<answer> authority() const;
   task<answer> join(const question& request);
   task<answer> renew(const question& request) const;
+  /// Issues a certificate to a worker that missed a CA rotation. Its private key identifies it, because the holder of
+  /// a dropped CA could forge its old certificate.
+  task<answer> catch_up(const question& request);
 
 private:
   policies::joining::failure_limit failures_;
@@ -75,10 +78,19 @@ struct encryption_service : registrar_service {
   task<answer> rewrite_values(const question& request) const;
 };
 
-struct key_service : registrar_service {
+class key_service : public registrar_service {
+public:
   using registrar_service::registrar_service;
   task<answer> show() const;
   task<answer> rotate(const question& request) const;
+  task<answer> take_backup() const;
+  /// Follows the links of the nodes, and reports those that are behind.
+  void records_changed(const node_list& records, const dependencies& needs);
+
+private:
+  [[nodiscard]] std::set<std::uint64_t> offline_nodes() const;
+
+  std::map<std::uint64_t, caf::actor_clock::time_point> unlinked_since_; ///< The maximum while a node is linked
 };
 
 struct component_service : registrar_service {

@@ -265,7 +265,7 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
   out.version = r.program;
   out.joined = c.now;
   out.encryption = out.control_plane && r.encryption;
-  if (r.key_rotation) out.keys.emplace();
+  if (r.key_rotation) out.keys.emplace().reloads = r.reloads_keys;
   return out;
 }
 
@@ -279,6 +279,8 @@ api::result<node_record> renewed_record(node_record node, const renew_request& r
   node.version = r.program;
   auto keys = node.keys.value_or(cluster::key_status{});
   if (r.running_keys.number > keys.running.number) keys.running = r.running_keys;
+  if (keys.running.number >= keys.wanted.number) keys.deferred = keys.revoked = false;
+  keys.reloads = r.reloads_keys;
   node.keys = r.key_rotation ? std::optional(keys) : std::nullopt;
   if (!r.placed) {
     node.placed.reset();

@@ -23,6 +23,62 @@ api::result<void> check_rotation_support(const std::vector<node_record>& nodes) 
   return api::failure(api::bad_request("these nodes run a release without key rotation; upgrade them first: " + older));
 }
 
+cluster::key_status key_status_of(const node_record& node) { return node.keys.value_or(cluster::key_status{}); }
+
+bool is_affected(const node_record& node, const rotation_step& step) {
+  if (node.removed) return false;
+  // A kubelet forgets the tokens that it has accepted, if that costs no restart.
+  return step.affects_all_nodes || node.has(component::apiserver) ||
+         (step.action == key_action::drop && key_status_of(node).reloads);
+}
+
+node_record wanting(node_record node, const cluster::key_version& version) {
+  auto keys = key_status_of(node);
+  keys.wanted = version;
+  keys.creates = keys.deferred = false;
+  node.keys = keys;
+  return node;
+}
+
+api::result<node_record> creating(const std::vector<node_record>& nodes, std::uint64_t creator,
+                                  const rotation_step& step, std::int64_t now_seconds) {
+  const auto found = std::ranges::find(nodes, creator, &node_record::id);
+  if (found == nodes.end() || !found->has(component::apiserver))
+    return api::failure(api::service_unavailable("this node is not recorded as an API server host"));
+  const auto current = rollout_of(nodes).version;
+  auto record = *found;
+  // The time keeps version numbers unique after the restore of an older backup.
+  const cluster::key_version next{std::max(current.number + 1, now_seconds), std::string(step.name)};
+  record.keys = cluster::key_status{current, next, true, key_status_of(record).reloads};
+  return record;
+}
+
+/// Returns the records of the pending nodes that are offline, and without which the rotation can continue.
+std::vector<node_record> deferrals(const std::vector<node_record>& nodes, const key_rollout& rollout,
+                                   const rollout_options& options) {
+  const auto& step = *find_step(rollout.version.step);
+  const bool locks_out = step.key == key_kind::authority && step.action != key_action::drop;
+  const bool servers_support_catch_up = std::ranges::all_of(
+      nodes, [](const node_record& node) { return !node.has(component::apiserver) || key_status_of(node).reloads; });
+  std::vector<node_record> out;
+  for (const auto& node : rollout.pending) {
+    auto keys = key_status_of(node);
+    if (!options.offline.contains(node.id) || (keys.creates && keys.wanted == rollout.version)) continue;
+    // A control-plane node may only miss the removal of a key that was abandoned.
+    if (node.control_plane && !(options.canceled && step.action == key_action::drop)) continue;
+    if (!node.control_plane && rollout.pending.front().control_plane) continue;
+    if (locks_out && !keys.revoked && !(keys.reloads && servers_support_catch_up)) {
+      if (!options.revoke) continue;
+      keys.revoked = true;
+    }
+    keys.wanted = rollout.version;
+    keys.creates = false;
+    keys.deferred = true;
+    out.emplace_back(node).keys = keys;
+  }
+  return out;
+}
+
 } // namespace
 
 const rotation_step* find_step(std::string_view name) {
@@ -33,6 +89,12 @@ const rotation_step* find_step(std::string_view name) {
 const rotation_step* step_after(std::string_view name) {
   const auto* step = find_step(name);
   return step == nullptr || step == &rotation_steps.back() || step[1].key != step->key ? nullptr : step + 1;
+}
+
+const rotation_step* step_undoing(std::string_view name) {
+  const auto* next = step_after(name);
+  if (next == nullptr) return nullptr;
+  return next->action == key_action::use ? step_after(next->name) : find_step(name);
 }
 
 std::string_view key_name(key_kind key) {
@@ -50,8 +112,10 @@ key_rollout rollout_of(const std::vector<node_record>& nodes) {
   const auto* step = find_step(out.version.step);
   if (step == nullptr) return out;
   for (const auto& node : nodes) {
-    const bool affected = !node.removed && (step->affects_all_nodes || node.has(component::apiserver));
-    if (affected && (!node.keys || node.keys->running.number < out.version.number)) out.pending.push_back(node);
+    const auto keys = key_status_of(node);
+    if (is_affected(node, *step) && keys.running.number < out.version.number &&
+        !(keys.deferred && keys.wanted == out.version))
+      out.pending.push_back(node);
   }
   // API servers come first, because they issue the certificates and tokens of the other nodes.
   std::ranges::stable_sort(out.pending, {}, [](const node_record& node) {
@@ -67,36 +131,78 @@ api::result<node_record> begin_step(const std::vector<node_record>& nodes, std::
   const auto* previous = find_step(rollout.version.step);
   const auto* due = step_after(rollout.version.step);
   if (previous != nullptr && (!rollout.pending.empty() || (due != nullptr && due != &step)))
-    return api::failure(api::bad_request(
-        fmt::format("another rotation is in progress; finish it with 'troupe rotate {}'", key_name(previous->key))));
+    return api::failure(
+        api::bad_request(fmt::format("another rotation is in progress; finish it with 'troupe rotate {}', or run "
+                                     "'troupe rotate cancel'",
+                                     key_name(previous->key))));
   if (due == nullptr && step.action != key_action::add)
     return api::failure(api::bad_request(fmt::format("no rotation is waiting for the step {}", step.name)));
-  const auto found = std::ranges::find(nodes, creator, &node_record::id);
-  if (found == nodes.end() || !found->has(component::apiserver))
-    return api::failure(api::service_unavailable("this node is not recorded as an API server host"));
-  auto record = *found;
-  // The time keeps version numbers unique after the restore of an older backup.
-  record.keys = {rollout.version, {std::max(rollout.version.number + 1, now_seconds), std::string(step.name)}, true};
-  return record;
+  return creating(nodes, creator, step, now_seconds);
 }
 
-api::result<std::vector<node_record>> next_restarts(const std::vector<node_record>& nodes,
-                                                    const std::set<std::uint64_t>& reachable) {
-  auto [version, pending] = rollout_of(nodes);
+api::result<node_record> begin_cancellation(const std::vector<node_record>& nodes, std::uint64_t creator,
+                                            std::int64_t now_seconds) {
+  const auto current = rollout_of(nodes).version;
+  const auto* step = step_undoing(current.step);
+  if (step == nullptr) return api::failure(api::bad_request("no rotation can be canceled; see 'troupe rotate status'"));
+  const auto own = std::ranges::find(nodes, creator, &node_record::id);
+  if (own != nodes.end() && key_status_of(*own).running.number < current.number)
+    return key_status_of(*own).wanted == current ? *own : wanting(*own, current);
+  return creating(nodes, creator, *step, now_seconds);
+}
+
+api::result<std::vector<node_record>> next_updates(const std::vector<node_record>& nodes,
+                                                   const rollout_options& options) {
+  auto rollout = rollout_of(nodes);
+  auto& pending = rollout.pending;
+  if (pending.empty()) return pending;
   if (const auto supported = check_rotation_support(pending); !supported) return api::failure(supported.error());
-  const auto is_restarting = [&version = version](const node_record& node) {
-    return node.keys && node.keys->wanted == version;
-  };
-  constexpr std::size_t batches = 10;
-  const bool control_plane = !pending.empty() && pending.front().control_plane;
-  const auto at_once = control_plane ? 1 : std::max<std::size_t>(1, nodes.size() / batches);
-  const auto restarting = std::erase_if(pending, is_restarting);
-  pending.resize(std::min(pending.size(), at_once - std::min(at_once, restarting)));
-  if (control_plane && !pending.empty())
-    if (const auto present = check_store_members(nodes, reachable); !present) return api::failure(present.error());
+  if (auto deferred = deferrals(nodes, rollout, options); !deferred.empty()) return deferred;
+  // Workers go in batches, because each one requests new tokens for its pods.
+  constexpr std::size_t batches = 10, reloading_batch_min = 10;
+  const bool control_plane = pending.front().control_plane;
+  const bool restarts = std::ranges::any_of(pending, [](const auto& node) { return !key_status_of(node).reloads; });
+  const auto at_once = control_plane ? 1 : std::max(restarts ? 1 : reloading_batch_min, nodes.size() / batches);
+  const auto updating =
+      std::erase_if(pending, [&](const node_record& node) { return key_status_of(node).wanted == rollout.version; });
+  pending.resize(std::min(pending.size(), at_once - std::min(at_once, updating)));
+  if (control_plane && !pending.empty() && !key_status_of(pending.front()).reloads)
+    if (const auto present = check_store_members(nodes, options.reachable); !present)
+      return api::failure(present.error());
   for (auto& node : pending)
-    node.keys = {node.keys.value_or(cluster::key_status{}).running, version, false};
+    node = wanting(node, rollout.version);
   return pending;
+}
+
+std::vector<node_record> revoke_deferred(const std::vector<node_record>& nodes) {
+  std::vector<node_record> out;
+  for (const auto& node : nodes) {
+    auto keys = key_status_of(node);
+    keys.revoked = true;
+    if (is_behind(node) && !node.control_plane) out.emplace_back(node).keys = keys;
+  }
+  return out;
+}
+
+bool is_behind(const node_record& node) { return !node.removed && key_status_of(node).deferred; }
+
+bool is_revoked(const node_record& node) { return !node.removed && key_status_of(node).revoked; }
+
+api::result<void> check_catch_up(const node_record& node, std::int64_t served) {
+  const auto keys = key_status_of(node);
+  if (keys.revoked)
+    return api::failure(api::status{revoked_code, "Gone",
+                                    "the cluster's CA was revoked while this node was offline, so it must join again"});
+  if (node.control_plane)
+    return api::failure(api::status{403, "Forbidden",
+                                    "a control-plane node cannot catch up with a rotation; remove its store and "
+                                    "apiserver components until it has caught up"});
+  // An older release drops `reloads` together with `revoked`, so a lost revocation grants nothing.
+  if (!keys.deferred || !keys.reloads)
+    return api::failure(api::status{409, "Conflict", "no rotation has continued without this node"});
+  if (keys.wanted.number > served)
+    return api::failure(api::service_unavailable("this API server does not have the new keys yet"));
+  return {};
 }
 
 api::result<void> check_store_members(const std::vector<node_record>& nodes, const std::set<std::uint64_t>& reachable) {

@@ -10,8 +10,8 @@
 /// continue a rotation.
 namespace troupe::policies::joining {
 
-/// A key is replaced in steps, and every node completes one step before the next begins. Nodes therefore never use a
-/// key that another node does not trust.
+/// A key is replaced in steps, and every online node completes one step before the next begins. Nodes therefore never
+/// use a key that another online node does not trust.
 enum class key_action : std::uint8_t { add, use, drop };
 enum class key_kind : std::uint8_t { authority, service_account, encryption };
 
@@ -29,7 +29,7 @@ inline constexpr std::array<rotation_step, 7> rotation_steps{{
     {"use-ca", key_kind::authority, key_action::use, true, "Issuing certificates from the new CA"},
     {"drop-ca", key_kind::authority, key_action::drop, true, "Removing the old CA"},
     {"add-service-account-key", key_kind::service_account, key_action::add, false, "Trusting the new key"},
-    // A kubelet requests new tokens for its pods when it restarts.
+    // A kubelet requests new tokens for its pods when it loads new keys.
     {"use-service-account-key", key_kind::service_account, key_action::use, true, "Issuing tokens from the new key"},
     {"drop-service-account-key", key_kind::service_account, key_action::drop, false, "Removing the old key"},
     {"add-encryption-secret", key_kind::encryption, key_action::add, false, "Distributing the new secret"},
@@ -39,12 +39,15 @@ inline constexpr std::array<rotation_step, 7> rotation_steps{{
 [[nodiscard]] const rotation_step* find_step(std::string_view name);
 /// Returns the step that must follow `name`, or null if `name` ends a rotation.
 [[nodiscard]] const rotation_step* step_after(std::string_view name);
+/// Returns the step that starts to undo the rotation, or null if `name` cannot be undone. A repeated `use` swaps the
+/// keys back, and `drop` removes the key that does not sign. Releases that cannot cancel thus follow a cancellation.
+[[nodiscard]] const rotation_step* step_undoing(std::string_view name);
 /// Returns the key's name as an argument of `troupe rotate`.
 [[nodiscard]] std::string_view key_name(key_kind key);
 
 struct key_rollout {
   cluster::key_version version;              ///< The newest one that an API server host has or is about to create
-  std::vector<cluster::node_record> pending; ///< The nodes that must still apply it, in the order of their restarts
+  std::vector<cluster::node_record> pending; ///< The nodes that must still apply it, in order; without deferred ones
 };
 [[nodiscard]] key_rollout rollout_of(const std::vector<cluster::node_record>& nodes);
 
@@ -53,10 +56,37 @@ struct key_rollout {
                                                            std::uint64_t creator, const rotation_step& step,
                                                            std::int64_t now_seconds);
 
-/// Returns the records of the nodes that may restart now, with that instruction. Control-plane nodes restart one at a
-/// time, and only while all members of the store are `reachable`. A tenth of the other nodes restart together.
+/// Like `begin_step` for the step that undoes the current one, which need not be complete. If `creator` lacks the
+/// current version, the record instructs it to get that first.
+[[nodiscard]] api::result<cluster::node_record> begin_cancellation(const std::vector<cluster::node_record>& nodes,
+                                                                   std::uint64_t creator, std::int64_t now_seconds);
+
+struct rollout_options {
+  std::set<std::uint64_t> reachable{}; ///< The members of the store that respond
+  std::set<std::uint64_t> offline{};   ///< The nodes that have had no link for a while
+  bool revoke = false;                 ///< Do not wait for offline workers that could not catch up.
+  bool canceled = false;
+};
+
+/// Returns the changed records of the nodes that get the newest version next, and of the offline workers that get it
+/// when they return. Control-plane nodes go one at a time. One that must restart for this waits until all members of
+/// the store are reachable.
 [[nodiscard]] api::result<std::vector<cluster::node_record>>
-next_restarts(const std::vector<cluster::node_record>& nodes, const std::set<std::uint64_t>& reachable);
+next_updates(const std::vector<cluster::node_record>& nodes, const rollout_options& options);
+
+/// Returns the changed records of the workers that have missed the current step, which may then not catch up.
+[[nodiscard]] std::vector<cluster::node_record> revoke_deferred(const std::vector<cluster::node_record>& nodes);
+
+/// Whether a rotation has continued without this member, and it has not caught up.
+[[nodiscard]] bool is_behind(const cluster::node_record& node);
+[[nodiscard]] bool is_revoked(const cluster::node_record& node);
+
+/// Decides whether a member that has proved only its private key gets a certificate from an API server with the key
+/// version `served`. The code `revoked_code` means that it must join again.
+[[nodiscard]] api::result<void> check_catch_up(const cluster::node_record& node, std::int64_t served);
+inline constexpr int revoked_code = 410;
+inline constexpr std::string_view rejoin_advice = "Run 'troupe token create' on a control-plane node, and then restart "
+                                                  "the worker with 'troupe node --join TOKEN'.";
 
 /// Fails if the restart of a control-plane node could cost the store its quorum.
 [[nodiscard]] api::result<void> check_store_members(const std::vector<cluster::node_record>& nodes,

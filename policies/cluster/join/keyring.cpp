@@ -41,6 +41,8 @@ std::string keyring_pem(const keyring& keys) {
       {"otherAuthorityKey", keys.other_authority_key},
       {"otherServiceAccountKey", keys.other_service_account_key},
       {"crossCertificates", json::array(keys.cross_certificates.begin(), keys.cross_certificates.end())},
+      {"successions", json::array(keys.successions.begin(), keys.successions.end())},
+      {"canceled", keys.canceled},
       {"encryptionSecrets", base64_list(keys.encryption_secrets)},
       {"formerEncryptionRoots", base64_list(keys.former_encryption_roots)}};
   return trust::encode_pem(keyring_block, json::serialize(document));
@@ -61,12 +63,15 @@ tl::expected<keyring, std::string> find_keyring(std::string_view pem) {
   const auto secrets = secrets_at(document, "encryptionSecrets"), roots = secrets_at(document, "formerEncryptionRoots");
   if (!secrets || !roots) return damaged;
   const auto chain = api::strings_at(document, {"crossCertificates"});
+  const auto successions = api::strings_at(document, {"successions"});
   return keyring{.version = {api::int_at(document, {"version"}), text_at("step")},
                  .other_authority_key = text_at("otherAuthorityKey"),
                  .other_service_account_key = text_at("otherServiceAccountKey"),
                  .cross_certificates = {chain.begin(), chain.end()},
                  .encryption_secrets = *secrets,
-                 .former_encryption_roots = *roots};
+                 .former_encryption_roots = *roots,
+                 .successions = {successions.begin(), successions.end()},
+                 .canceled = api::bool_at(document, {"canceled"})};
 }
 
 } // namespace troupe::policies::joining

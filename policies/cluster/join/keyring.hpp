@@ -19,6 +19,9 @@ struct keyring {
   std::vector<std::string> encryption_secrets;
   /// One for each former CA key. They decrypt old backups whose encryption keys derive from that key.
   std::vector<std::string> former_encryption_roots;
+  /// Like `cross_certificates`, but also those that TLS would reject. They lead a returning worker to the current CA.
+  std::vector<std::string> successions{};
+  bool canceled = false; ///< The step of `version` is part of undoing a rotation.
   bool operator==(const keyring&) const = default;
 };
 

@@ -88,6 +88,7 @@ std::string encode(const join_request& r) {
                    {"request", r.signing_request},
                    {"encryption", r.encryption},
                    {"keyRotation", r.key_rotation},
+                   {"reloadsKeys", r.reloads_keys},
                    {"wireguard", r.wireguard},
                    {"vxlan", r.vxlan},
                    {"ipv6", r.ipv6},
@@ -110,6 +111,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.signing_request = text_of(*o, "request");
   r.encryption = api::bool_at(*o, {"encryption"});
   r.key_rotation = api::bool_at(*o, {"keyRotation"});
+  r.reloads_keys = api::bool_at(*o, {"reloadsKeys"});
   r.vxlan = api::bool_at(*o, {"vxlan"});
   r.wireguard = api::bool_at(*o, {"wireguard"});
   r.ipv6 = api::bool_at(*o, {"ipv6"});
@@ -180,6 +182,7 @@ std::string encode(const renew_request& r) {
   if (!r.pod_cidr.empty()) out["podCIDR"] = r.pod_cidr;
   if (r.wants_keys) out["keys"] = true;
   if (r.key_rotation) out["keyRotation"] = true;
+  if (r.reloads_keys) out["reloadsKeys"] = true;
   if (r.running_keys.number != 0) out["keyVersion"] = version_document(r.running_keys);
   if (r.oldest_keys != 0) out["oldestKeys"] = r.oldest_keys;
   write_placement(out, r.placed);
@@ -199,6 +202,7 @@ tl::expected<renew_request, std::string> decode_renew_request(std::string_view t
   r.pod_cidr = text_of(*o, "podCIDR");
   r.wants_keys = api::bool_at(*o, {"keys"});
   r.key_rotation = api::bool_at(*o, {"keyRotation"});
+  r.reloads_keys = api::bool_at(*o, {"reloadsKeys"});
   r.running_keys = version_at(*o, "keyVersion");
   r.oldest_keys = api::int_at(*o, {"oldestKeys"});
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))

@@ -42,6 +42,7 @@ struct join_request {
   bool key_rotation = true;                   ///< Its release supports key rotation.
   bool ipv6 = true;                           ///< Its release supports IPv6 and dual-stack clusters.
   bool vxlan = true;                          ///< Its release supports --network vxlan.
+  bool reloads_keys = false; ///< See `key_status::reloads`.
   [[nodiscard]] cluster::component_set components() const {
     return placed ? placed->components : cluster::components_of_roles(control_plane, worker);
   }
@@ -74,6 +75,7 @@ struct renew_request {
   /// If this is not empty, the request fails while another process runs as the node. Older releases do not send it.
   std::optional<std::string> process = std::string();
   std::string pod_cidr{}; ///< Lets a restored cluster readmit a node that its backup does not have
+  bool reloads_keys = false; ///< See `key_status::reloads`.
 };
 [[nodiscard]] std::string encode(const renew_request& r);
 [[nodiscard]] tl::expected<renew_request, std::string> decode_renew_request(std::string_view text);

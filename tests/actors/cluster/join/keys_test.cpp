@@ -43,5 +43,30 @@ TEST_F(join_keys, a_server_with_older_keys_does_not_send_them) {
   EXPECT_EQ(as_node(host, "POST", "renew", joining::encode(request)).code, 503);
 }
 
+TEST_F(join_keys, a_worker_that_is_behind_gets_a_certificate_only_for_its_recorded_key) {
+  begin({"secret"});
+  auto worker = joined(request(token(), "worker", key)).node;
+  const auto catch_up = [&](const certificates::key& holder) {
+    const joining::renew_request wanted{.program = "0.1.0",
+                                        .signing_request = certificates::make_signing_request(holder, "x").value(),
+                                        .wants_keys = true};
+    return as_nobody("POST", "catch-up", joining::encode(wanted));
+  };
+  EXPECT_EQ(catch_up(key).code, 409);
+  worker.keys = policies::cluster::key_status{.reloads = true, .deferred = true};
+  put_record(worker);
+  EXPECT_THAT(as_master("GET", "keys").body, HasSubstr(R"("behind":["worker"])"));
+  EXPECT_EQ(catch_up(ca.key).code, 401);
+  const auto reply = joining::decode_renew_reply(catch_up(key).body).value();
+  EXPECT_THAT(certificates::inspect(reply.certificate).value().organizations, testing::ElementsAre("system:nodes"));
+  EXPECT_EQ(reply.authority_key + reply.service_account_key, "");
+  worker.control_plane = true;
+  put_record(worker);
+  EXPECT_EQ(catch_up(key).code, 403);
+  worker.removed = true;
+  put_record(worker);
+  EXPECT_THAT(catch_up(key).body, HasSubstr("removed"));
+}
+
 } // namespace
 } // namespace troupe::actors::join

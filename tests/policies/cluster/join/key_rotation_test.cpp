@@ -22,7 +22,7 @@ struct key_rotation : testing::Test {
     node.name = name;
     node.control_plane = control_plane;
     node.keys.emplace();
-    reachable.insert(node.id);
+    options.reachable.insert(node.id);
   }
 
   node_record& named(std::string_view name) { return *std::ranges::find(nodes, name, &node_record::name); }
@@ -37,7 +37,7 @@ struct key_rotation : testing::Test {
 
   std::vector<std::string> instruct() {
     std::vector<std::string> names;
-    const auto records = next_restarts(nodes, reachable).value();
+    const auto records = next_updates(nodes, options).value();
     for (const auto& record : records)
       names.push_back((named(record.name) = record).name);
     return names;
@@ -58,14 +58,36 @@ struct key_rotation : testing::Test {
     for (auto names = instruct(); !names.empty(); names = instruct()) {
       EXPECT_THAT(instruct(), IsEmpty());
       for (const auto& name : names)
-        restart(order.emplace_back(name));
+        if (!options.offline.contains(named(name).id)) restart(order.emplace_back(name));
     }
     EXPECT_THAT(rollout_of(nodes).pending, IsEmpty());
     return order;
   }
 
+  void upgrade(std::initializer_list<const char*> names) {
+    for (const auto* name : names)
+      named(name).keys = cluster::key_status{.reloads = true};
+  }
+
+  void disconnect(std::string_view name) {
+    options.offline.insert(named(name).id);
+    options.reachable.erase(named(name).id);
+  }
+
+  int catch_up_code(std::string_view name, std::int64_t served = 2000) {
+    const auto allowed = check_catch_up(named(name), served);
+    return allowed ? 200 : allowed.error().code;
+  }
+
+  /// Returns the step that is current afterwards.
+  std::string cancel(std::string_view creator) {
+    named(creator) = begin_cancellation(nodes, named(creator).id, 1000).value();
+    restart(creator);
+    return rollout_of(nodes).version.step;
+  }
+
   std::vector<node_record> nodes;
-  std::set<std::uint64_t> reachable;
+  rollout_options options;
 };
 
 TEST_F(key_rotation, restarts_api_servers_first_and_only_the_affected_nodes) {
@@ -89,8 +111,8 @@ TEST_F(key_rotation, accepts_steps_only_in_order) {
 TEST_F(key_rotation, protects_the_quorum) {
   begin("add-ca");
   restart("b");
-  reachable.erase(named("c").id);
-  EXPECT_THAT(next_restarts(nodes, reachable).error().message, HasSubstr("unreachable: c"));
+  options.reachable.erase(named("c").id);
+  EXPECT_THAT(next_updates(nodes, options).error().message, HasSubstr("unreachable: c"));
   named("c").removed = true;
   EXPECT_THAT(instruct(), ElementsAre("a"));
 }
@@ -120,6 +142,69 @@ TEST_F(key_rotation, restarts_a_tenth_of_the_workers_together) {
   EXPECT_THAT(instruct(), ElementsAre("worker", "w0", "w1", "w2", "w3"));
   restart("w1");
   EXPECT_THAT(instruct(), ElementsAre("w4"));
+}
+
+TEST_F(key_rotation, continues_without_an_offline_worker_and_lets_only_that_catch_up) {
+  upgrade({"a", "b", "c", "worker"});
+  EXPECT_EQ(catch_up_code("worker"), 409);
+  disconnect("worker");
+  for (const auto& step : rotation_steps)
+    EXPECT_THAT(complete(step.name), ElementsAre("a", "c")) << step.name;
+  EXPECT_TRUE(is_behind(named("worker")));
+  EXPECT_EQ(catch_up_code("worker"), 200);
+  EXPECT_EQ(catch_up_code("worker", 1000), 503);
+  EXPECT_EQ(catch_up_code("a"), 403);
+  named("worker") = revoke_deferred(nodes).at(0);
+  complete("add-ca");
+  EXPECT_EQ(catch_up_code("worker"), revoked_code);
+}
+
+TEST_F(key_rotation, locks_out_a_worker_that_cannot_catch_up_only_on_request) {
+  const auto initial = nodes;
+  for (const auto* upgraded : {"worker", "c"}) {
+    nodes = initial;
+    options.revoke = false;
+    upgrade({"a", "b", upgraded});
+    disconnect("worker");
+    for (const auto* step : {"add-service-account-key", "use-service-account-key", "drop-service-account-key"})
+      complete(step);
+    begin("add-ca");
+    for (const auto* name : {"b", "a", "c"}) {
+      restart(name);
+      instruct();
+    }
+    EXPECT_THAT(instruct(), IsEmpty());
+    EXPECT_EQ(rollout_of(nodes).pending.size(), 1U);
+    options.revoke = true;
+    EXPECT_THAT(instruct(), ElementsAre("worker"));
+    EXPECT_TRUE(is_revoked(named("worker")));
+  }
+}
+
+TEST_F(key_rotation, cancels_a_step_that_waits_for_a_control_plane_node) {
+  upgrade({"a", "b", "c", "worker"});
+  begin("add-ca");
+  restart("b");
+  disconnect("a");
+  EXPECT_THAT(instruct(), ElementsAre("a"));
+  EXPECT_FALSE(is_behind(named("a")));
+  EXPECT_EQ(cancel("c"), "add-ca") << "it must get the current keys first";
+  EXPECT_EQ(cancel("c"), "drop-ca");
+  options.canceled = true;
+  EXPECT_THAT(instruct(), ElementsAre("a"));
+  for (const auto* name : {"b", "worker"}) {
+    EXPECT_THAT(instruct(), ElementsAre(name));
+    restart(name);
+  }
+  EXPECT_THAT(rollout_of(nodes).pending, IsEmpty());
+  EXPECT_FALSE(begin_cancellation(nodes, named("c").id, 1000));
+}
+
+TEST_F(key_rotation, returns_to_the_old_key_before_it_drops_the_new_one) {
+  complete("add-ca");
+  complete("use-ca");
+  EXPECT_EQ(cancel("b"), "use-ca");
+  EXPECT_EQ(rollout_of(nodes).pending.size(), 3U);
 }
 
 } // namespace
