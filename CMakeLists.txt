@@ -40,7 +40,7 @@ troupe_library(storage SOURCES storage EXCEPT storage/files LINKS files text tro
 
 set(hot_net net/asio net/dns net/http net/link net/tls)
 set(grpc_clients net/cri net/csi net/devices net/etcd)
-set(net_adapters net/cni net/haproxy net/policy_table net/registry)
+set(net_adapters net/cni net/haproxy net/policy_table net/registry net/user_files)
 troupe_library(hot_net SOURCES ${hot_net} SEPARATE net/asio/asio.cpp LINKS net)
 troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adapters}
   SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp
@@ -54,14 +54,14 @@ set(hot_actors actors/apiserver actors/framework/base actors/store/interface act
 set(cold_apiserver actors/apiserver/audit actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/types)
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
-  SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp
+  SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/cluster/process/version.cpp
   LINKS hot_actors policies storage net net_adapters net_grpc troupe_caf LibArchive::LibArchive isal)
 
 # The commands that need no actors, so that their tests can run under sanitizers.
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)
-troupe_library(plain_tools COLD SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net policies)
+troupe_library(plain_tools COLD SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net_adapters net policies)
 troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troupe/main.cpp
-  SEPARATE tools/troupe/version.cpp tools/doctor/examine_pod_traffic.cpp ${dashboard_files} LINKS plain_tools actors)
+  SEPARATE tools/doctor/examine_pod_traffic.cpp ${dashboard_files} LINKS plain_tools actors)
 
 add_executable(troupe tools/troupe/main.cpp ${commit_source})
 add_dependencies(troupe commit)

@@ -10,7 +10,7 @@ namespace troupe::net::certificates {
 
 namespace {
 
-constexpr std::size_t file_max = 1 << 20;
+constexpr std::size_t file_max = 8 << 20; // The roster of a large cluster needs several MiB.
 
 failure file_failure(std::string_view verb, const std::filesystem::path& file) {
   return failure(error{errc::file, fmt::format("{} {}: {}", verb, file.string(), std::strerror(errno))});
@@ -35,44 +35,45 @@ result<void> save_public(const std::filesystem::path& file, std::string_view tex
 result<std::string> load(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) return file_failure("open", file);
-  std::string text(file_max + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(in.gcount()));
+  std::string text;
+  for (char piece[16 << 10]; in && text.size() <= file_max;)
+    text.append(piece, static_cast<std::size_t>(in.read(piece, sizeof piece).gcount()));
+  if (in.bad()) return file_failure("read", file);
   if (text.size() > file_max) return failure(error{errc::file, fmt::format("{} is too large", file.string())});
   text.shrink_to_fit();
   return text;
 }
 
-result<void> save(const credential& what, const std::filesystem::path& folder, const std::string& stem) {
+result<void> save(const credential& what, const std::filesystem::path& folder, const std::string& stem,
+                     disk& files) {
   // The key first: a certificate without its key would look complete.
-  if (auto ok = save_private(folder / (stem + ".key"), what.key.private_pem()); !ok) return ok;
-  return save_public(folder / (stem + ".crt"), what.certificate_pem);
+  if (auto ok = files.save_private(folder / (stem + ".key"), what.key.private_pem()); !ok) return ok;
+  return files.save_public(folder / (stem + ".crt"), what.certificate_pem);
 }
 
-result<void> replace(const credential& what, const std::filesystem::path& folder, const std::string& stem) {
+result<void> replace(const credential& what, const std::filesystem::path& folder, const std::string& stem,
+                     disk& files) {
   // Both in one file first: from then on the new pair counts, and writing the two can be repeated.
   const auto both = folder / (stem + ".next");
-  if (auto ok = save_private(both, what.key.private_pem() + what.certificate_pem); !ok) return ok;
-  if (auto ok = save(what, folder, stem); !ok) return ok;
-  std::error_code error;
-  std::filesystem::remove(both, error);
-  return {};
+  if (auto ok = files.save_private(both, what.key.private_pem() + what.certificate_pem); !ok) return ok;
+  if (auto ok = save(what, folder, stem, files); !ok) return ok;
+  return files.remove(both);
 }
 
-result<credential> load_credential(const std::filesystem::path& folder, const std::string& stem) {
-  std::error_code none;
-  if (const auto both = folder / (stem + ".next"); std::filesystem::exists(both, none)) {
-    const auto text = load(both);
+result<credential> load_credential(const std::filesystem::path& folder, const std::string& stem,
+                     disk& files) {
+  if (const auto both = folder / (stem + ".next"); files.exists(both)) {
+    const auto text = files.load(both);
     if (!text) return failure(text.error());
     auto holder = key::from_pem(*text);
     if (!holder) return failure(holder.error());
     const auto at = text->find("-----BEGIN CERTIFICATE-----");
     const credential next{at == std::string::npos ? std::string() : text->substr(at), *holder};
-    if (auto ok = replace(next, folder, stem); !ok) return failure(ok.error());
+    if (auto ok = replace(next, folder, stem, files); !ok) return failure(ok.error());
   }
-  auto certificate = load(folder / (stem + ".crt"));
+  auto certificate = files.load(folder / (stem + ".crt"));
   if (!certificate) return failure(certificate.error());
-  const auto pem = load(folder / (stem + ".key"));
+  const auto pem = files.load(folder / (stem + ".key"));
   if (!pem) return failure(pem.error());
   auto read = key::from_pem(*pem);
   if (!read) return failure(read.error());

@@ -1,4 +1,8 @@
 #include "tools/backup/recover.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/stopped_store.hpp"
+#include "actors/cluster/process/store_directories.hpp"
 #include "actors/store/member/replica_record.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "net/certificates/files.hpp"
@@ -7,12 +11,9 @@
 #include "storage/mvcc/command.hpp"
 #include "storage/raft/encoding.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/backup/stopped_store.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
-#include "tools/troupe/instance.hpp"
 #include "tools/troupe/settings.hpp"
-#include "tools/troupe/store_directories.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -23,6 +24,9 @@
 #include <map>
 
 namespace troupe::tools::backup {
+
+using actors::cluster::data_dir_lock, actors::cluster::load_instance, actors::cluster::map_in,
+    actors::cluster::open_shard_of, actors::cluster::stores_in;
 
 namespace {
 

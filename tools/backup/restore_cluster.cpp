@@ -1,4 +1,12 @@
 #include "tools/backup/restore_cluster.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/key_files.hpp"
+#include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/machine.hpp"
+#include "actors/cluster/process/store_directories.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
@@ -10,12 +18,6 @@
 #include "tools/backup/snapshot.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/key_files.hpp"
-#include "tools/troupe/machine.hpp"
-#include "tools/troupe/node_network.hpp"
-#include "tools/troupe/saved_state.hpp"
-#include "tools/troupe/store_directories.hpp"
 #include <charconv>
 #include <filesystem>
 #include <fmt/ostream.h>
@@ -23,6 +25,11 @@
 #include <map>
 
 namespace troupe::tools::backup {
+
+using actors::cluster::data_dir_lock, actors::cluster::is_from_newer_release, actors::cluster::key_files,
+    actors::cluster::load_instance, actors::cluster::load_key_files, actors::cluster::local_host,
+    actors::cluster::move_stores, actors::cluster::port_is_free, actors::cluster::remains_of_node,
+    actors::cluster::save_key_files, actors::cluster::set_stores_aside, actors::cluster::stores_in;
 
 namespace {
 
@@ -78,7 +85,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   cluster_config node;
   node.data_dir = s.data_dir;
   node.node_name = s.node_name.empty() ? remains_of_node(s.data_dir).node_name : s.node_name;
-  node = unwrap(prepare_node(std::move(node)));
+  node = unwrap(prepare_node(std::move(node), local_host()));
   node.node_id = joining::restored_id(known.nodes, last_skipped_id(known.nodes, known.last_id), node.node_name);
   // A node that replaces a dedicated control-plane host must not start to run pods.
   for (const auto& former : known.nodes)
@@ -90,7 +97,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   node.domain = c.settings.domain;
   node.network = c.settings.network;
   node.pod_cidr = {};
-  unwrap(choose_node_addresses(node, {}));
+  unwrap(choose_node_addresses(node, {}, local_host()));
   if (!port_is_free(node.link_address, node.link_port)) node.link_port = 0;
   return node;
 }
@@ -147,7 +154,7 @@ void write_beside_store(const cluster_config& c, const key_files& keys, const jo
   save_key_files(folder, keys);
   // With this roster, former members that still run are rejected from the start.
   unwrap(certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(members.nodes)));
-  unwrap(save_instance(c));
+  unwrap(save_instance(c, local_host()));
 }
 
 /// Changes keys on their way, so that the cluster begins with those members.
@@ -293,7 +300,7 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   out.put_aside = set_stores_aside(folder, now_seconds);
   write_beside_store(out.node, keys, out.members);
   move_stores(made.path, folder);
-  end_initialization(folder);
+  end_initialization(folder, local_host());
   whole.kept = true;
   return out;
 } catch (const command_error& error) {

@@ -1,15 +1,16 @@
+#include "actors/cluster/process/data_dir_lock.hpp"
 #include "net/certificates/files.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/cluster/process/stopped_store.hpp"
+#include "actors/cluster/process/version.hpp"
 #include "net/etcd/client.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/backup/stopped_store.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/store/pem.hpp"
-#include "tools/troupe/instance.hpp"
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/pki.hpp"
-#include "tools/troupe/version.hpp"
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
@@ -19,6 +20,9 @@
 #include <optional>
 
 namespace troupe::tools::backup {
+
+using actors::cluster::load_instance, actors::cluster::open_stopped, actors::cluster::program_version,
+    actors::cluster::running_in;
 
 namespace {
 

@@ -1,4 +1,4 @@
-# cmake -DFROM=SOURCE_DIRECTORY -DTO=FILE -P Commit.cmake: defines `source_commit` of tools/troupe/version.hpp.
+# cmake -DFROM=SOURCE_DIRECTORY -DTO=FILE -P Commit.cmake: defines `source_commit` of actors/cluster/process/version.hpp.
 cmake_minimum_required(VERSION 3.25)
 
 set(commit "$Format:%H$") # `git archive` fills this in.
@@ -12,7 +12,7 @@ if(NOT commit MATCHES "^[0-9a-f]+(-dirty)?$")
   set(commit "")
 endif()
 # An unchanged file keeps its timestamp, so nothing is rebuilt.
-file(CONFIGURE OUTPUT "${TO}" CONTENT "namespace troupe::tools {
+file(CONFIGURE OUTPUT "${TO}" CONTENT "namespace troupe::actors::cluster {
 const char* source_commit() { return \"${commit}\"; }
 }
 ")

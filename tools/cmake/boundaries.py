@@ -26,7 +26,8 @@ LAYERS_WITH_COMPONENTS = ("policies", "actors")
 # Everything in these components is public.
 SHARED = ("text", "api", "framework")
 # This code assembles processes from components, so it may include their implementations.
-ASSEMBLY = ("actors/cluster/assembly/", "actors/diagnostics/simulation/", "tools/")
+PROCESS = "actors/cluster/process/"
+ASSEMBLY = ("actors/cluster/assembly/", "actors/cluster/lifecycle/", PROCESS, "actors/diagnostics/simulation/", "tools/")
 # The only types that an interface may declare as not serializable. docs/internals/actors.md gives the reason for each.
 LOCAL_MESSAGES = ("troupe::actors::apiserver::http_exchange_ptr",)
 
@@ -45,6 +46,8 @@ def violation(file: str, header: str) -> str | None:
     layer, target = file.split("/")[0], header.split("/")[0]
     if target != layer and target not in LAYERS[layer] and not (layer == "net" and header.startswith(FILES)):
         return f"{layer}/ must not depend on {target}/"
+    if header.startswith(PROCESS) and not file.startswith((PROCESS, "tools/")):
+        return f"only tools/ may depend on {PROCESS}, which the simulation cannot run"
     if is_public(header) or file.startswith(ASSEMBLY):
         return None
     if component_of(file) != component_of(header):
@@ -62,7 +65,8 @@ def problems(includes: dict[str, list[str]]) -> Iterator[str]:
             if reason := violation(file, header):
                 yield f"{file} includes {header}: {reason}"
             user, used = ("/".join(path.split("/")[:2]) for path in (file, header))
-            if component_of(file) and component_of(header) and user != used:
+            # No component can include the process, so it cannot be part of a cycle.
+            if component_of(file) and component_of(header) and user != used and not file.startswith(PROCESS):
                 uses[user].add(used)
     try:
         graphlib.TopologicalSorter(uses).prepare()

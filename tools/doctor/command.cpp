@@ -1,3 +1,6 @@
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/machine.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/progress.hpp"
@@ -5,8 +8,6 @@
 #include "tools/doctor/checks.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/troupe/confidential.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/machine.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -14,6 +15,8 @@
 #include <fmt/format.h>
 
 namespace troupe::tools::doctor {
+
+using actors::cluster::host_name, actors::cluster::load_instance, actors::cluster::running_in;
 
 namespace {
 

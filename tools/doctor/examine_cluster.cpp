@@ -1,3 +1,5 @@
+#include "actors/cluster/process/https_client.hpp"
+#include "actors/cluster/process/version.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/cluster/join/admission.hpp"
@@ -8,11 +10,11 @@
 #include "tools/doctor/checks.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/options/command_error.hpp"
-#include "tools/troupe/cluster_client.hpp"
-#include "tools/troupe/version.hpp"
 #include <fmt/format.h>
 
 namespace troupe::tools::doctor {
+
+using actors::cluster::program_version;
 
 namespace {
 
@@ -21,14 +23,18 @@ using rules::verdict;
 
 constexpr std::chrono::seconds server_timeout{5};
 
+auto fetch_cluster_info(const joining::address& server, const std::string& ca_hash) {
+  return cluster_info_in(actors::cluster::call_registrar({server, {}, "GET", "ca", {}, server_timeout}), ca_hash);
+}
+
 /// A kubelet has the time in its statistics, and an API server in the response that joining nodes read.
 tl::expected<api::time_point, std::string> node_time(api_client& cluster, const api::json::value& member) {
   if (api::has_text(member, {"components"}, "apiserver") && !api::has_text(member, {"components"}, "kubelet")) {
     const joining::address server{std::string(api::string_at(member, {"address"})),
                                   static_cast<std::uint16_t>(api::int_at(member, {"apiPort"}))};
     const auto ca_hash = net::certificates::public_key_hash(cluster.to().ca_pem).value_or("");
-    const auto response = look_at(server, ca_hash, server_timeout);
-    if (!response) return tl::unexpected(response.error().message);
+    const auto response = fetch_cluster_info(server, ca_hash);
+    if (!response) return tl::unexpected(response.error());
     return api::time_point(std::chrono::seconds(response->clock));
   }
   const auto summary = cluster.get(
@@ -58,11 +64,11 @@ rules::findings examine_clocks(api_client& cluster, const api::json::array& memb
 
 rules::finding examine_server(const joining::address& server, const std::string& ca_hash) {
   const auto address = joining::to_text(server);
-  const auto response = look_at(server, ca_hash, server_timeout);
+  const auto response = fetch_cluster_info(server, ca_hash);
   if (!response)
     return {"join", verdict::failed, "Cannot reach the cluster at " + address,
             "Check that the node runs, that firewalls allow this port, and that the token is for this cluster.",
-            response.error().message};
+            response.error()};
   joining::join_request request;
   request.program = program_version();
   request.clock = std::chrono::floor<std::chrono::seconds>(kubectl::now().time_since_epoch()).count();
@@ -92,7 +98,7 @@ rules::findings examine_cluster(api_client& cluster) {
     for (const auto* check : checks)
       out.push_back({check, is_denied ? verdict::skipped : verdict::failed, "Cannot read " + path,
                      is_denied ? "Use an administrator's kubeconfig." : "Check the quorum with 'troupe inspect store'.",
-                     response.error().message});
+                     response.error()});
     return response;
   };
   if (const auto store = read("/troupe/v1/inspect/store", {"links", "store"}))

@@ -1,3 +1,7 @@
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/machine.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/runtime/cri/cri.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -10,8 +14,6 @@
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
 #include "tools/options/text_file.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/machine.hpp"
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
@@ -21,6 +23,9 @@
 #include <sys/utsname.h>
 
 namespace troupe::tools::doctor {
+
+using actors::cluster::host_address, actors::cluster::no_address, actors::cluster::port_is_free,
+    actors::cluster::running_in;
 
 namespace {
 

@@ -1,3 +1,5 @@
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/process/version.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/diagnostics/doctor/support_bundle.hpp"
@@ -6,8 +8,6 @@
 #include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/version.hpp"
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
@@ -16,6 +16,8 @@
 
 namespace troupe::tools::doctor {
 
+using actors::cluster::load_instance, actors::cluster::version_document;
+
 namespace {
 
 using bundle_files = std::map<std::string, std::string>;
@@ -23,7 +25,7 @@ using bundle_files = std::map<std::string, std::string>;
 void add_node(bundle_files& to, const std::string& data_dir) {
   const auto node = load_instance(data_dir);
   if (!node) return;
-  to["node.json"] = document_text(rules::select_fields(describe(*node), rules::node_fields), "json");
+  to["node.json"] = document_text(rules::select_fields(instance_document(*node), rules::node_fields), "json");
   if (const auto log = rules::log_outline(read_or_empty(data_dir + "/troupe.log", text_file_max)); !log.empty())
     to["troupe.log"] = log;
   const auto journal = net::process::run({.argv = {"journalctl", "-u", "troupe", "-o", "cat", "-n", "5000"}});

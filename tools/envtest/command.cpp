@@ -1,5 +1,9 @@
 #include "actors/apiserver/context.hpp"
 #include "actors/cluster/backup/schedule.hpp"
+#include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/machine.hpp"
+#include "actors/cluster/process/process.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"
@@ -13,8 +17,6 @@
 #include "tools/options/shell_word.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/flag_group.hpp"
-#include "tools/troupe/machine.hpp"
-#include "tools/troupe/process.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -28,6 +30,9 @@
 // The processes that controller-runtime's envtest starts in place of etcd and kube-apiserver. Each serves until SIGINT
 // or SIGTERM.
 namespace troupe::tools::envtest {
+
+using actors::cluster::cluster_process, actors::cluster::host_address, actors::cluster::local_host,
+    actors::cluster::raise_open_file_limit;
 
 namespace {
 
@@ -77,10 +82,12 @@ int serve_cluster(const api_server_settings& settings) {
     spdlog::warn("envtest: flags_ignored flags=\"{}\"", text::join(settings.ignored_flags, " "));
   const auto config = test_cluster(settings);
   auto serving = unwrap(net::certificates::load_credential(settings.cert_dir, "apiserver"));
-  auto keys = unwrap(open_pki(config));
+  auto keys = unwrap(open_pki(config, local_host()));
   keys.server = std::move(serving);
   if (!settings.client_ca_file.empty()) keys.authority_pem += unwrap(read_pem(settings.client_ca_file));
-  const auto cluster = unwrap(cluster_process::start(config, keys, [] { spdlog::info("envtest: ready"); }));
+  auto options = process_options_of(settings.start);
+  options.ready = [] { spdlog::info("envtest: ready"); };
+  const auto cluster = unwrap(cluster_process::start({config, keys}, std::move(options)));
   constexpr timespec poll_interval{1, 0};
   while (sigtimedwait(&signals, nullptr, &poll_interval) < 0)
     if (cluster->failed()) throw command_error("an essential component failed repeatedly; see the log above");

@@ -1,11 +1,13 @@
 #include "tools/inspect/problems.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
 #include "net/http/target.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/options/output.hpp"
-#include "tools/troupe/instance.hpp"
 #include <fmt/format.h>
 
 namespace troupe::tools::inspect {
+
+using actors::cluster::load_instance;
 
 namespace {
 

@@ -1,14 +1,16 @@
 #include "tools/inspect/reach.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
 #include "net/certificates/files.hpp"
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/find_actor.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/troupe/instance.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 
 namespace troupe::tools::inspect {
+
+using actors::cluster::load_instance;
 
 namespace {
 

@@ -1,10 +1,12 @@
+#include "actors/cluster/process/version.hpp"
 #include "policies/api/cli/yaml_output.hpp"
 #include "tools/kubectl/verbs.hpp"
-#include "tools/troupe/version.hpp"
 #include <algorithm>
 
 // What a server is and has.
 namespace troupe::tools::kubectl {
+
+using actors::cluster::version_document;
 
 namespace {
 

@@ -1,4 +1,6 @@
 #include "tools/local_cluster/lifecycle.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/api/pod.hpp"
@@ -9,9 +11,7 @@
 #include "tools/local_cluster/uplink.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
-#include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/removal.hpp"
 #include <csignal>
 #include <cstring>
 #include <filesystem>
@@ -20,6 +20,9 @@
 #include <thread>
 
 namespace troupe::tools::local_cluster {
+
+using actors::cluster::admin_access, actors::cluster::noted_removal, actors::cluster::remove_from_kubeconfig,
+    actors::cluster::write_kubeconfigs;
 
 namespace {
 

@@ -1,4 +1,5 @@
 #include "tools/local_cluster/node.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/error_text.hpp"
@@ -7,7 +8,6 @@
 #include "tools/local_cluster/uplink.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
-#include "tools/troupe/removal.hpp"
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
@@ -17,6 +17,8 @@
 #include <poll.h>
 
 namespace troupe::tools::local_cluster {
+
+using actors::cluster::noted_removal;
 
 namespace {
 

@@ -1,29 +1,8 @@
 #pragma once
-#include <stdexcept>
-#include <string>
-#include <tl/expected.hpp>
-#include <type_traits>
-#include <utility>
+#include "policies/framework/command_error.hpp"
 
 namespace troupe::tools {
 
-/// Ends a command with a message for the user. It must not be thrown in an actor or in an I/O callback.
-class command_error : public std::runtime_error {
-public:
-  using std::runtime_error::runtime_error;
-};
-
-/// Returns the value, or throws the error as a `command_error`. The error is a string, or has `message` or `text()`.
-template <class T, class Error> T unwrap(tl::expected<T, Error> result) {
-  if (!result) {
-    if constexpr (std::is_same_v<Error, std::string>)
-      throw command_error(result.error());
-    else if constexpr (requires { result.error().message; })
-      throw command_error(result.error().message);
-    else
-      throw command_error(result.error().text());
-  }
-  if constexpr (!std::is_void_v<T>) return std::move(*result);
-}
+using troupe::command_error, troupe::unwrap;
 
 } // namespace troupe::tools

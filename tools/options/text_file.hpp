@@ -1,27 +1,13 @@
 #pragma once
-#include <cstddef>
-#include <string>
-#include <tl/expected.hpp>
+#include "net/user_files/text_file.hpp"
 
 namespace troupe::tools {
 
-constexpr std::size_t text_file_max = 3 << 20;
-
-/// What is in a file or pipe that somebody named, as it is. Folders and more than `most` bytes are refused; the error
-/// begins with the path.
-[[nodiscard]] tl::expected<std::string, std::string> read_bytes(const std::string& path,
-                                                                std::size_t most = text_file_max);
-
-/// Returns the last `most` bytes of a file, or an empty string if the file cannot be read.
-[[nodiscard]] std::string read_or_empty(const std::string& path, std::size_t most = std::string::npos);
-
-/// `read_bytes` as UTF-8, whatever encoding of Unicode it was saved in, without a byte-order mark.
-[[nodiscard]] tl::expected<std::string, std::string> read_text(const std::string& path);
-
-/// The one word in a file, as a token or a password, without the space and line ends around it.
-[[nodiscard]] tl::expected<std::string, std::string> read_word(const std::string& path);
-
-/// Certificates or keys in PEM; what stands around them may be in any encoding.
-[[nodiscard]] tl::expected<std::string, std::string> read_pem(const std::string& path);
+using net::user_files::read_bytes;
+using net::user_files::read_or_empty;
+using net::user_files::read_pem;
+using net::user_files::read_text;
+using net::user_files::read_word;
+using net::user_files::text_file_max;
 
 } // namespace troupe::tools

@@ -167,24 +167,6 @@ tl::expected<std::unique_ptr<etcd_process>, std::string> etcd_process::start(con
   return std::unique_ptr<etcd_process>(new etcd_process(std::move(i)));
 }
 
-tl::expected<endpoint, std::string> parse_endpoint(const std::string& text) {
-  auto wrong = [&](const char* why) {
-    return tl::make_unexpected(fmt::format("cannot listen on '{}': {}", text, why));
-  };
-  auto colon = text.rfind(':');
-  if (colon == std::string::npos) return wrong("expected HOST:PORT");
-  endpoint out;
-  out.host = text.substr(0, colon);
-  if (out.host.starts_with('[') && out.host.ends_with(']')) out.host = out.host.substr(1, out.host.size() - 2);
-  else if (out.host.find(':') != std::string::npos)
-    return wrong("an IPv6 address must be in brackets");
-  if (out.host.empty()) return wrong("the host is missing");
-  auto* end = text.data() + text.size();
-  auto [at, error] = std::from_chars(text.data() + colon + 1, end, out.port);
-  if (error != std::errc() || at != end) return wrong("the port must be a number from 0 to 65535");
-  return out;
-}
-
 int serve_etcd(const serve_settings& s) {
   spdlog::set_default_logger(spdlog::stderr_color_mt("troupe"));
   spdlog::set_level(spdlog::level::from_str(s.log_level));

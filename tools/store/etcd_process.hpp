@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/store/etcd/listener.hpp"
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -19,13 +20,7 @@ struct serve_settings {
   std::string log_level = "info";
 };
 
-struct endpoint {
-  std::string host;
-  std::uint16_t port = 0;
-  bool operator==(const endpoint&) const = default;
-};
-/// The error is a sentence.
-[[nodiscard]] tl::expected<endpoint, std::string> parse_endpoint(const std::string& text);
+using actors::etcd::endpoint, actors::etcd::parse_endpoint;
 
 /// Serves until SIGINT or SIGTERM. The exit status.
 [[nodiscard]] int serve_etcd(const serve_settings& s);

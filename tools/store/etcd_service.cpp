@@ -26,11 +26,4 @@ etcd_service::start(caf::actor_system& system, const actors::store::local_store_
   return out;
 }
 
-bool is_master(const std::string& certificate_pem) {
-  auto facts = net::certificates::inspect(certificate_pem);
-  if (!facts) return false;
-  auto& groups = facts->organizations;
-  return std::find(groups.begin(), groups.end(), "system:masters") != groups.end();
-}
-
 } // namespace troupe::tools::store

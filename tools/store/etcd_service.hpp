@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/store/etcd/gateway.hpp"
+#include "actors/store/etcd/listener.hpp"
 #include "actors/store/etcd/worker.hpp"
 #include "net/etcd/server.hpp"
 #include <caf/fwd.hpp>
@@ -28,8 +29,6 @@ private:
   std::unique_ptr<net::etcd::server> server_;
 };
 
-/// For `server_config::admits` where the clients of a cluster's CA are not all equal: only members of `system:masters`,
-/// who may read and change everything through the API, too.
-[[nodiscard]] bool is_master(const std::string& certificate_pem);
+using actors::etcd::is_master;
 
 } // namespace troupe::tools::store

@@ -1,8 +1,9 @@
 #include "tools/troupe/background.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/process/restart.hpp"
 #include "net/process/fd.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/confidential.hpp"
-#include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
 #include <cstddef>
 #include <cstdio>
@@ -16,6 +17,8 @@
 #include <unistd.h>
 
 namespace troupe::tools {
+
+using actors::cluster::arguments_to_stay, actors::cluster::noted_removal;
 
 namespace {
 

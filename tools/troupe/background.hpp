@@ -10,8 +10,6 @@ namespace troupe::tools {
 
 /// Exit statuses of `troupe up` and `troupe node` beside 0 and 1; docs/guide/configuration.md tells them to users.
 inline constexpr int status_waiting = 3, status_removed = 4;
-/// The failure that a node reports if it is stopped during its start.
-inline constexpr const char* stopped_early = "stopped by a signal before the node was ready";
 
 /// Starts this program again in a session of its own, waits until it is ready or waits for other nodes, and tells what
 /// it says; the exit status.

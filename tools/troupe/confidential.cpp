@@ -20,13 +20,6 @@ constexpr std::string_view from_input = "-";
 
 void overwrite(char* text) { std::memset(text, '*', std::strlen(text)); }
 
-/// "--join=…" and "--join" "…" alike: how many arguments it takes; 0: it is another one.
-int width_of(std::string_view option, const std::vector<std::string>& arguments, std::size_t at) {
-  std::string_view word = arguments[at];
-  if (word == option) return at + 1 < arguments.size() ? 2 : 1;
-  return word.starts_with(option) && word[option.size()] == '=' ? 1 : 0;
-}
-
 } // namespace
 
 void hide_secrets(int argc, char** argv) {
@@ -45,20 +38,6 @@ void hide_secrets(int argc, char** argv) {
 void forget_variable(const char* name) {
   if (auto* value = std::getenv(name)) overwrite(value);
   unsetenv(name);
-}
-
-std::vector<std::string> arguments_to_stay(const std::vector<std::string>& arguments) {
-  std::vector<std::string> out;
-  for (std::size_t i = 0; i < arguments.size();) {
-    int over = arguments[i] == "--detach" ? 1 : 0;
-    for (std::string_view option : {"--join", "--join-file"})
-      over = std::max(over, width_of(option, arguments, i));
-    if (over == 0)
-      out.push_back(arguments[i++]);
-    else
-      i += static_cast<std::size_t>(over);
-  }
-  return out;
 }
 
 tl::expected<std::string, std::string> read_secret_file(const std::string& flag, const std::string& file,

@@ -15,10 +15,6 @@ void hide_secrets(int argc, char** argv);
 /// Before there are threads.
 void forget_variable(const char* name);
 
-/// The arguments for the process that stays in the background: without --detach, and without what was needed for
-/// joining, which is over by then.
-[[nodiscard]] std::vector<std::string> arguments_to_stay(const std::vector<std::string>& arguments);
-
 /// The one word in a file that `flag` named. The error is a sentence; a file that everybody may read is refused, as
 /// `danger` says ("with it join the cluster").
 [[nodiscard]] tl::expected<std::string, std::string> read_secret_file(const std::string& flag, const std::string& file,

@@ -1,6 +1,5 @@
 #include "tools/troupe/discovery.hpp"
-#include "actors/cluster/join/answering.hpp"
-#include "actors/cluster/join/beacon.hpp"
+#include "actors/cluster/process/restart.hpp"
 #include "net/certificates/files.hpp"
 #include "net/discovery/message.hpp"
 #include "policies/cluster/join/discovery.hpp"
@@ -12,11 +11,12 @@
 
 namespace troupe::tools {
 
+using actors::cluster::discovery_variable;
+
 namespace {
 
 namespace discovery = net::discovery;
 namespace joining = policies::joining;
-using actors::cluster::cluster_config;
 
 constexpr const char* variable = discovery_variable;
 /// How long others may answer after the first: who else has this secret comes to light, and all addresses are known.
@@ -103,31 +103,6 @@ tl::expected<discovered, std::string> discover(const discovery::keys& keys, cons
   if (!one) return tl::make_unexpected(one.error());
   return discovered{joining::encode(joining::join_string{one->addresses, one->ca, keys.token_id, keys.token_secret}),
                     summary(*one, h.report)};
-}
-
-actors::supervisor::child_spec beacon_of(const cluster_config& config, const actors::environment_ptr& env,
-                                         const actors::directory::directory_actor& directory,
-                                         const discovery::keys& keys, const std::string& authority_pem) {
-  actors::join::beacon_config c;
-  c.node_id = config.node_id;
-  c.token_id = keys.token_id;
-  c.token_secret = keys.token_secret;
-  const auto where = policies::services::has_ipv6(config.node_ip) ? discovery::ipv6_group() : discovery::group{};
-  actors::join::beacon_starter start =
-    [keys, authority_pem, where, name = config.cluster_id]()
-        -> tl::expected<actors::join::address_publisher, std::string> {
-    auto ca = net::certificates::public_key_hash(authority_pem);
-    if (!ca) return tl::make_unexpected("the cluster's CA: " + ca.error().message);
-    auto made = actors::join::answering::start(keys, *ca, name, where);
-    if (!made) return tl::make_unexpected(made.error());
-    return [s = std::shared_ptr<actors::join::answering>(std::move(*made))](std::vector<std::string> addresses) {
-      s->publish(std::move(addresses));
-    };
-  };
-  return {.name = "beacon", .make = [=](caf::event_based_actor* parent) {
-            return caf::actor(parent->spawn(actors::join::beacon, env, directory, c,
-                                            net::certificates::system_random(), start));
-          }};
 }
 
 } // namespace troupe::tools

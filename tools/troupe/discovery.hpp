@@ -1,8 +1,5 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "actors/framework/base/environment.hpp"
-#include "actors/framework/directory/interface.hpp"
-#include "actors/framework/supervisor/supervisor.hpp"
 #include "net/discovery/search.hpp"
 #include "net/discovery/secret.hpp"
 #include "tools/troupe/settings.hpp"
@@ -12,8 +9,6 @@
 
 /// `troupe node --discover`, and the control-plane nodes that it finds (docs/internals/decisions/0007).
 namespace troupe::tools {
-
-inline constexpr const char* discovery_variable = "TROUPE_DISCOVERY_SECRET";
 
 /// What `settings` and the environment say of the secret; nothing if they do not. The error is a sentence: the file
 /// cannot be read, may be read by everybody, or has no secret in it.
@@ -30,12 +25,5 @@ struct discovered {
 /// Searches this network for the cluster that knows the secret. Blocks. The error is a sentence with the remedy.
 [[nodiscard]] tl::expected<discovered, std::string> discover(const net::discovery::keys& keys,
                                                              const net::discovery::search_config& how);
-
-/// Who answers on a control-plane node.
-[[nodiscard]] actors::supervisor::child_spec beacon_of(const actors::cluster::cluster_config& config,
-                                                       const actors::environment_ptr& env,
-                                                       const actors::directory::directory_actor& directory,
-                                                       const net::discovery::keys& keys,
-                                                       const std::string& authority_pem);
 
 } // namespace troupe::tools

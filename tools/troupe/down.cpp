@@ -1,21 +1,17 @@
-#include "actors/kubelet/standard_directory.hpp"
-#include "actors/proxy/ingress/driver.hpp"
-#include "actors/proxy/network/machine.hpp"
-#include "actors/proxy/network_policy/kernel.hpp"
-#include "actors/proxy/services/kernel.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/local_host.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
-#include "net/owned/directory.hpp"
 #include "policies/api/documents/words.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/options/output.hpp"
-#include "tools/troupe/admin_kubeconfig.hpp"
-#include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/flag_group.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
-#include "tools/troupe/saved_state.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <algorithm>
@@ -27,6 +23,12 @@
 #include <unistd.h>
 
 namespace troupe::tools {
+
+using actors::cluster::has_node_files, actors::cluster::is_data_dir, actors::cluster::is_from_newer_release,
+    actors::cluster::list_volume_data, actors::cluster::load_instance, actors::cluster::local_host,
+    actors::cluster::noted_removal, actors::cluster::purge_data_dir, actors::cluster::rejoin_command,
+    actors::cluster::remains_of_node, actors::cluster::remove_from_kubeconfig, actors::cluster::removed_text,
+    actors::cluster::reset_marker, actors::cluster::running_in;
 
 namespace {
 
@@ -43,10 +45,6 @@ struct down_settings {
   bool yes = false;   ///< do not ask for confirmation on a terminal
   std::string format = "text";
 };
-
-bool touches_kernel(const cluster_config& config) {
-  return config.container_runtime().kind != actors::cluster::runtime_kind::hollow && geteuid() == 0;
-}
 
 /// Asks before data that cannot be recreated is deleted. Scripts are never asked.
 bool deletion_confirmed(const down_settings& s, const std::string& folder, bool has_store) {
@@ -120,7 +118,7 @@ int run_down(const down_settings& s) {
   // A reset is the recovery for a node that has lost its cluster.json.
   if (!config && s.deletes == deletion::membership && is_data_dir(folder) && !is_from_newer_release(folder) &&
       (has_node_files(folder) || !std::filesystem::exists(folder + "/" + reset_marker)))
-    config = prepare_node(remains_of_node(folder));
+    config = prepare_node(remains_of_node(folder), local_host());
   const auto pid = running_in(folder);
   if (pid && ::access((folder + "/lock").c_str(), W_OK) != 0 && errno == EACCES)
     return complain(fmt::format("the node in {} belongs to another user: run this command with sudo", folder));
@@ -161,7 +159,7 @@ int run_status(const std::string& data_dir, const std::string& format) {
   if (is_document(format)) {
     json::object document{{"dataDir", folder}, {"running", pid.has_value()}};
     if (pid) document["pid"] = *pid;
-    if (auto config = load_instance(folder)) document["node"] = describe(*config);
+    if (auto config = load_instance(folder)) document["node"] = instance_document(*config);
     if (health.checked > 0) document["problems"] = policies::inspection::problem_documents(health.problems);
     if (!health.unchecked.empty()) document["problemsError"] = health.unchecked.begin()->second;
     if (removed) {
@@ -202,26 +200,6 @@ void declare_stop_flags(CLI::App& command, down_settings& settings) {
 }
 
 } // namespace
-
-std::vector<std::string> clear_machine(const cluster_config& config, bool purge) {
-  if (!touches_kernel(config)) return {};
-  auto left = actors::ingress::purge(config.run_dir);
-  for (auto& more : actors::runtime::purge_runtime(config, purge)) left.push_back(std::move(more));
-  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
-  // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
-  // pods. What drivers have mounted for the node lies below the other.
-  for (std::string_view name : {"pods", "plugins"}) {
-    auto place = fmt::format("{}/{}", config.data_dir, name);
-    const net::owned::directory directory(place);
-    auto done = directory.unmount_content();
-    if (done && purge) done = directory.remove_self();
-    if (!done) left.push_back(fmt::format("{}: {}", place, done.error()));
-  }
-  for (auto& more : actors::proxy::purge(config.instance, config.dns_address)) left.push_back(std::move(more));
-  for (auto& more : actors::network_policy::purge(config.instance)) left.push_back(std::move(more));
-  for (auto& more : actors::network::purge(config.instance)) left.push_back(std::move(more));
-  return left;
-}
 
 command_runner declare_down(CLI::App& program, CLI::App& node) {
   auto flags = std::make_shared<down_flags>();

@@ -1,15 +1,17 @@
 #include "net/certificates/files.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/node_placement.hpp"
-#include "tools/troupe/settings.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <map>
 
 namespace troupe::tools {
+
+using actors::cluster::saved_roster;
 
 namespace {
 

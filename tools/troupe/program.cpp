@@ -1,3 +1,6 @@
+#include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/machine.hpp"
+#include "actors/cluster/process/version.hpp"
 #include "tools/bench/bench.hpp"
 #include "tools/chaos/command.hpp"
 #include "tools/options/command_error.hpp"
@@ -5,12 +8,9 @@
 #include "tools/options/commands.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/confidential.hpp"
-#include "tools/troupe/data_directory.hpp"
-#include "tools/troupe/machine.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
-#include "tools/troupe/version.hpp"
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -18,6 +18,9 @@
 #include <sys/prctl.h>
 
 namespace troupe::tools {
+
+using actors::cluster::keep_files_private, actors::cluster::program_version, actors::cluster::raise_open_file_limit,
+    actors::cluster::version_document, actors::cluster::version_text;
 
 namespace {
 

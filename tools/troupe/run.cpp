@@ -1,37 +1,34 @@
 #include "tools/troupe/run.hpp"
-#include "actors/diagnostics/component.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/process_control.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/start.hpp"
+#include "actors/cluster/process/actor_queries.hpp"
+#include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/process.hpp"
+#include "actors/cluster/process/restart.hpp"
+#include "actors/cluster/process/saved_store.hpp"
+#include "actors/cluster/process/upgrade_agent.hpp"
+#include "actors/framework/base/atoms.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/runtime/component.hpp"
-#include "actors/store/component.hpp"
 #include "net/process/process.hpp"
-#include "policies/cluster/join/dual_stack.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include "tools/client/endpoint.hpp"
+#include "tools/dashboard/site.hpp"
 #include "tools/image/image.hpp"
 #include "tools/options/shell_word.hpp"
-#include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/background.hpp"
-#include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/discovery.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/key_watch.hpp"
-#include "tools/troupe/late_network.hpp"
-#include "tools/troupe/machine.hpp"
-#include "tools/troupe/node_join.hpp"
-#include "tools/troupe/node_network.hpp"
-#include "tools/troupe/node_placement.hpp"
-#include "tools/troupe/process.hpp"
-#include "tools/troupe/process_problems.hpp"
-#include "tools/troupe/removal.hpp"
-#include "tools/troupe/resident.hpp"
-#include "tools/troupe/restart.hpp"
-#include "tools/troupe/saved_state.hpp"
-#include "tools/troupe/servers.hpp"
-#include "tools/upgrade/agent.hpp"
 #include <atomic>
 #include <csignal>
 #include <filesystem>
@@ -41,6 +38,12 @@
 #include <unistd.h>
 
 namespace troupe::tools {
+
+using actors::cluster::cluster_process, actors::cluster::data_dir_lock, actors::cluster::load_instance,
+    actors::cluster::local_host, actors::cluster::merged_context, actors::cluster::node_readiness,
+    actors::cluster::note_node_ready, actors::cluster::noted_removal, actors::cluster::prepare_upgrade_restart,
+    actors::cluster::process_control, actors::cluster::process_exit, actors::cluster::process_options,
+    actors::cluster::removed_text, actors::cluster::restarter, actors::cluster::stopped_early;
 
 namespace {
 
@@ -52,10 +55,6 @@ bool host_is_stopping() {
   std::error_code error;
   if (!std::filesystem::exists("/run/systemd/system", error)) return false;
   return net::process::run({.argv = {"systemctl", "is-system-running"}}).out.starts_with("stopping");
-}
-
-std::string local_api_url(const cluster_config& c) {
-  return "https://" + text::join_host_port(local_address(c.api_listener().address), c.api_port);
 }
 
 /// Catches shell syntax that would otherwise create a directory with an odd name. Existing paths are always accepted.
@@ -85,25 +84,6 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
                      context.is_current ? "" : " --context " + context.name, etcd, stop);
 }
 
-tl::expected<merged_context, std::string> publish_admin_access(const cluster_config& c, const start_settings& s,
-                                                               const pki& keys) {
-  if (!serves_api(c)) return merged_context{};
-  return write_kubeconfigs(
-      c.data_dir, s.kubeconfig,
-      {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem, keys.admin.key.private_pem(),
-       c.api_listener().vip.empty() ? "" : "https://" + text::join_host_port(c.api_listener().vip, c.api_port)});
-}
-
-/// Call this after the first kubeconfigs are written, so that they cannot overwrite renewed ones.
-void keep_admin_access_valid(cluster_process& cluster, const start_settings& s, const pki& keys) {
-  if (!serves_api(cluster.config())) return;
-  cluster.renew_admin_certificate(keys, [c = cluster.config(), s, keys](const net::certificates::credential& fresh) {
-    auto renewed = keys;
-    renewed.admin = fresh;
-    return publish_admin_access(c, s, renewed).map([](const merged_context&) {});
-  });
-}
-
 sigset_t block_signals() {
   sigset_t set;
   sigemptyset(&set);
@@ -113,11 +93,22 @@ sigset_t block_signals() {
   return set;
 }
 
-/// The cluster has said that this node is a member no more.
-int leave(cluster_process& cluster) {
-  auto config = cluster.config();
-  cluster.stop();
-  return leave_cluster(config);
+int leave(const cluster_config& config) {
+  leave_cluster(config, local_host());
+  complain(removed_text(config.data_dir));
+  return status_removed;
+}
+
+tl::expected<policies::authentication::review_webhook, std::string> read_webhook(const std::string& file) {
+  const auto server = resolve({.kubeconfig = file, .credential_plugins = false});
+  if (!server) return tl::make_unexpected(fmt::format("the webhook's kubeconfig {}: {}", file, server.error()));
+  if (!server->tls) return tl::make_unexpected(fmt::format("the server of {} must begin with https://", file));
+  return policies::authentication::review_webhook{{.url = server->url(),
+                                                   .authorities = server->ca_pem,
+                                                   .unverified = !server->verify,
+                                                   .certificate = server->certificate_pem,
+                                                   .key = server->key_pem},
+                                                  server->token, {}, {}, {}};
 }
 
 std::string failure_text(const cluster_process& cluster, const char* otherwise) {
@@ -139,53 +130,34 @@ int stop_on_signal(cluster_process& cluster) {
   return 0;
 }
 
-/// The events after which a running node restarts itself.
-struct restart_triggers {
-  late_network network;
-  placement_watch placement;
-  key_watch keys;
-  roster_check roster;
-  state_monitor state;
+/// Carries out what the lifecycle actor requests of the process.
+struct process_owner {
   restarter process;
+  std::shared_ptr<process_control> control = std::make_shared<process_control>();
 
-  bool can_start_again(const actors::health::reporter& problems) {
-    const auto lost = state.lost_part();
-    state_lost.set(problems, {}, lost);
-    return roster.passes(problems) && lost.empty();
+  /// Returns the exit status if the process must end. After a successful restart, it does not return.
+  std::optional<int> exit_if_requested(cluster_process& cluster, int ready_fd) const {
+    if (control->requested == process_exit::none) return std::nullopt;
+    cluster.stop();
+    if (control->requested == process_exit::removed) {
+      starter(ready_fd).failed(removed_text(cluster.config().data_dir));
+      return leave(cluster.config());
+    }
+    prepare_upgrade_restart();
+    return process.restart(ready_fd);
   }
 
-  /// If a restart is due, this returns only after a failure, with the exit status.
-  std::optional<int> restart_if_due(cluster_process& cluster, bool serving, int ready_fd) {
-    report_obstacles(cluster.problems(), placement.obstacle(), keys.obstacle());
-    if (serving && !can_start_again(cluster.problems())) return std::nullopt;
-    if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
-    else if (keys.restart_due(serving)) spdlog::info("troupe: restarting why=\"the cluster's keys changed\"");
-    else if (serving && network.came()) spdlog::info("troupe: network_came");
-    else if (upgrade::restart_requested()) spdlog::info("troupe: restarting why=\"troupe upgrade\"");
-    else return std::nullopt;
-    cluster.stop();
-    upgrade::prepare_restart();
-    return process.restart(ready_fd);
+  void set_serving() const {
+    if (!control->serving.exchange(true)) actors::notify(control->lifecycle.get(), actors::changed_atom::value);
   }
 };
 
-int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& signals,
-          storage::engine::disk_reserve& reserve) {
-  constexpr int seconds_to_rest = 10; // After the start: components have what they need by then.
-  constexpr int seconds_between_releases = 60;
-  auto disk = storage::engine::disk_level::ample;
-  for (int second = 0;; ++second) {
-    if (const auto level = reserve.refresh(); level != std::exchange(disk, level))
-      report_disk_level(cluster.problems(), level);
-    disk_reserve_missing.set(cluster.problems(), {}, reserve.error());
-    timespec limit{1, 0};
-    int s = sigtimedwait(&signals, nullptr, &limit);
-    if (is_stop_signal(s)) return stop_on_signal(cluster);
-    if (second == seconds_to_rest || second % seconds_between_releases == 0) release_free_memory();
+int serve(cluster_process& cluster, const process_owner& owner, const sigset_t& signals) {
+  for (;;) {
     if (cluster.failed())
       return complain(failure_text(cluster, "an essential component failed repeatedly; see the log above"));
-    if (cluster.removed()) return leave(cluster);
-    if (const auto status = triggers.restart_if_due(cluster, true, -1)) return *status;
+    if (const auto status = owner.exit_if_requested(cluster, -1)) return *status;
+    if (is_stop_signal(sigwaitinfo(&signals, nullptr))) return stop_on_signal(cluster);
   }
 }
 
@@ -238,7 +210,7 @@ void report_offline(const cluster_config& c, starter& to, service_manager& manag
 /// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
 /// process stops waiting.
 tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cluster, const std::atomic<bool>& ready,
-                                                             const sigset_t& signals, restart_triggers& triggers,
+                                                             const sigset_t& signals, const process_owner& owner,
                                                              start_settings& s, service_manager& manager) {
   patience reporter;
   starter to(s.ready_fd);
@@ -255,10 +227,7 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
     if (cluster.failed())
       return tl::make_unexpected(fail(s, failure_text(cluster, "a component failed during startup; see the log")));
-    if (cluster.removed()) {
-      to.failed(removed_text(cluster.config().data_dir));
-      return tl::make_unexpected(leave(cluster));
-    }
+    if (const auto status = owner.exit_if_requested(cluster, s.ready_fd)) return tl::make_unexpected(*status);
     if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
     if (serving && !ready && !std::exchange(offline, true)) report_offline(cluster.config(), to, manager);
     reporter.look(progress.waited, progress.missing, to, cluster.config().data_dir);
@@ -266,33 +235,8 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     if (!offline && !progress.missing.empty() && patience::is_over(progress.waited))
       manager.ready("waiting for " + progress.missing);
     if (!to.listens()) s.ready_fd = -1;
-    if (const auto status = triggers.restart_if_due(cluster, serving && !to.listens(), s.ready_fd))
-      return tl::make_unexpected(*status);
+    if (serving && !to.listens()) owner.set_serving();
   }
-}
-
-/// Returns the configuration with the placement that the cluster has assigned, or else the exit status.
-tl::expected<cluster_config, int> check_in_and_adopt(const start_settings& s, cluster_config saved) {
-  saved.disabled = s.disabled.value_or(saved.disabled);
-  if (const auto chosen = choose_node_addresses(saved, s.cluster); !chosen)
-    return tl::make_unexpected(fail(s, chosen.error()));
-  // During the change to dual-stack, only some API servers know the CIDRs that the flags must match.
-  const bool converts = policies::joining::adds_family(settings_of(saved), requested_settings(s.cluster));
-  const auto checked = converts ? check_in(saved, std::chrono::seconds(10), true) : check_in(saved);
-  if (!checked && noted_removal(saved.data_dir)) {
-    starter(s.ready_fd).failed(checked.error());
-    return tl::make_unexpected(leave_cluster(saved));
-  }
-  auto config = checked.and_then([&](const auto& cluster) { return adopt_network(saved, cluster, s.cluster); })
-                    .and_then([&] { return adopt_placement(saved); });
-  if (!config) return tl::make_unexpected(fail(s, config.error()));
-  // The flag was valid before a component moved away, and must not keep the others from starting.
-  const bool can_serve_etcd = config->components().has_all(policies::cluster::trusted_components);
-  auto& etcd_address = config->options.edit<actors::store::etcd_options>().listen;
-  if (config->generation > 1 && !can_serve_etcd && !std::exchange(etcd_address, {}).empty())
-    spdlog::warn("troupe: --etcd-listen is ignored, because it needs both store and apiserver on this host");
-  if (auto why = etcd_refusal(*config); !why.empty()) return tl::make_unexpected(fail(s, why));
-  return std::move(*config);
 }
 
 } // namespace
@@ -344,14 +288,38 @@ void set_up_logging(const start_settings& s) {
   spdlog::flush_on(spdlog::level::warn);
 }
 
+process_options process_options_of(const start_settings& s) {
+  const auto pages = [](net::http::request& request, net::http::responder& to) {
+    if (dashboard::serve(request, to)) return true;
+    dashboard::take_socket_token(request);
+    return false;
+  };
+  return {.read_webhook = read_webhook, .pages = pages, .flags = s.cluster, .kubeconfig = s.kubeconfig};
+}
+
+int turned_away(const start_settings& s, const std::string& why) {
+  starter(s.ready_fd).failed(why);
+  std::error_code error;
+  const auto config = load_instance(std::filesystem::weakly_canonical(s.cluster.data_dir, error).string());
+  if (!config || !noted_removal(config->data_dir)) return complain(why);
+  const auto lock = data_dir_lock::take(config->data_dir); // A running process learns of its removal by itself.
+  return lock ? leave(*config) : complain(why);
+}
+
 int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock::time_point began) {
-  const restarter process;
-  upgrade::start_agent(process, s.ready_fd);
+  const process_owner owner;
+  start_upgrade_agent(owner.process, s.ready_fd);
   auto lock = data_dir_lock::take(saved.data_dir);
   if (!lock) return fail(s, lock.error());
-  const auto adopted = check_in_and_adopt(s, std::move(saved));
-  if (!adopted) return adopted.error();
-  const auto& config = *adopted;
+  storage::engine::disk_reserve reserve(saved.data_dir + "/store");
+  saved.disabled = s.disabled.value_or(saved.disabled);
+  const auto node = run_blocking(prepare_start({local_host()}, saved, s.cluster));
+  if (!node && noted_removal(saved.data_dir)) {
+    starter(s.ready_fd).failed(node.error());
+    return leave(saved);
+  }
+  if (!node) return fail(s, node.error());
+  const auto& config = node->config;
   auto secret = serves_api(config) ? discovery_keys(s) : std::nullopt;
   if (!secret) return fail(s, secret.error());
   forget_discovery_secret();
@@ -359,33 +327,24 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
       actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
   auto signals = block_signals();
   auto manager = service_manager::of_this_process();
-  storage::engine::disk_reserve reserve(config.data_dir + "/store");
-  if (const auto intact = check_saved_shards(config); !intact) return fail(s, intact.error());
-  if (auto closed = close_directories(config); !closed)
-    spdlog::warn("troupe: left_open_to_others why=\"{}\"", closed.error());
-  auto keys = open_pki(config);
-  if (!keys) return fail(s, keys.error());
   std::atomic<bool> ready{false};
-  auto main_thread = pthread_self();
-  const bool allow_chaos = config.options.get<actors::diagnostics::diagnostics_options>().allow_chaos;
-  auto seams = allow_chaos ? std::make_shared<actors::chaos::seams>() : nullptr;
-  auto cluster = cluster_process::start(config, *keys, [&ready, main_thread] {
+  owner.control->wake = [main_thread = pthread_self()] { pthread_kill(main_thread, SIGUSR1); };
+  auto options = process_options_of(s);
+  options.ready = [&] {
     ready = true;
-    pthread_kill(main_thread, SIGUSR1);
-  }, *secret, seams);
+    owner.control->wake();
+  };
+  options.control = owner.control;
+  options.reserve = &reserve;
+  options.discovery = *secret;
+  auto cluster = cluster_process::start(*node, std::move(options));
   if (!cluster) return fail(s, cluster.error());
-  auto& running = (*cluster)->config();
-  if (auto written = save_instance(running); !written) return fail(s, written.error()); // Ports are known now.
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
-  const auto context = publish_admin_access(running, s, *keys);
-  if (!context) return fail(s, context.error());
-  keep_admin_access_valid(**cluster, s, *keys);
-  restart_triggers triggers{late_network(s, config), placement_watch(running), key_watch(running, keys->version),
-                            roster_check(running.data_dir), state_monitor(running), process};
-  const auto warnings = wait_until_ready(**cluster, ready, signals, triggers, s, manager);
+  const auto warnings = wait_until_ready(**cluster, ready, signals, owner, s, manager);
   if (!warnings) return warnings.error();
+  owner.set_serving();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  auto text = ready_text(running, kubeconfig, *context, took.count());
+  auto text = ready_text((*cluster)->config(), kubeconfig, (*cluster)->admin_context(), took.count());
   for (const auto& list : {import_errors, *warnings})
     for (const auto& warning : list) text += "\nWarning: " + warning;
   if (starter to(s.ready_fd); to.listens()) {
@@ -395,8 +354,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
     std::fflush(stdout);
   }
   manager.ready("ready");
-  upgrade::note_node_ready();
-  return serve(**cluster, triggers, signals, reserve);
+  note_node_ready();
+  return serve(**cluster, owner, signals);
 }
 
 } // namespace troupe::tools

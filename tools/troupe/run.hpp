@@ -1,10 +1,14 @@
 #pragma once
-#include "tools/troupe/pki.hpp"
+#include "actors/cluster/process/process.hpp"
 #include "tools/troupe/settings.hpp"
 #include <chrono>
 #include <string>
 #include <sys/types.h>
 #include <vector>
+
+namespace troupe::actors::cluster {
+struct process_options;
+}
 
 /// How a process of a cluster is started and runs until it is told to end: what `troupe up` and `troupe node` share.
 namespace troupe::tools {
@@ -21,6 +25,11 @@ int fail(const start_settings& settings, const std::string& why);
 
 /// Sends the log to stderr, as loud as the settings say.
 void set_up_logging(const start_settings& settings);
+
+[[nodiscard]] actors::cluster::process_options process_options_of(const start_settings& settings);
+
+/// Reports why a node cannot start, and returns the exit status. If the node was removed, also stops its pods.
+int turned_away(const start_settings& settings, const std::string& why);
 
 /// Takes the lock of the data directory, checks in with the cluster, starts the assigned components and runs until a
 /// signal ends them; the exit status.

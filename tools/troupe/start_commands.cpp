@@ -1,18 +1,22 @@
+#include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/local_host.hpp"
 #include "net/owned/process.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_join.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/machine.hpp"
+#include "actors/cluster/process/servers.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
-#include "tools/troupe/instance.hpp"
-#include "tools/troupe/machine.hpp"
-#include "tools/troupe/node_join.hpp"
-#include "tools/troupe/node_placement.hpp"
-#include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
-#include "tools/troupe/saved_state.hpp"
-#include "tools/troupe/servers.hpp"
 #include <csignal>
 #include <filesystem>
 #include <fmt/format.h>
@@ -22,6 +26,9 @@
 #include <unistd.h>
 
 namespace troupe::tools {
+
+using actors::cluster::join_options, actors::cluster::load_instance, actors::cluster::local_host,
+    actors::cluster::running_in;
 
 namespace {
 
@@ -71,7 +78,8 @@ std::string settle_components(start_settings& s, bool joins) {
   if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
     return "--disable network cannot be combined with --network wireguard; remove network from --disable";
   if (auto error = start_error(s); !error.empty()) return error;
-  const auto intact = check_saved_state(c.data_dir, s.joins() && !c.components().has(joining::component::store));
+  const bool joins_without_store = s.joins() && !c.components().has(joining::component::store);
+  const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host());
   return intact ? "" : intact.error();
 }
 
@@ -100,17 +108,15 @@ std::string join_string_of(const start_settings& s) {
 tl::expected<cluster_config, std::string> join_now(const start_settings& s) try {
   const auto components = s.components.value_or(s.cluster.components());
   if (auto error = etcd_refusal(s.cluster); !error.empty()) return tl::make_unexpected(error);
-  auto prepared = unwrap(prepare_node(s.cluster));
+  auto prepared = unwrap(prepare_node(s.cluster, local_host()));
   // A node whose certificate has expired joins again and keeps its saved options.
   if (auto known = load_instance(prepared.data_dir)) {
     unwrap(update_options(*known, s.cluster));
     prepared.options = known->options;
   }
-  return join_cluster(std::move(prepared), {.join = join_string_of(s),
-                                            .components = components,
-                                            .link_port = s.cluster.link_listener().port,
-                                            .api_port_may_differ = !s.cluster.api_listener().port_given &&
-                                                                   !joining::is_role_placement(components)});
+  const join_options options{join_string_of(s), components, s.cluster.link_listener().port,
+                             !s.cluster.api_listener().port_given && !joining::is_role_placement(components)};
+  return run_blocking(join_cluster({local_host()}, std::move(prepared), options));
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
@@ -121,7 +127,7 @@ tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
   if (known->founder)
     return tl::make_unexpected(fmt::format("{0} belongs to the first node of a cluster; start it with 'troupe up "
                                            "--data-dir {0}'", s.cluster.data_dir));
-  auto config = complete_joined(std::move(*known), s.cluster);
+  auto config = complete_joined(std::move(*known), s.cluster, local_host());
   if (!config) return config;
   config->link_port = s.cluster.link_listener().port.value_or(config->link_port);
   return config;
@@ -170,7 +176,8 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   bool member = std::filesystem::exists(std::filesystem::path(s.cluster.data_dir) / "cluster.json");
   // Joining comes before the program goes to the background, so that what is wrong is said here.
   if (member && s.joins())
-    if (auto known = load_instance(s.cluster.data_dir); known && must_join_again(*known)) member = false;
+    if (auto known = load_instance(s.cluster.data_dir); known && must_join_again(*known, local_host()))
+      member = false;
   auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
   forget_variable("TROUPE_JOIN");
   if (!config) return turned_away(s, config.error());
@@ -186,7 +193,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
 int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
   if (auto why = settle_components(s, false); !why.empty()) return fail(s, why);
-  auto config = complete(s.cluster);
+  auto config = complete(s.cluster, local_host());
   if (!config) return fail(s, config.error());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
   if (s.ready_fd < 0 && s.components) warn_about_ignored_components(s, *config);
@@ -227,7 +234,7 @@ void stop_unit(const std::string& instance) {
 }
 
 int run_service(start_settings s, const std::vector<std::string>& arguments) {
-  auto place = prepare_node(s.cluster);
+  auto place = prepare_node(s.cluster, local_host());
   if (!place) return complain(place.error());
   if (auto other = running_in(place->data_dir)) {
     fmt::print(stderr, "troupe: taking over from process {}; containers keep running\n", *other);

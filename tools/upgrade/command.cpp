@@ -1,14 +1,16 @@
+#include "actors/cluster/process/installation.hpp"
 #include "net/certificates/digest.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/subcommands.hpp"
-#include "tools/upgrade/installation.hpp"
 #include "tools/upgrade/rollout.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 namespace troupe::tools::upgrade {
+
+using actors::cluster::own_build;
 
 namespace {
 

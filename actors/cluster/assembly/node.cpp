@@ -72,18 +72,6 @@ void configure_runtime(const cluster_config& config, runtime::embedded_config& n
 
 } // namespace
 
-void node_services::own(caf::actor a) {
-  std::lock_guard guard(mutex_);
-  all_.push_back(std::move(a));
-}
-
-void node_services::stop() {
-  std::lock_guard guard(mutex_);
-  for (auto& a : all_)
-    caf::anon_send_exit(a, caf::exit_reason::user_shutdown);
-  all_.clear();
-}
-
 child_list nodes(const cluster_config& config, const node_parts& parts) {
   kubelet::kubelet_parts inputs{parts.env, parts.directory, parts.recorder, parts.hollow_volumes,
                                 cloud::registration_taints(config)};

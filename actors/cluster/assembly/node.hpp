@@ -8,22 +8,9 @@
 #include "actors/runtime/hollow/hollow.hpp"
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 namespace troupe::actors::cluster {
-
-/// Actors that no supervisor minds, ended by hand when the process stops.
-class node_services {
-public:
-  void own(caf::actor a);
-  /// Ends them all.
-  void stop();
-
-private:
-  std::mutex mutex_; // Supervisor and main thread.
-  std::vector<caf::actor> all_;
-};
 
 struct node_parts {
   environment_ptr env;

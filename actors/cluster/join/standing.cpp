@@ -1,34 +1,22 @@
 #include "actors/cluster/join/standing.hpp"
-#include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/base/send.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
-
-namespace {
-
-struct question_state {
-  static inline const char* name = "standing_question";
-};
-
-} // namespace
 
 void standing_state::linked(bool to_control_plane) {
   if (doubtful == !to_control_plane) return;
   doubtful = !to_control_plane;
   told = false;
   pause = config.pause_min;
-  if (doubtful && !waiting) ask();
+  if (doubtful && !waiting) start_task(ask());
 }
 
-void standing_state::ask() {
-  if (std::exchange(busy, true)) return;
-  auto helper = spawn_blocking(*self, *env, [ask = config.ask, to = caf::actor(self)](stateful<question_state>*) {
-    actors::notify(to, exited_atom::value, static_cast<int>(ask()));
-  });
-  fail_with(helper, self->address());
+task<> standing_state::ask() {
+  if (std::exchange(busy, true)) co_return;
+  const auto status = co_await config.ask(self->core());
+  answered(status);
 }
 
 void standing_state::again(caf::timespan after) {
@@ -53,8 +41,7 @@ void standing_state::answered(standing s) {
   pause = std::min(pause * 2, config.pause_max);
 }
 
-caf::behavior watch_standing(standing_state::self_pointer self, environment_ptr env, standing_config config) {
-  self->state.env = std::move(env);
+caf::behavior watch_standing(standing_state::self_pointer self, standing_config config) {
   self->state.config = std::move(config);
   self->state.pause = self->state.config.pause_min;
   self->state.again(self->state.pause);
@@ -66,9 +53,8 @@ caf::behavior watch_standing(standing_state::self_pointer self, environment_ptr 
       [=](peer_atom, bool to_control_plane) { self->state.linked(to_control_plane); },
       [=](retry_atom) {
         self->state.waiting = false;
-        if (self->state.doubtful || self->state.config.unrecorded) self->state.ask();
+        if (self->state.doubtful || self->state.config.unrecorded) start_task(self->state.ask());
       },
-      [=](exited_atom, int answer) { self->state.answered(static_cast<standing>(answer)); },
   };
 }
 

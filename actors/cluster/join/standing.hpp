@@ -1,6 +1,5 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
-#include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include <caf/event_based_actor.hpp>
 #include <functional>
@@ -17,7 +16,7 @@ enum class standing {
 };
 
 struct standing_config {
-  std::function<standing()> ask; ///< Blocks.
+  std::function<task<standing>(actor_core&)> ask;
   std::function<void()> removed; ///< The node was taken out of the cluster.
   /// Between the word that it was removed and `removed`, after which it asks again: what others still want of a
   /// control-plane node that leaves is done by then.
@@ -32,20 +31,19 @@ struct standing_state {
   explicit standing_state(self_pointer s) : self(s) {}
 
   void linked(bool to_control_plane);
-  void ask();
+  task<> ask();
   void answered(standing s);
   void again(caf::timespan after);
 
   self_pointer self;
   standing_config config;
-  environment_ptr env;
   caf::timespan pause{0};
   bool doubtful = true; ///< no control-plane node is linked
   bool waiting = false, busy = false, told = false;
 };
 
-/// `standing(self, env, config)`: while no other control-plane node is linked, asks whether this node still belongs to
+/// `standing(self, config)`: while no other control-plane node is linked, asks whether this node still belongs to
 /// the cluster. Takes (peer_atom, bool): one is linked, or the last one is gone. At first it gives links a moment.
-caf::behavior watch_standing(standing_state::self_pointer self, environment_ptr env, standing_config config);
+caf::behavior watch_standing(standing_state::self_pointer self, standing_config config);
 
 } // namespace troupe::actors::join

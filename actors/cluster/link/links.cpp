@@ -70,9 +70,8 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   }
 }
 
-/// Changes of the placement and of the keys reach the process only through this file.
 void links_state::save_roster() {
-  const auto saved = save_nodes(config.nodes_file, *nodes);
+  const auto saved = save_nodes(config.nodes_file, *nodes, *config.disk);
   retries_save = !saved;
   if (saved) return health::reporter(*self).clear("RosterNotSaved");
   health::reporter(*self).raise(
@@ -255,16 +254,16 @@ std::vector<link_view> links_state::views() const {
   return out;
 }
 
-void links_state::stop() {
+links_state::~links_state() {
+  if (!presence) return;
   outside->set({});
-  self->send_exit(presence, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(presence, caf::exit_reason::user_shutdown);
   for (auto& [number, l] : links) {
     if (l.other && has_channel(l.peer)) config.channels->left(l.other.node());
     l.connection->close();
-    self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(l.gateway, caf::exit_reason::user_shutdown);
     if (l.api) caf::anon_send_exit(l.api, caf::exit_reason::user_shutdown);
   }
-  links.clear();
 }
 
 links_actor::behavior_type links(links_state::self_pointer self, environment_ptr env,
@@ -280,10 +279,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
   s.presence = self->spawn(presence);
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
-  self->set_exit_handler([=](caf::exit_msg& m) {
-    self->state.stop();
-    self->quit(std::move(m.reason));
-  });
+  self->set_exit_handler([=](caf::exit_msg& m) { self->quit(std::move(m.reason)); });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
   self->send(s.directory, watch_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
@@ -295,7 +291,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   });
   s.outside->set(links_actor(self));
   if (!s.config.nodes_file.empty()) {
-    auto known = load_nodes(s.config.nodes_file);
+    auto known = load_nodes(s.config.nodes_file, *s.config.disk);
     if (!known) spdlog::warn("link: roster_not_read why=\"{}\"", known.error());
     else if (!known->empty())
       s.nodes_changed(share(std::move(*known)));

@@ -32,12 +32,15 @@ struct links_config {
   caf::timespan voters_retry_max{std::chrono::milliseconds(500)};
   /// A removed node keeps its link so long: one that took itself out gets the answer that says so.
   caf::timespan farewell{std::chrono::seconds(2)};
+  net::certificates::disk* disk = &net::certificates::local_disk(); ///< Has `nodes_file`
 };
 
 struct links_state {
   static inline const char* name = "links";
   using self_pointer = stateful<links_state, links_actor::base>*;
   explicit links_state(self_pointer s) : self(s) {}
+  /// Closes the links, also after a failure, so that peers connect to the restarted actor.
+  ~links_state();
 
   void nodes_changed(const shared<node_list>& fresh);
   void peer_reported(const shared<node_list>& reported);
@@ -52,7 +55,6 @@ struct links_state {
   void own_role(const std::string& role, const caf::strong_actor_ptr& player);
   void dial(std::uint64_t node);
   [[nodiscard]] std::vector<link_view> views() const;
-  void stop();
 
   struct peer_link {
     std::uint64_t number = 0;

@@ -1,10 +1,6 @@
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/send.hpp"
-#include "net/certificates/files.hpp"
-#include <cstring>
 #include <fmt/format.h>
-#include <fstream>
-#include <sstream>
 
 namespace troupe::actors::link {
 
@@ -49,20 +45,19 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
   });
 }
 
-tl::expected<node_list, std::string> load_nodes(const std::string& file) {
-  std::ifstream in(file);
-  if (!in && errno == ENOENT) return node_list{};
-  if (!in) return tl::make_unexpected(fmt::format("{}: {}", file, std::strerror(errno)));
-  std::stringstream text;
-  text << in.rdbuf();
-  auto out = policies::cluster::decode_nodes(text.str());
+tl::expected<node_list, std::string> load_nodes(const std::string& file, net::certificates::disk& disk) {
+  if (!disk.exists(file)) return node_list{};
+  const auto text = disk.load(file);
+  if (!text) return tl::make_unexpected(fmt::format("{}: cannot {}", file, text.error().message));
+  auto out = policies::cluster::decode_nodes(*text);
   if (!out) return tl::make_unexpected(fmt::format("{}: {}", file, out.error()));
   return out;
 }
 
-tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes) {
+tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes,
+                                           net::certificates::disk& disk) {
   // The file is synced, because a node does not start with a roster that a power cut has left empty.
-  if (const auto saved = net::certificates::save_private(file, policies::cluster::encode(nodes) + "\n"); !saved)
+  if (const auto saved = disk.save_private(file, policies::cluster::encode(nodes) + "\n"); !saved)
     return tl::make_unexpected(saved.error().message);
   return {};
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/link/messages.hpp"
+#include "net/certificates/disk.hpp"
 #include "policies/framework/node_record.hpp"
 #include <functional>
 #include <memory>
@@ -25,7 +26,6 @@ public:
   }
   void stop();
 
-protected:
   [[nodiscard]] links_actor minder() const;
 
 private:
@@ -36,8 +36,11 @@ private:
 
 /// The nodes known at the last stop, for the first dials of the next start. Empty if there is no such file; a damaged
 /// one is an error.
-[[nodiscard]] tl::expected<node_list, std::string> load_nodes(const std::string& file);
+[[nodiscard]] tl::expected<node_list, std::string>
+load_nodes(const std::string& file, net::certificates::disk& disk = net::certificates::local_disk());
 /// Replaces the file as a whole. Small; called when the nodes change.
-[[nodiscard]] tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes);
+[[nodiscard]] tl::expected<void, std::string>
+save_nodes(const std::string& file, const node_list& nodes,
+           net::certificates::disk& disk = net::certificates::local_disk());
 
 } // namespace troupe::actors::link

@@ -1,3 +1,4 @@
+#include "actors/cluster/process/stopped_store.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/store/interface/shard_map.hpp"
@@ -5,11 +6,13 @@
 #include "storage/raft/encoding.hpp"
 #include "tests/tools/store/scratch.hpp"
 #include "tools/backup/recover.hpp"
-#include "tools/backup/stopped_store.hpp"
 #include <gtest/gtest.h>
 #include <sstream>
 
 namespace troupe::tools::backup {
+
+using actors::cluster::open_shard_of;
+
 namespace {
 
 namespace cluster = policies::cluster;

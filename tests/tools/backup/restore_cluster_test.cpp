@@ -1,12 +1,16 @@
+#include "actors/cluster/process/data_dir_lock.hpp"
 #include "tools/backup/restore_cluster.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "net/certificates/certificate.hpp"
 #include "storage/backup/writer.hpp"
 #include "tests/tools/store/scratch.hpp"
-#include "tools/troupe/instance.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::backup {
+
+using actors::cluster::data_dir_lock, actors::cluster::load_instance;
+
 namespace {
 
 namespace certificates = net::certificates;

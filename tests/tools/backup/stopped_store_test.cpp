@@ -1,4 +1,4 @@
-#include "tools/backup/stopped_store.hpp"
+#include "actors/cluster/process/stopped_store.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "storage/backup/reader.hpp"
 #include "storage/raft/encoding.hpp"
@@ -7,6 +7,9 @@
 #include <gtest/gtest.h>
 
 namespace troupe::tools::backup {
+
+using actors::cluster::open_stopped, actors::cluster::stopped_store;
+
 namespace {
 
 namespace mvcc = storage::mvcc;

@@ -1,3 +1,4 @@
+#include "actors/cluster/process/restart.hpp"
 #include "tools/troupe/confidential.hpp"
 #include <cstdlib>
 #include <filesystem>
@@ -5,6 +6,9 @@
 #include <gtest/gtest.h>
 
 namespace troupe::tools {
+
+using actors::cluster::arguments_to_stay;
+
 namespace {
 
 using words = std::vector<std::string>;

@@ -1,12 +1,16 @@
-#include "tests/tools/troupe/server.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/process/local_host.hpp"
+#include "tests/actors/cluster/lifecycle/server.hpp"
 #include "tools/options/command_error.hpp"
-#include "tools/troupe/instance.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
 #include <gtest/gtest.h>
 #include <map>
 
 namespace troupe::tools {
+
+using actors::cluster::local_host, actors::cluster::machine;
+
 namespace {
 
 using actors::settings::persistence;
@@ -51,7 +55,7 @@ std::string setting_value(start_settings start, std::string_view name) {
 
 /// The first node of a cluster that was created without flags.
 struct existing_node : machine {
-  existing_node() { unwrap(save_instance(config)); }
+  existing_node() { unwrap(save_instance(config, local_host())); }
 
   [[nodiscard]] start_settings parse(std::vector<std::string> flags) const {
     CLI::App app;
@@ -65,7 +69,7 @@ struct existing_node : machine {
   /// Returns the settings with the configuration that the components get.
   [[nodiscard]] start_settings restart(const std::vector<std::string>& flags) const {
     auto start = parse(flags);
-    start.cluster = unwrap(complete(start.cluster));
+    start.cluster = unwrap(complete(start.cluster, local_host()));
     return start;
   }
 };
@@ -85,7 +89,7 @@ TEST(restart_settings, every_setting_applies_after_a_restart_unless_it_is_fixed)
     if (row.lifetime == persistence::fixed) {
       const auto saved = node.file("cluster.json");
       const bool is_rejected = row.applies_to == actors::settings::scope::cluster || row.name == "node-taint";
-      EXPECT_EQ(complete(node.parse({flag}).cluster).has_value(), !is_rejected);
+      EXPECT_EQ(complete(node.parse({flag}).cluster, local_host()).has_value(), !is_rejected);
       EXPECT_EQ(node.file("cluster.json"), saved);
       continue;
     }
@@ -97,7 +101,7 @@ TEST(restart_settings, every_setting_applies_after_a_restart_unless_it_is_fixed)
 TEST(restart_settings, saved_settings_keep_their_format) {
   const existing_node node;
   const auto saved_after = [&](const std::vector<std::string>& flags) {
-    return describe(node.restart(flags).cluster).at("options");
+    return instance_document(node.restart(flags).cluster).at("options");
   };
   EXPECT_EQ(saved_after({"--tls-san=a.test", "--node-external-ip=192.0.2.7", "--node-label=a=b", "--max-pods=9",
                          "--system-reserved=cpu=1", "--kube-reserved=cpu=2", "--link-port=7"}),

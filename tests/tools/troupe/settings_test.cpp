@@ -1,9 +1,10 @@
+#include "actors/cluster/process/local_host.hpp"
 #include "actors/diagnostics/component.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "actors/store/component.hpp"
-#include "tests/tools/troupe/server.hpp"
-#include "tools/troupe/instance.hpp"
+#include "tests/actors/cluster/lifecycle/server.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
 #include <filesystem>
@@ -11,6 +12,9 @@
 #include <gtest/gtest.h>
 
 namespace troupe::tools {
+
+using actors::cluster::local_host, actors::cluster::machine;
+
 namespace {
 
 namespace fs = std::filesystem;
@@ -150,7 +154,7 @@ TEST_F(settings_test, what_is_said_at_a_start_holds_for_a_known_node) {
   known.options.edit<actors::cluster::link_options>().silence_ms = 9'000;
   wanted.options.edit<actors::cluster::link_options>().silence_ms = 3'000;
   wanted.options.edit<actors::store::etcd_options>().listen = "127.0.0.1:2379";
-  const auto got = complete_joined(known, wanted);
+  const auto got = complete_joined(known, wanted, local_host());
   ASSERT_TRUE(got.has_value()) << got.error();
   EXPECT_EQ(got->link_listener().silence_ms, 3'000U);
   EXPECT_EQ(got->options.get<actors::store::etcd_options>().listen, "127.0.0.1:2379");

@@ -1,10 +1,12 @@
 #include "tools/kubectl/client/session.hpp"
-#include "tools/troupe/version.hpp"
+#include "actors/cluster/process/version.hpp"
 #include <algorithm>
 #include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::tools::kubectl {
+
+using actors::cluster::version_document;
 
 namespace {
 

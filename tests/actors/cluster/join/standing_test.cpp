@@ -8,18 +8,20 @@ namespace {
 
 using namespace std::chrono_literals;
 
+task<standing> respond(standing status) { co_return status; }
+
 struct standing_test : actor_fixture {
   /// A process that has a link, and has had it for a while.
   void start(std::chrono::seconds grace = 0s) {
     standing_config c;
-    c.ask = [this] {
+    c.ask = [this](actor_core&) {
       ++asked;
-      return says;
+      return respond(says);
     };
     c.removed = [this] { ++removed; };
     c.grace = grace;
     c.unrecorded = says == standing::unrecorded;
-    watch = own(sys.spawn(watch_standing, env, c));
+    watch = own(sys.spawn(watch_standing, c));
     linked(true);
     pass(2s);
   }
@@ -58,8 +60,8 @@ TEST_F(standing_test, a_node_with_a_link_does_not_ask) {
 
 TEST_F(standing_test, a_node_that_comes_back_and_is_linked_to_nobody_asks) {
   says = standing::removed;
-  standing_config c{.ask = [this] { return says; }, .removed = [this] { ++removed; }};
-  watch = own(sys.spawn(watch_standing, env, c));
+  standing_config c{.ask = [this](actor_core&) { return respond(says); }, .removed = [this] { ++removed; }};
+  watch = own(sys.spawn(watch_standing, c));
   run();
   EXPECT_EQ(removed, 0) << "links take a moment";
   pass(2s);

@@ -1,0 +1,256 @@
+#include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/link/transport.hpp"
+#include "net/certificates/files.hpp"
+#include "net/certificates/signing_request.hpp"
+#include "policies/api/time.hpp"
+#include "policies/cluster/join/messages.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/framework/identity.hpp"
+#include "policies/text/address.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+namespace certificates = net::certificates;
+namespace fs = std::filesystem;
+namespace joining = policies::joining;
+using join::renewal_failure;
+using join::renewed;
+using policies::cluster::component;
+
+constexpr auto check_in_timeout = std::chrono::milliseconds(1500), renewal_timeout = std::chrono::milliseconds(10'000);
+constexpr std::string_view join_again = "run 'troupe token create' on a control-plane node, and then 'troupe node "
+                                        "--join TOKEN' on this node";
+
+bool says_removed(const cluster_response& a) {
+  return a.code == 401 && a.message().find("removed") != std::string::npos;
+}
+
+/// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
+auto credential_saver(const cluster_config& config, const std::string& name, node_disk& disk) {
+  const auto directory = fs::path(config.data_dir) / "pki";
+  return [directory, name, &disk](const certificates::credential& fresh) -> tl::expected<void, std::string> {
+    if (auto ok = certificates::replace(fresh, directory, name, disk); !ok)
+      return tl::make_unexpected(ok.error().message);
+    return {};
+  };
+}
+
+task<tl::expected<renewed, renewal_failure>> renew_certificate(node_context context, const cluster_config& c,
+                                                               std::string signing_request) {
+  auto request = renew_request_of(c, context.host);
+  request.signing_request = std::move(signing_request);
+  renewal_failure failed;
+  try {
+    const auto reply = co_await request_renewal(context, c, true, request, renewal_timeout);
+    const renewed result{reply.certificate};
+    co_return result;
+  } catch (const node_removed& error) {
+    failed = {error.what(), true};
+  } catch (const command_error& error) {
+    failed.message = error.what();
+  }
+  co_return tl::make_unexpected(failed);
+}
+
+task<cluster_result> post_renew(node_context context, const joining::address& server, const trust& credentials,
+                                const joining::renew_request& request, std::chrono::milliseconds timeout) {
+  return context.send({server, credentials, "POST", "renew", joining::encode(request), timeout});
+}
+
+} // namespace
+
+std::vector<joining::address> api_servers(const cluster_config& c, bool own, node_disk& disk) {
+  std::vector<joining::address> out;
+  if (own && c.components().has(component::apiserver))
+    out.push_back({local_address(c.api_listener().address), c.api_port});
+  for (const auto& n : saved_roster(c.data_dir, disk))
+    if (n.id != c.node_id && n.has(component::apiserver) && n.api_port != 0) out.push_back({n.address, n.api_port});
+  return out;
+}
+
+tl::expected<trust, std::string> trust_of(const cluster_config& c, node_disk& disk) {
+  auto folder = fs::path(c.data_dir) / "pki";
+  auto authority = disk.load(folder / "ca.crt");
+  if (!authority) return tl::make_unexpected(authority.error().message);
+  auto own = certificates::load_credential(folder, "node", disk);
+  if (!own) return tl::make_unexpected(own.error().message);
+  return trust{std::move(*authority), std::move(*own)};
+}
+
+joining::renew_request renew_request_of(const cluster_config& c, node_host& host) {
+  joining::renew_request r;
+  r.program = host.version();
+  r.address = c.node_ip;
+  r.link_port = c.link_port;
+  r.api_port = c.components().has(component::apiserver) ? c.api_port : std::uint16_t{0};
+  r.placed = policies::cluster::placement{c.components(), c.disabled, c.generation};
+  return r;
+}
+
+bool must_join_again(const cluster_config& c, node_host& host) {
+  if (c.components().has(component::apiserver)) return false; // It has the CA's key, and signs its own.
+  auto text = host.disk().load(fs::path(c.data_dir) / "pki/node.crt");
+  auto facts = text ? certificates::inspect(*text) : tl::make_unexpected(text.error());
+  return facts && facts->not_after < host.now();
+}
+
+task<joining::renew_reply> request_renewal(node_context context, const cluster_config& c, bool own,
+                                           joining::renew_request request, std::chrono::milliseconds timeout) {
+  auto& disk = context.host.disk();
+  const auto credentials = unwrap(trust_of(c, disk));
+  const auto servers = api_servers(c, own, disk);
+  std::string error = "no API server is known";
+  for (const auto& server : servers) {
+    const auto response = co_await post_renew(context, server, credentials, request, timeout);
+    if (response && says_removed(*response)) throw node_removed(removed_text(c.data_dir, disk));
+    if (!response || !response->ok()) {
+      error = fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error());
+      continue;
+    }
+    auto reply = unwrap(joining::decode_renew_reply(response->body));
+    if (request.signing_request.empty()) co_return reply;
+    const auto valid = certificates::verify(reply.certificate, credentials.authority_pem, certificates::purpose::client,
+                                            context.host.now());
+    if (!valid) throw command_error("the new certificate is not usable: " + valid.error().message);
+    co_return reply;
+  }
+  throw command_error(error);
+}
+
+task<joining::cluster_settings> check_in(node_context context, const cluster_config& c, bool seeks_dual_stack) {
+  auto& disk = context.host.disk();
+  const auto credentials = trust_of(c, disk);
+  const auto facts = certificates::inspect(credentials ? credentials->own.value().certificate_pem : "");
+  joining::cluster_settings found;
+  // An API server host issues its own certificate later in the start.
+  if (!facts && (c.founder || c.components().has(component::apiserver)) && !noted_removal(c.data_dir, disk))
+    co_return found;
+  if (!credentials) throw command_error(credentials.error());
+  if (!facts) throw command_error("the node's certificate: " + facts.error().message);
+  if (must_join_again(c, context.host))
+    throw command_error(fmt::format("the node's certificate expired at {}; {}",
+                                    api::format_time(std::chrono::time_point_cast<api::duration>(facts->not_after)),
+                                    join_again));
+
+  const auto deadline = context.steady_now() + std::chrono::seconds(seeks_dual_stack ? 10 : 3);
+  const auto request = renew_request_of(c, context.host);
+  const auto servers = api_servers(c, false, disk);
+  for (const auto& server : servers) {
+    const auto timeout = std::min(context.time_until(deadline), check_in_timeout);
+    if (timeout.count() <= 0) break;
+    const auto response = co_await post_renew(context, server, *credentials, request, timeout);
+    if (!response) continue;
+    if (says_removed(*response)) {
+      note_removal(c.data_dir, context.host);
+      throw node_removed(removed_text(c.data_dir, disk));
+    }
+    if (response->code == 400) throw command_error(response->message());
+    const auto reply = joining::decode_renew_reply(response->body);
+    if (!response->ok() || !reply) continue;
+    // The node can start with its former roster. The links actor raises a problem if it cannot save one either.
+    if (const auto saved = link::save_nodes(c.data_dir + "/roster.json", reply->nodes, disk); !saved)
+      spdlog::warn("troupe: roster_not_saved why=\"{}\"", saved.error());
+    forget_removal(c.data_dir, disk);
+    found = reply->settings;
+    if (!seeks_dual_stack || policies::services::families_in(found.cluster_cidr).size() > 1) break;
+  }
+  // A removal stays in effect until the cluster accepts the node again.
+  if (noted_removal(c.data_dir, disk)) throw node_removed(removed_text(c.data_dir, disk));
+  co_return found;
+}
+
+task<> fetch_credentials(node_context context, const cluster_config& c, std::int64_t oldest_keys) {
+  auto& disk = context.host.disk();
+  const auto directory = fs::path(c.data_dir) / "pki";
+  const auto key = unwrap(certificates::load_credential(directory, "node", disk)).key;
+  auto request = renew_request_of(c, context.host);
+  request.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
+  request.wants_keys = true;
+  request.oldest_keys = oldest_keys;
+  const auto reply = co_await request_renewal(context, c, false, request, 2 * check_in_timeout);
+  unwrap(certificates::replace({reply.certificate, key}, directory, "node", disk));
+  // The version comes last, so that the node repeats all of this after a crash.
+  save_key_files(directory, {reply.authority, reply.authority_key, reply.service_account_key}, disk);
+  if (reply.key_version.number != 0) unwrap(save_key_version(c.data_dir, reply.key_version, disk));
+  unwrap(link::save_nodes(c.data_dir + "/roster.json", reply.nodes, disk));
+}
+
+task<> report_key_version(node_context context, const cluster_config& c, policies::cluster::key_version version) {
+  auto request = renew_request_of(c, context.host);
+  request.running_keys = std::move(version);
+  co_await request_renewal(context, c, true, request, check_in_timeout);
+}
+
+task<join::standing> ask_standing(node_context context, cluster_config c,
+                                  std::function<void(const node_list&)> received) {
+  using join::standing;
+  if (api_servers(c, false, context.host.disk()).empty()) co_return standing::alone;
+  const auto request = renew_request_of(c, context.host);
+  try {
+    const auto reply = co_await request_renewal(context, c, false, request, check_in_timeout);
+    received(reply.nodes);
+    co_return is_recorded(c, reply.node) ? standing::member : standing::unrecorded;
+  } catch (const node_removed&) {
+    co_return standing::removed;
+  } catch (const command_error& error) {
+    spdlog::debug("standing: no_response why=\"{}\"", error.what());
+  }
+  co_return standing::unanswered;
+}
+
+bool has_credentials_for(const cluster_config& c, node_disk& disk) {
+  const auto directory = fs::path(c.data_dir) / "pki";
+  if (c.components().has(component::apiserver)) // It signs its own certificates.
+    return disk.exists(directory / "ca.key") && disk.exists(directory / "sa.key");
+  const auto own = certificates::load_credential(directory, "node", disk);
+  const auto facts = own ? certificates::inspect(own->certificate_pem) : tl::make_unexpected(own.error());
+  if (!facts) return false;
+  const auto identity = policies::cluster::identity_of({facts->common_name, facts->organizations, facts->dns_names});
+  return identity && identity->control_plane == c.control_plane;
+}
+
+bool is_recorded(const cluster_config& c, const policies::cluster::node_record& record) {
+  return record.placed && record.placed->disabled == c.disabled;
+}
+
+tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& c, node_host& host) {
+  auto how = trust_of(c, host.disk());
+  if (!how) return tl::make_unexpected(how.error());
+  join::renewal_config out{.current = std::move(*how->own)};
+  out.common_name = "troupe node";
+  out.addresses = kubelet_addresses(c);
+  out.ask = [c, &host](const std::string& signing_request) {
+    return unwrap(run_blocking(renew_certificate({host}, c, signing_request)));
+  };
+  out.keep = credential_saver(c, "node", host.disk());
+  return out;
+}
+
+join::renewal_config local_renewal(const cluster_config& config, const pki& keys, local_certificate which,
+                                   node_host& host) {
+  const bool is_admin = which == local_certificate::admin;
+  const auto wanted = is_admin ? admin_request() : server_request(config);
+  join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
+  out.ask = [authority = keys.authority, wanted,
+             &host](const std::string& text) -> tl::expected<renewed, renewal_failure> {
+    auto holder = certificates::verify_signing_request(text);
+    if (!holder) return tl::make_unexpected(renewal_failure{holder.error().message});
+    auto made =
+        certificates::issue_for(authority, *holder, wanted, {host.now(), leaf_life}, certificates::system_random());
+    if (!made) return tl::make_unexpected(renewal_failure{made.error().message});
+    return renewed{std::move(*made)};
+  };
+  out.keep = credential_saver(config, is_admin ? "admin" : "apiserver", host.disk());
+  out.removed = [] {};
+  return out;
+}
+
+} // namespace troupe::actors::cluster

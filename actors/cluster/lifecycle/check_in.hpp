@@ -1,0 +1,60 @@
+#pragma once
+#include "actors/cluster/join/renewal.hpp"
+#include "actors/cluster/join/standing.hpp"
+#include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "policies/cluster/join/messages.hpp"
+
+/// A member's requests to the registrar. The tasks throw a `command_error`, and `config` must outlive them.
+namespace troupe::actors::cluster {
+
+/// The cluster has reported that this node is not a member.
+struct node_removed : command_error {
+  using command_error::command_error;
+};
+
+/// Returns the other API servers in the roster. With `own`, that of this process comes first.
+[[nodiscard]] std::vector<policies::joining::address> api_servers(const cluster_config& config, bool own,
+                                                                  node_disk& disk);
+/// Loads the CA and the node's certificate.
+[[nodiscard]] tl::expected<trust, std::string> trust_of(const cluster_config& config, node_disk& disk);
+/// Returns a request that reports the node's address, ports and placement.
+[[nodiscard]] policies::joining::renew_request renew_request_of(const cluster_config& config, node_host& host);
+/// Returns the first successful response of `api_servers(config, own)`. The timeout applies to each.
+task<policies::joining::renew_reply> request_renewal(node_context context, const cluster_config& config, bool own,
+                                                     policies::joining::renew_request request,
+                                                     std::chrono::milliseconds timeout);
+
+/// Reports a starting node's address to another API server, and saves the newest roster. Fails if the node must not
+/// run: it was removed, its certificate has expired, or its release is incompatible. Returns the cluster's settings,
+/// which are empty if no server responded. With `seeks_dual_stack`, it looks for a server that has both IP families.
+task<policies::joining::cluster_settings> check_in(node_context context, const cluster_config& config,
+                                                   bool seeks_dual_stack = false);
+
+/// Whether the node's certificate and keys are those that its components need.
+[[nodiscard]] bool has_credentials_for(const cluster_config& config, node_disk& disk);
+/// Saves the certificate and the keys that the node's record allows, and the newest records. Only API servers with at
+/// least the key version `oldest_keys` respond.
+task<> fetch_credentials(node_context context, const cluster_config& config, std::int64_t oldest_keys = 0);
+/// Records in the cluster that this node serves with that version of the keys.
+task<> report_key_version(node_context context, const cluster_config& config, policies::cluster::key_version version);
+
+/// Whether the record shows that the node supports placement, and has its --disable flag.
+[[nodiscard]] bool is_recorded(const cluster_config& config, const policies::cluster::node_record& record);
+/// Asks the other API servers whether this node is still a member. `received` gets the records in the response.
+task<join::standing> ask_standing(node_context context, cluster_config config,
+                                  std::function<void(const node_list&)> received);
+
+/// Whether the node's certificate has expired. It then needs a new join token, and remains the same node.
+[[nodiscard]] bool must_join_again(const cluster_config& config, node_host& host);
+
+/// Returns how the node's certificate is renewed and saved. The caller sets `use` and `removed`.
+[[nodiscard]] tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& config, node_host& host);
+
+enum class local_certificate : std::uint8_t { server, admin };
+
+/// Does the same for a certificate that an API server host signs itself. The caller sets `use`.
+[[nodiscard]] join::renewal_config local_renewal(const cluster_config& config, const pki& keys, local_certificate which,
+                                                 node_host& host);
+
+} // namespace troupe::actors::cluster

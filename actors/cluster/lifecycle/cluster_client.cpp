@@ -1,0 +1,44 @@
+#include "actors/cluster/lifecycle/cluster_client.hpp"
+#include "policies/api/json.hpp"
+#include "policies/text/encoding.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+namespace json = api::json;
+
+json::object parsed(const std::string& text) {
+  boost::system::error_code error;
+  auto value = json::parse(text, error);
+  return !error && value.is_object() ? std::move(value.get_object()) : json::object();
+}
+
+} // namespace
+
+std::string cluster_response::message() const {
+  auto document = parsed(body);
+  auto text = api::string_at(document, {"message"});
+  constexpr std::size_t shown_max = 200;
+  return text.empty() ? fmt::format("status {}: {}", code, text::first_bytes(body, shown_max)) : std::string(text);
+}
+
+tl::expected<cluster_info, std::string> cluster_info_in(const cluster_result& response, const std::string& ca_hash) {
+  if (!response) return tl::make_unexpected(response.error());
+  if (response->code == 503) return tl::make_unexpected(response->message());
+  auto document = parsed(response->body);
+  cluster_info out;
+  out.authority_pem = api::string_at(document, {"authority"});
+  out.clock = api::int_at(document, {"clock"});
+  out.program = api::string_at(document, {"program"});
+  out.placement = api::bool_at(document, {"placement"});
+  if (!response->ok() || out.authority_pem.empty())
+    return tl::make_unexpected("the server at this address is not a troupe cluster");
+  auto hash = net::certificates::public_key_hash(out.authority_pem);
+  if (!hash || *hash != ca_hash)
+    return tl::make_unexpected("it belongs to a different cluster: its CA does not match the join string");
+  return out;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,166 @@
+#include "actors/cluster/lifecycle/lifecycle.hpp"
+#include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/key_step.hpp"
+#include "actors/cluster/lifecycle/late_network.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/state_step.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+constexpr std::chrono::milliseconds pass_interval{1'000}, step_backoff{1'500};
+/// The request that changed the records gets its response before the node restarts for it.
+constexpr std::chrono::milliseconds reaction_delay{200};
+
+/// Returns the steps in the order in which they run.
+std::vector<named_step> lifecycle_steps(const running_node& node) {
+  std::vector<named_step> steps;
+  steps.push_back({"state_check", state_step(node)});
+  steps.push_back({"placement", placement_step()});
+  steps.push_back({"key_update", key_step()});
+  steps.push_back({"address", late_network_step()});
+  return steps;
+}
+
+struct lifecycle_state {
+  static inline const char* name = "lifecycle";
+  explicit lifecycle_state(stateful<lifecycle_state>* s) : self(s) {}
+
+  task<> run_pass();
+  task<> run_step(const named_step& each);
+
+  struct step_failure {
+    std::string error;
+    std::chrono::steady_clock::time_point retry_at;
+  };
+
+  stateful<lifecycle_state>* self;
+  std::shared_ptr<running_node> node;
+  std::vector<named_step> steps;
+  std::map<std::string, step_failure> failures; ///< By the name of the step
+  std::optional<node_list> received;            ///< For the next pass
+  std::string current;                          ///< The name of the step that is running
+};
+
+task<> lifecycle_state::run_step(const named_step& each) {
+  if (failures.contains(each.name) && self->clock().now() < failures.at(each.name).retry_at) co_return;
+  std::string error;
+  try {
+    co_await each.step->run(*node);
+  } catch (const std::runtime_error& thrown) {
+    error = thrown.what();
+  }
+  if (error.empty() && failures.erase(each.name) == 0) co_return;
+  each.step->failure().set(node->problems, {}, error);
+  if (error.empty()) co_return;
+  if (failures[each.name].error != error) spdlog::warn("troupe: {}_postponed why=\"{}\"", each.name, error);
+  failures[each.name] = {error, self->clock().now() + step_backoff};
+}
+
+task<> lifecycle_state::run_pass() {
+  if (!current.empty()) co_return;
+  if (received) node->records = std::exchange(received, std::nullopt).value();
+  node->serving = node->process->serving;
+  node->is_damaged = false;
+  for (const auto& each : steps) {
+    if (node->is_damaged || node->process->requested != process_exit::none) break;
+    current = each.name;
+    co_await run_step(each);
+  }
+  current.clear();
+}
+
+caf::behavior lifecycle_actor(stateful<lifecycle_state>* self, const lifecycle_parts& parts) {
+  auto& s = self->state;
+  s.node = parts.node;
+  s.node->context.actor = &self->core();
+  s.node->problems = health::reporter(*self);
+  s.steps = lifecycle_steps(*s.node);
+  if (parts.add_steps) parts.add_steps(s.steps);
+  dependencies(self, s.node->directory).subscribe(roles::saved_roster);
+  tell_state(self, [&s] {
+    api::json::object errors;
+    for (const auto& [step, failed] : s.failures)
+      errors[step] = failed.error;
+    return api::json::object{{"serving", s.node->serving},
+                             {"generation", s.node->config.generation},
+                             {"keyVersion", s.node->keys.number},
+                             {"step", s.current},
+                             {"errors", std::move(errors)}};
+  });
+  self->send(self, tick_atom::value);
+  return {
+      [&s](nodes_atom, const shared<node_list>& records) {
+        if (!s.received) s.self->delayed_send(s.self, reaction_delay, changed_atom::value);
+        s.received = policies::cluster::with_newest_placements(*records, s.received ? *s.received : s.node->records);
+      },
+      [&s](changed_atom) { start_task(s.run_pass()); },
+      [&s](tick_atom) {
+        s.self->delayed_send(s.self, pass_interval, tick_atom::value);
+        start_task(s.run_pass());
+      },
+  };
+}
+
+join::standing_config standing_of(const running_node& node) {
+  join::standing_config out;
+  // A node whose trust changed while it was cut off may get no link, and so no other records, until it restarts.
+  const auto received = [process = node.process](const node_list& records) {
+    actors::notify(process->lifecycle.get(), nodes_atom::value, share(node_list(records)));
+  };
+  out.ask = [host = &node.context.host, config = node.config, received](actor_core& self) {
+    return ask_standing({*host, &self}, config, received);
+  };
+  out.removed = [process = node.process] { process->request(process_exit::removed); };
+  for (const auto& record : saved_roster(node.config.data_dir, node.context.host.disk()))
+    if (record.id == node.config.node_id) out.unrecorded = !is_recorded(node.config, record);
+  // The other nodes need time to take over its vote and its open requests.
+  if (node.config.control_plane) out.grace = std::chrono::seconds(10);
+  return out;
+}
+
+} // namespace
+
+const policies::cluster::node_record* running_node::own_record() const {
+  const auto found = std::ranges::find(records, config.node_id, &policies::cluster::node_record::id);
+  return found == records.end() ? nullptr : &*found;
+}
+
+void running_node::restart(std::string_view reason) const {
+  spdlog::info("troupe: restarting why=\"{}\"", reason);
+  process->request(process_exit::restart);
+}
+
+supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shared_ptr<link::transport>& transport,
+                                   std::shared_ptr<link::channels> channels) {
+  const auto& node = *parts.node;
+  auto config = links_of(node.config, node.directory);
+  config.nodes_file = node.config.data_dir + "/roster.json";
+  config.disk = &node.context.host.disk();
+  if (node.config.control_plane) config.channels = std::move(channels);
+  config.linked = [process = node.process](bool linked) {
+    process->linked = linked;
+    actors::notify(process->standing.get(), peer_atom::value, linked);
+  };
+  return supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);
+}
+
+child_list lifecycle_children(const lifecycle_parts& parts) {
+  const auto& process = parts.node->process;
+  const auto lifecycle = [parts, process](caf::event_based_actor* parent) {
+    return process->lifecycle.set(spawn_blocking(*parent, *parts.env, lifecycle_actor, parts));
+  };
+  const auto standing = [config = standing_of(*parts.node), process](caf::event_based_actor* parent) {
+    auto instance = process->standing.set(parent->spawn(join::watch_standing, config));
+    if (process->linked) actors::notify(instance, peer_atom::value, true);
+    return instance;
+  };
+  return {{.name = "lifecycle", .make = lifecycle}, {.name = "standing", .make = standing}};
+}
+
+} // namespace troupe::actors::cluster

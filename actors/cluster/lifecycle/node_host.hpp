@@ -1,0 +1,109 @@
+#pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/lifecycle/cluster_client.hpp"
+#include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/task.hpp"
+#include "net/certificates/disk.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/framework/invariant.hpp"
+#include "policies/proxy/network/cluster_cidrs.hpp"
+
+namespace troupe::actors::cluster {
+
+using node_disk = net::certificates::disk;
+using net::certificates::local_disk;
+
+/// The directories of a node's store members. All methods may throw a `std::runtime_error`.
+class node_stores {
+public:
+  virtual ~node_stores() = default;
+
+  /// Whether any shard has a replica in the data directory, even an incomplete one.
+  [[nodiscard]] virtual bool has_replica(const std::string& data_dir) = 0;
+  /// Describes what the replica of shard 0 lacks, or returns an empty string.
+  [[nodiscard]] virtual std::string missing_part(const std::string& data_dir) = 0;
+  /// Does the same for the additional shards of a stopped node.
+  [[nodiscard]] virtual std::string missing_shard(const cluster_config& config) = 0;
+  /// Returns a function that describes the first replica that was lost while it is open, or returns an empty string.
+  [[nodiscard]] virtual std::function<std::string()> monitor(const cluster_config& config) = 0;
+  /// Records that a new store has no additional shards yet.
+  virtual void mark_initialized(const std::string& data_dir) = 0;
+  /// Moves all replicas out of the way, so that the node starts empty if it gets the store back.
+  virtual void set_aside(const std::string& data_dir) = 0;
+  /// Frees enough of the store's disk reserve for one small file.
+  virtual void release_reserve(const std::string& data_dir) = 0;
+};
+
+/// Everything that the lifecycle needs from the machine, which is real (`local_host`) or simulated. It outlives the
+/// node's actors. A method that cannot do its job throws a `command_error`.
+class node_host {
+public:
+  virtual ~node_host() = default;
+
+  [[nodiscard]] virtual node_disk& disk() = 0;
+  [[nodiscard]] virtual node_stores& stores() = 0;
+  /// Returns the wall clock.
+  [[nodiscard]] virtual std::chrono::system_clock::time_point now() = 0;
+  /// Call this through `node_context::send`.
+  virtual task<cluster_result> send(actor_core* caller, cluster_request request) = 0;
+
+  [[nodiscard]] virtual std::string name() = 0;
+  /// Returns the release of the binary.
+  [[nodiscard]] virtual std::string version() = 0;
+  [[nodiscard]] virtual bool is_root() = 0;
+  [[nodiscard]] virtual bool has_ipv6() = 0;
+  /// Returns the host's address, or the loopback address. One on the same interface as `beside` takes precedence.
+  [[nodiscard]] virtual std::string address(text::ip_family family, const std::string& beside) = 0;
+  [[nodiscard]] virtual bool port_is_free(const std::string& listen_address, std::uint16_t port) = 0;
+  /// Returns the networks that a cluster's CIDRs must avoid.
+  [[nodiscard]] virtual std::vector<policies::network::used_network> networks() = 0;
+  [[nodiscard]] virtual std::uint64_t free_bytes(const std::string& data_dir) = 0;
+
+  /// Creates the directory if necessary, and returns its canonical path.
+  [[nodiscard]] virtual std::string create_data_dir(const std::string& data_dir) = 0;
+  /// Whether this process cannot start a node there, because another one runs or the directory is not writable.
+  [[nodiscard]] virtual bool is_unavailable(const std::string& data_dir) = 0;
+  /// Kills the pods of a stopped node and removes its network setup. With `gracefully`, pods get their grace period.
+  virtual void remove_pods(const cluster_config& config, bool gracefully) = 0;
+  /// Removes the kubeconfigs and scheduled backups of a node that has lost the API server.
+  virtual void remove_admin_access(const cluster_config& config) = 0;
+};
+
+/// Lets a task of the lifecycle wait. In an actor, the task is suspended. Before the process has actors, and in
+/// commands, `actor` is null and the thread blocks instead.
+struct node_context {
+  node_host& host;
+  actor_core* actor = nullptr;
+
+  [[nodiscard]] task<cluster_result> send(cluster_request request) const {
+    return host.send(actor, std::move(request));
+  }
+  [[nodiscard]] task<> pause(std::chrono::milliseconds duration) const;
+  /// Returns the monotonic clock.
+  [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const;
+  [[nodiscard]] std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point deadline) const;
+};
+
+template <class T> task<> store_outcome(task<T> work, std::optional<tl::expected<T, std::string>>& outcome) {
+  try {
+    if constexpr (std::is_void_v<T>) {
+      co_await work;
+      outcome.emplace();
+    } else {
+      auto value = co_await work;
+      outcome.emplace(std::move(value));
+    }
+  } catch (const std::runtime_error& error) {
+    outcome.emplace(tl::unexpect, error.what());
+  }
+}
+
+/// Runs a task whose context has no actor, and returns its result or the message of its exception.
+template <class T> [[nodiscard]] tl::expected<T, std::string> run_blocking(task<T> work) {
+  std::optional<tl::expected<T, std::string>> outcome;
+  start_task(store_outcome(std::move(work), outcome));
+  invariant(outcome.has_value(), "a task without an actor is never suspended");
+  return std::move(outcome).value();
+}
+
+} // namespace troupe::actors::cluster

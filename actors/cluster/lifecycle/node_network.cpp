@@ -1,0 +1,83 @@
+#include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/pki.hpp"
+#include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/dual_stack.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+/// The new CIDRs come from this node's flags, so they must also fit its host.
+tl::expected<void, std::string> check_second_family(const policies::joining::cluster_settings& wanted,
+                                                    node_host& host) {
+  namespace services = policies::services;
+  const auto family = services::families_in(wanted.cluster_cidr).back();
+  return policies::network::choose_cidrs(services::item_for(family, wanted.cluster_cidr),
+                                         services::item_for(family, wanted.service_cidr), host.networks())
+      .map([](const auto&) {});
+}
+
+void warn_of_missing_family(const cluster_config& config, node_host& host) {
+  const bool ipv6 = config.node_ip == "::1";
+  if (!ipv6 && config.node_ip != no_address) return;
+  const auto other = host.address(ipv6 ? text::ip_family::ipv4 : text::ip_family::ipv6, {});
+  if (other != no_address && other != "::1")
+    spdlog::warn(
+        "troupe: other hosts cannot reach this node: the cluster uses {}, but the host has only the address {}",
+        ipv6 ? "IPv6" : "IPv4", other);
+}
+
+} // namespace
+
+tl::expected<void, std::string> choose_node_addresses(cluster_config& config, const cluster_config& flags,
+                                                      node_host& host) {
+  namespace services = policies::services;
+  if (config.uses_ipv6() && !host.has_ipv6())
+    return tl::unexpected<std::string>("the cluster uses IPv6, but this host has it disabled; set the sysctls "
+                                       "net.ipv6.conf.all.disable_ipv6 and net.ipv6.conf.default.disable_ipv6 to 0");
+  const auto families = services::families_in(config.cluster_cidr);
+  const auto given = flags.node_ips();
+  // In a list, the address for a family that the cluster does not have yet is ignored.
+  if (const auto only = services::families_in(given); only.size() == 1 && std::ranges::count(families, only[0]) == 0)
+    return tl::unexpected(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
+                                      text::name_of(only[0]), config.cluster_cidr));
+  const auto address_in = [&](text::ip_family family, std::string_view beside) {
+    const auto flag = services::item_for(family, given);
+    return flag.empty() ? host.address(family, std::string(beside)) : flag;
+  };
+  config.node_ip = address_in(families.at(0), given);
+  config.secondary_node_ip = families.size() > 1 ? address_in(families[1], config.node_ip) : "";
+  if (config.secondary_node_ip == no_address || config.secondary_node_ip == "::1") config.secondary_node_ip.clear();
+  for (auto* listener : {&config.options.edit<apiserver::listener_options>().address, &config.link_address})
+    if (config.uses_ipv6() && *listener == "0.0.0.0") *listener = "::";
+  return {};
+}
+
+tl::expected<void, std::string> adopt_network(cluster_config& config,
+                                              const policies::joining::cluster_settings& cluster,
+                                              const cluster_config& flags, node_host& host) {
+  namespace joining = policies::joining;
+  const auto requested = requested_settings(flags);
+  const bool follows = joining::adds_family(settings_of(config), cluster);
+  if (follows || joining::adds_family(settings_of(config), requested)) {
+    if (!follows && !config.components().has(policies::cluster::component::apiserver))
+      return tl::unexpected<std::string>("the cluster is not dual-stack yet; first restart all control-plane nodes "
+                                         "with these --cluster-cidr and --service-cidr flags");
+    const auto next = joining::with_second_family(settings_of(config), follows ? cluster : requested);
+    if (!next) return tl::unexpected(next.error());
+    if (auto fits = follows ? tl::expected<void, std::string>() : check_second_family(*next, host); !fits) return fits;
+    config.cluster_cidr = next->cluster_cidr;
+    config.service_cidr = next->service_cidr;
+  }
+  if (auto conflict = joining::network_conflict(requested, settings_of(config)); !conflict.empty())
+    return tl::unexpected(std::move(conflict));
+  return choose_node_addresses(config, flags, host).map([&] { warn_of_missing_family(config, host); });
+}
+
+std::string local_address(const std::string& listen_address) {
+  return listen_address.empty() || listen_address == "0.0.0.0" || listen_address == "::" ? "127.0.0.1" : listen_address;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,181 @@
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/link/transport.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/framework/identity.hpp"
+#include "policies/store/interface/saved_state.hpp"
+#include "policies/text/shell_word.hpp"
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+namespace certificates = net::certificates;
+namespace fs = std::filesystem;
+using policies::cluster::component;
+
+bool is_initializing(const fs::path& data_dir, node_disk& disk) { return disk.exists(data_dir / initializing_marker); }
+
+/// Describes why a file is unusable, or returns an empty string.
+template <class Parser> std::string saved_file_problem(const fs::path& file, const Parser& parse, node_disk& disk) {
+  if (!disk.exists(file)) return file.string() + " is missing";
+  const auto content = disk.load(file);
+  if (!content) return "cannot " + content.error().message;
+  if (content->empty()) return file.string() + " is empty";
+  return parse(*content) ? "" : file.string() + " is damaged";
+}
+
+/// Certificates that the node issues to itself are not state: `open_pki` replaces them, with a warning.
+std::vector<std::string> required_pki_files(const cluster_config& config) {
+  if (config.components().has(component::apiserver)) return {"ca.crt", "ca.key", "sa.key"};
+  return {"ca.crt", "node.crt", "node.key"};
+}
+
+std::string pki_problem(const cluster_config& config, node_disk& disk) {
+  const auto directory = fs::path(config.data_dir) / "pki";
+  for (const auto& name : required_pki_files(config)) {
+    auto problem = name.ends_with(".crt") ? saved_file_problem(directory / name, certificates::inspect, disk)
+                                          : saved_file_problem(directory / name, certificates::key::from_pem, disk);
+    if (problem.empty()) continue;
+    return name.starts_with("node.") ? problem : problem + " (you can copy it from another API server host)";
+  }
+  return {};
+}
+
+std::string roster_problem(const cluster_config& config, node_disk& disk) {
+  const auto file = config.data_dir + "/roster.json";
+  const auto nodes = link::load_nodes(file, disk);
+  // Only the first node has an empty roster, until it has registered itself.
+  if (nodes && (!nodes->empty() || (config.founder && disk.exists(file)))) return {};
+  const auto problem =
+      nodes ? file + (disk.exists(file) ? " is empty" : " is missing") : "cannot read " + nodes.error();
+  if (!config.components().has(component::store)) return problem + " (you can copy it from another node)";
+  return fmt::format("{} (you can copy it from another node; if this is the cluster's only node, 'troupe store recover "
+                     "--yes --data-dir {}' rebuilds it)",
+                     problem, text::shell_word(config.data_dir));
+}
+
+std::string first_lost_part(const cluster_config& config, node_host& host) {
+  auto& disk = host.disk();
+  const bool initializing = is_initializing(config.data_dir, disk);
+  if (config.components().has(component::store)) {
+    auto missing = host.stores().missing_part(config.data_dir);
+    const auto action = policies::cluster::action_for({.created_before = !initializing, .present = missing.empty()});
+    if (action == policies::cluster::replica_action::reject) return missing;
+  }
+  if (initializing && config.founder) return {}; // Other nodes receive their keys and roster when they join.
+  if (auto problem = pki_problem(config, disk); !problem.empty()) return problem;
+  return config.cluster_id.empty() ? ""
+                                   : roster_problem(config, disk); // Version 1 of cluster.json came without a roster.
+}
+
+} // namespace
+
+tl::expected<void, std::string> begin_initialization(const std::string& data_dir, node_host& host) try {
+  auto& disk = host.disk();
+  unwrap(disk.save_private(fs::path(data_dir) / initializing_marker, ""));
+  return {};
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
+}
+
+void end_initialization(const std::string& data_dir, node_host& host) try {
+  auto& disk = host.disk();
+  if (!is_initializing(data_dir, disk)) return;
+  if (const auto roster = data_dir + "/roster.json"; !disk.exists(roster)) unwrap(link::save_nodes(roster, {}, disk));
+  host.stores().mark_initialized(data_dir);
+  unwrap(disk.remove(fs::path(data_dir) / initializing_marker));
+} catch (const std::runtime_error& error) {
+  throw command_error(error.what());
+}
+
+tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
+                                                  node_host& host) try {
+  auto& disk = host.disk();
+  // The start reports these two cases when it creates or locks the directory.
+  if (host.is_unavailable(data_dir)) return {};
+  const auto file = data_dir + "/cluster.json";
+  if (!disk.exists(file)) {
+    const bool was_member = has_node_files(data_dir, disk) && !is_initializing(data_dir, disk) && !joins_without_store;
+    if (!was_member && !host.stores().has_replica(data_dir)) return {};
+    return tl::make_unexpected(lost_state_text(remains_of_node(data_dir, disk), file + " is missing"));
+  }
+  const auto config = load_instance(data_dir, disk);
+  if (!config && is_from_newer_release(data_dir, disk)) return tl::make_unexpected(config.error());
+  if (!config) return tl::make_unexpected(lost_state_text(remains_of_node(data_dir, disk), config.error()));
+  if (const auto lost = first_lost_part(*config, host); !lost.empty())
+    return tl::make_unexpected(lost_state_text(*config, lost));
+  return {};
+} catch (const std::runtime_error& error) {
+  return tl::make_unexpected(error.what());
+}
+
+state_monitor::state_monitor(cluster_config config, node_host& host)
+    : config_(std::move(config)), disk_(&host.disk()), lost_replica_(host.stores().monitor(config_)) {
+  static_cast<void>(lost_part()); // This records the open replicas. The next call reports any loss.
+}
+
+std::string state_monitor::lost_part() try {
+  if (auto lost = lost_replica_(); !lost.empty()) return lost;
+  auto& disk = *disk_;
+  const auto instance = config_.data_dir + "/cluster.json";
+  std::vector modified{disk.stamp(instance)};
+  for (const auto& name : required_pki_files(config_))
+    modified.push_back(disk.stamp(config_.data_dir + "/pki/" + name));
+  if (modified == intact_at_) return {};
+  auto problem = saved_file_problem(instance, [&](const auto&) { return load_instance(config_.data_dir, disk); }, disk);
+  if (problem.empty()) problem = pki_problem(config_, disk);
+  if (problem.empty()) intact_at_ = std::move(modified);
+  return problem;
+} catch (const std::runtime_error& error) {
+  return error.what();
+}
+
+store::store_config store_settings_of(const cluster_config& config, node_disk& disk) {
+  auto store = config.options.get<store::store_config>();
+  if (config.sync) store.path = config.data_dir + "/store";
+  store.self = config.node_id;
+  // A founder that gets the store back must join the existing group, not start a second one.
+  const auto is_peer = [&](const auto& n) { return n.id != config.node_id && n.has(component::store); };
+  store.join = !config.founder || std::ranges::any_of(saved_roster(config.data_dir, disk), is_peer);
+  store.patience = std::chrono::seconds(2);
+  return store;
+}
+
+cluster_config remains_of_node(const std::string& data_dir, node_disk& disk) {
+  cluster_config config;
+  config.data_dir = data_dir;
+  config.node_name.clear();
+  const auto facts = disk.load(data_dir + "/pki/node.crt").and_then(certificates::inspect);
+  if (!facts) return config;
+  if (const auto node = policies::cluster::identity_of({facts->common_name, facts->organizations, facts->dns_names})) {
+    config.node_name = node->name;
+    config.control_plane = node->control_plane;
+  }
+  return config;
+}
+
+std::string lost_state_text(const cluster_config& config, const std::string& problem) {
+  const auto directory = text::shell_word(config.data_dir);
+  auto out = fmt::format("this node cannot start, because it has lost part of its state: {}\n"
+                         "- If the current data was moved or its disk is not mounted, put it back and start again.\n"
+                         "- If the cluster is running on other nodes, run 'troupe node remove {}' there. Then run "
+                         "'troupe node reset --data-dir {}' here, and join again.",
+                         problem, config.node_name.empty() ? "NAME" : config.node_name, directory);
+  if (config.control_plane)
+    out += fmt::format("\n- If no other node has the store, run 'troupe store snapshot restore FILE --replace "
+                       "--data-dir {}'. By default, backups are in {}/{}.",
+                       directory, config.data_dir, scheduled_backups_name);
+  return out;
+}
+
+bool has_node_files(const std::string& data_dir, node_disk& disk) {
+  const auto has = [&](std::string_view name) { return disk.exists(fs::path(data_dir) / name); };
+  return has("pki/node.crt") || has("roster.json") || (has("kubeconfig") && has(scheduled_backups_name));
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,60 @@
+#pragma once
+#include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/store/member/shard_files.hpp"
+#include <filesystem>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+/// A node creates state only while it is initializing: at its first start, or when it is given the store. At any
+/// other start, missing state was lost. The errors of these functions say what is missing and how to recover.
+namespace troupe::actors::cluster {
+
+/// The default of --backup-dir in the data directory. Backups contain the cluster's keys.
+inline constexpr std::string_view scheduled_backups_name = "scheduled-backups";
+
+/// `troupe node reset` leaves this file in place of cluster.json. It holds the node name, because local
+/// PersistentVolumes are bound to that name.
+inline constexpr const char* reset_marker = "reset-node-name";
+
+/// While this file exists, the node may create the state that it lacks.
+inline constexpr const char* initializing_marker = "initializing";
+
+/// Whether the directory has a roster, a node certificate, or a kubeconfig and scheduled backups.
+[[nodiscard]] bool has_node_files(const std::string& data_dir, node_disk& disk = local_disk());
+
+/// Allows the node to create state. Call it before saving the cluster.json that needs that state.
+[[nodiscard]] tl::expected<void, std::string> begin_initialization(const std::string& data_dir, node_host& host);
+
+/// Call it when all state exists, and before the node votes or serves. Throws a `command_error`.
+void end_initialization(const std::string& data_dir, node_host& host);
+
+/// Checks a data directory before a start writes to it. A join without the store may replace a lost cluster.json,
+/// because the cluster recognizes the node by its key.
+[[nodiscard]] tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
+                                                                node_host& host);
+
+/// Returns the error for a node that cannot start because of `problem`, with the ways to recover.
+[[nodiscard]] std::string lost_state_text(const cluster_config& config, const std::string& problem);
+
+/// Detects the loss of state while the node runs. Its open files keep working, so nothing else fails until a restart.
+class state_monitor {
+public:
+  state_monitor(cluster_config config, node_host& host);
+
+  /// Describes the first lost part, or returns an empty string. Intact files are parsed again only after a change.
+  [[nodiscard]] std::string lost_part();
+
+private:
+  cluster_config config_;
+  node_disk* disk_;
+  std::function<std::string()> lost_replica_;
+  std::vector<std::optional<std::int64_t>> intact_at_;
+};
+
+[[nodiscard]] store::store_config store_settings_of(const cluster_config& config, node_disk& disk = local_disk());
+
+/// Returns the identity that remains of a node without a readable cluster.json. The name is empty if it is unknown.
+[[nodiscard]] cluster_config remains_of_node(const std::string& data_dir, node_disk& disk = local_disk());
+
+} // namespace troupe::actors::cluster

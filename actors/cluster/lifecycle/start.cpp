@@ -1,0 +1,37 @@
+#include "actors/cluster/lifecycle/start.hpp"
+#include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "policies/cluster/join/dual_stack.hpp"
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+void prepare_stores(const cluster_config& config, node_host& host) {
+  if (!config.components().has(component::store)) return host.stores().set_aside(config.data_dir);
+  if (host.disk().exists(std::filesystem::path(config.data_dir) / initializing_marker)) return;
+  if (const auto missing = host.stores().missing_shard(config); !missing.empty())
+    throw command_error(lost_state_text(config, missing));
+}
+
+} // namespace
+
+task<prepared_node> prepare_start(node_context context, cluster_config saved, cluster_config flags) {
+  auto& host = context.host;
+  saved.version = host.version();
+  unwrap(choose_node_addresses(saved, flags, host));
+  // During the change to dual-stack, only some API servers know the CIDRs that the flags must match.
+  const bool converts = policies::joining::adds_family(settings_of(saved), requested_settings(flags));
+  const auto in_cluster = co_await check_in(context, saved, converts);
+  unwrap(adopt_network(saved, in_cluster, flags, host));
+
+  prepared_node node;
+  node.config = co_await adopt_placement(context, saved);
+  prepare_stores(node.config, host);
+  node.keys = unwrap(open_pki(node.config, host));
+  co_return node;
+}
+
+} // namespace troupe::actors::cluster

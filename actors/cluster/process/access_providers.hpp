@@ -1,0 +1,16 @@
+#pragma once
+#include "actors/apiserver/settings.hpp"
+#include "policies/apiserver/authentication/providers.hpp"
+#include <functional>
+
+namespace troupe::actors::cluster {
+
+/// Returns the server and the token of a kubeconfig file. The parser belongs to the command-line client.
+using webhook_reader =
+    std::function<tl::expected<policies::authentication::review_webhook, std::string>(const std::string& file)>;
+
+/// Reads the files that the flags for OpenID Connect and webhooks name. Returns null if no flag is given.
+[[nodiscard]] tl::expected<std::shared_ptr<const policies::authentication::providers>, std::string>
+read_access_providers(const apiserver::access_options& c, const webhook_reader& read_kubeconfig);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,23 @@
+#pragma once
+#include "actors/apiserver/audit/writer.hpp"
+#include "actors/apiserver/settings.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::cluster {
+
+/// What is written down of requests to this node's API server. Both are null without a policy.
+struct audit_log {
+  audit::journal_ptr journal;
+  std::shared_ptr<audit::log_file> file;
+};
+/// Reads the policy and opens the log. The error names the file and what is wrong in it.
+[[nodiscard]] tl::expected<audit_log, std::string> open_audit_log(const apiserver::audit_options& options,
+                                                                  const environment_ptr& env);
+/// Its part of `/metrics`.
+[[nodiscard]] std::string metrics_of(const audit_log& log);
+[[nodiscard]] supervisor::child_spec audit_writer(const audit_log& log, const environment_ptr& env);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,69 @@
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/shell_word.hpp"
+#include "policies/text/strings.hpp"
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <thread>
+#include <unistd.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+std::optional<pid_t> pid_in_lock(int lock) {
+  char content[32] = {};
+  if (pread(lock, content, sizeof content - 1, 0) <= 0) return std::nullopt;
+  const auto pid = text::parse_integer<pid_t>(std::string_view(content, std::strcspn(content, "\n")));
+  return pid > 0 ? pid : std::nullopt;
+}
+
+} // namespace
+
+tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& data_dir) {
+  std::error_code error;
+  std::filesystem::create_directories(data_dir, error);
+  auto file = data_dir + "/lock";
+  net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
+  const int fd = lock.number();
+  if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
+  fchmod(fd, 0644); // `troupe status` of other users asks it.
+  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    auto pid = pid_in_lock(fd);
+    return tl::make_unexpected(
+        fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
+                    "SIGTERM and wait for the process to exit; to also stop the pods, run 'troupe down --data-dir {}'",
+                    data_dir, pid ? std::to_string(*pid) : "unknown", text::shell_word(data_dir)));
+  }
+  auto text = std::to_string(getpid()) + "\n";
+  // Overwriting keeps the file's block, which a full disk would not give back.
+  if (pwrite(fd, text.data(), text.size(), 0) < 0 || ftruncate(fd, static_cast<off_t>(text.size())) != 0)
+    return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
+  return data_dir_lock(std::move(lock));
+}
+
+std::optional<pid_t> running_in(const std::string& data_dir) {
+  const auto file = data_dir + "/lock";
+  const auto unknown = [&](int code) {
+    return command_error(fmt::format("cannot tell whether a node is running: {}: {}{}", file, std::strerror(code),
+                                     code == EACCES ? "; run this command with sudo" : ""));
+  };
+  const net::process::fd lock(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!lock && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
+  if (!lock) throw unknown(errno);
+  // A starting node writes its process ID just after it takes the lock.
+  for (int attempt = 0; attempt < 25; ++attempt) {
+    if (flock(lock.number(), LOCK_SH | LOCK_NB) == 0) return std::nullopt;
+    if (errno != EWOULDBLOCK) throw unknown(errno);
+    if (const auto pid = pid_in_lock(lock.number())) return pid;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  throw command_error(
+      fmt::format("a node is running, but {} does not contain its process ID; find the process with 'lslocks'", file));
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,23 @@
+#pragma once
+#include "net/process/fd.hpp"
+#include <optional>
+#include <string>
+#include <sys/types.h>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::cluster {
+
+/// Holds `<data-dir>/lock` while it lives: two programs never share a data directory.
+class data_dir_lock {
+public:
+  [[nodiscard]] static tl::expected<data_dir_lock, std::string> take(const std::string& data_dir);
+
+private:
+  explicit data_dir_lock(net::process::fd file) : file_(std::move(file)) {}
+  net::process::fd file_;
+};
+
+/// The program that holds the lock of a data directory; empty if none runs.
+[[nodiscard]] std::optional<pid_t> running_in(const std::string& data_dir);
+
+} // namespace troupe::actors::cluster

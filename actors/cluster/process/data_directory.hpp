@@ -1,0 +1,41 @@
+#pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include <set>
+#include <string>
+#include <tl/expected.hpp>
+
+/// The entries of a data directory: their permissions, and their deletion while the node is stopped.
+namespace troupe::actors::cluster {
+
+/// Whether Troupe uses this name in a data directory. Other entries belong to the user and are never changed.
+[[nodiscard]] bool is_troupe_entry(const std::string& name);
+
+/// Whether a node was ever started in the directory. A mistyped path must not be emptied.
+[[nodiscard]] bool is_data_dir(const std::string& data_dir);
+
+/// One line with the path and size of each local PersistentVolume; empty if there are none.
+[[nodiscard]] std::string list_volume_data(const std::string& data_dir);
+
+/// Deletes Troupe's entries, and then the directory if it is empty. Returns the names of the entries that remain.
+/// After a failure, the call can be repeated.
+[[nodiscard]] tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::string& data_dir,
+                                                                              bool keep_directory);
+
+/// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
+[[nodiscard]] tl::expected<void, std::string> reset_data_dir(const cluster_config& config);
+
+/// Deletes the kubeconfig and the scheduled backups of a former API server host. Call it before deleting its keys.
+[[nodiscard]] tl::expected<void, std::string> delete_admin_files(const std::string& data_dir);
+
+/// For the start of every command: files that this process makes are the owner's alone, unless the code that makes them
+/// says otherwise.
+void keep_files_private() noexcept;
+
+/// Closes a node's directories to other users: what pods hold in Secret volumes and write to their logs, the store, and
+/// the state of the runtime. Versions that did not care left them open. Containers do not walk these paths: they see
+/// what is mounted. Only the files that tell others of the node stay readable: cluster.json, lock, and certificates.
+/// Goes on after a file that cannot be closed, and answers the first of these.
+[[nodiscard]] tl::expected<void, std::string> close_directories(const cluster_config& config);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,120 @@
+#include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/https_client.hpp"
+#include "actors/cluster/process/machine.hpp"
+#include "actors/cluster/process/saved_store.hpp"
+#include "actors/cluster/process/version.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/kubelet/offline/state_disk.hpp"
+#include "actors/kubelet/standard_directory.hpp"
+#include "actors/proxy/ingress/driver.hpp"
+#include "actors/proxy/network/machine.hpp"
+#include "actors/proxy/network_policy/kernel.hpp"
+#include "actors/proxy/services/kernel.hpp"
+#include "actors/runtime/component.hpp"
+#include "net/netlink/forwarding.hpp"
+#include "net/owned/directory.hpp"
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+struct this_machine final : node_host {
+  node_disk& disk() override { return local_disk(); }
+  node_stores& stores() override { return local_stores(); }
+  std::chrono::system_clock::time_point now() override { return env->now(); }
+  task<cluster_result> send(actor_core* caller, cluster_request request) override {
+    return send_over_https(caller, std::move(request));
+  }
+
+  std::string name() override { return host_name(); }
+  std::string version() override { return program_version(); }
+  bool is_root() override { return ::geteuid() == 0; }
+  bool has_ipv6() override { return net::netlink::has_ipv6(); }
+  std::string address(text::ip_family family, const std::string& beside) override {
+    return host_address(family, beside);
+  }
+  bool port_is_free(const std::string& listen_address, std::uint16_t port) override {
+    return cluster::port_is_free(listen_address, port);
+  }
+  std::vector<policies::network::used_network> networks() override { return host_networks(); }
+  std::uint64_t free_bytes(const std::string& data_dir) override {
+    std::error_code error;
+    const auto space = fs::space(data_dir, error);
+    if (error) throw command_error(fmt::format("cannot read the free space of {}: {}", data_dir, error.message()));
+    return space.available;
+  }
+
+  std::string create_data_dir(const std::string& data_dir) override {
+    std::error_code error;
+    // The target is not created, because it may be on a disk that is not mounted yet.
+    if (const auto target = fs::read_symlink(data_dir, error); !error && !fs::exists(data_dir, error))
+      throw command_error(fmt::format("the data directory {} is a link to {}, which does not exist; create or mount it",
+                                      data_dir, target.string()));
+    (void)net::owned::make_directories(data_dir, 0755);
+    fs::create_directories(data_dir, error); // This call reports why the path is not a directory.
+    if (error) throw command_error(fmt::format("cannot create the data directory {}: {}", data_dir, error.message()));
+    return fs::canonical(data_dir, error).string();
+  }
+  bool is_unavailable(const std::string& data_dir) override {
+    return ::access(data_dir.c_str(), W_OK) != 0 || running_in(data_dir);
+  }
+  void remove_pods(const cluster_config& config, bool gracefully) override {
+    if (gracefully && runtime::runs_containers(config) && is_root()) runtime::end_containers(config);
+    if (!gracefully)
+      if (const auto removed = kubelet::state_file_in(config.data_dir)->remove(); !removed)
+        spdlog::warn("troupe: could not remove {}", removed.error());
+    for (const auto& item : clear_machine(config, false))
+      spdlog::warn("troupe: could not remove {}", item);
+  }
+  void remove_admin_access(const cluster_config& config) override {
+    if (const auto removed = remove_from_kubeconfig(config.data_dir, config.cluster_id); !removed)
+      spdlog::warn("troupe: context_not_removed why=\"{}\"", removed.error());
+    unwrap(delete_admin_files(config.data_dir));
+  }
+
+  environment_ptr env = environment::production();
+};
+
+} // namespace
+
+node_host& local_host() {
+  static this_machine host;
+  return host;
+}
+
+bool touches_kernel(const cluster_config& config) {
+  return config.container_runtime().kind != runtime_kind::hollow && geteuid() == 0;
+}
+
+std::vector<std::string> clear_machine(const cluster_config& config, bool purge) {
+  if (!touches_kernel(config)) return {};
+  auto left = actors::ingress::purge(config.run_dir);
+  for (auto& more : actors::runtime::purge_runtime(config, purge))
+    left.push_back(std::move(more));
+  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
+  // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
+  // pods. What drivers have mounted for the node lies below the other.
+  for (std::string_view name : {"pods", "plugins"}) {
+    auto place = fmt::format("{}/{}", config.data_dir, name);
+    const net::owned::directory directory(place);
+    auto done = directory.unmount_content();
+    if (done && purge) done = directory.remove_self();
+    if (!done) left.push_back(fmt::format("{}: {}", place, done.error()));
+  }
+  for (auto& more : actors::proxy::purge(config.instance, config.dns_address))
+    left.push_back(std::move(more));
+  for (auto& more : actors::network_policy::purge(config.instance))
+    left.push_back(std::move(more));
+  for (auto& more : actors::network::purge(config.instance))
+    left.push_back(std::move(more));
+  return left;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,31 @@
+#pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/lifecycle/node_network.hpp"
+#include "policies/proxy/network/cluster_cidrs.hpp"
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// What this machine says of itself.
+namespace troupe::actors::cluster {
+
+/// Its host name in small letters; "node" if it has none.
+[[nodiscard]] std::string host_name();
+/// Returns the address of the first interface that is up and leads somewhere. Without one, it returns the loopback
+/// address. An address on the same interface as `beside` takes precedence.
+[[nodiscard]] std::string host_address(text::ip_family family = text::ip_family::ipv4, const std::string& beside = {});
+
+/// Whether a program could listen on this TCP port now.
+[[nodiscard]] bool port_is_free(const std::string& address, std::uint16_t port);
+/// Raises the soft limit of open files to the hard limit, but not above the limit of the systemd unit.
+void raise_open_file_limit() noexcept;
+
+/// The routes and addresses of this host, without default routes and without those that Troupe created.
+[[nodiscard]] std::vector<policies::network::used_network> host_networks();
+
+/// Returns a text such as "10.244.0.0/16 overlaps this host's route to …" for each of the cluster's CIDRs that does.
+[[nodiscard]] std::vector<std::string> cidr_overlaps(const cluster_config& config);
+/// Prints a warning for each of the cluster's CIDRs that overlaps a network of this host.
+void warn_about_overlaps(const cluster_config& config);
+
+} // namespace troupe::actors::cluster

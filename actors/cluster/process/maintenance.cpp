@@ -1,0 +1,48 @@
+#include "actors/cluster/process/maintenance.hpp"
+#include "actors/cluster/backup/backup.hpp"
+#include "actors/cluster/manifests/applier.hpp"
+#include "actors/cluster/process/backup_settings.hpp"
+#include "actors/kubelet/settings.hpp"
+#include "policies/framework/command_error.hpp"
+#include <filesystem>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+/// Static pods must not also be created as ordinary pods.
+bool holds_static_pods(const std::string& directory, const std::string& pod_manifest_path) {
+  std::error_code error;
+  const auto resolved = [&](const std::string& path) {
+    return (std::filesystem::weakly_canonical(path, error) / "").string();
+  };
+  return !pod_manifest_path.empty() && resolved(pod_manifest_path).starts_with(resolved(directory));
+}
+
+} // namespace
+
+maintenance_maker prepare_maintenance(const cluster_config& config, const pki& keys) {
+  const backup::backup_config on_demand{identity_of(config, keys), {}};
+  std::optional<backup::schedule_config> backups;
+  if (config.options.get<backup::schedule_config>().interval.count() > 0)
+    backups = unwrap(backup_schedule_of(config, keys));
+  applier_config manifests{config.node_name, nullptr};
+  const auto& static_pods = config.options.get<kubelet::kubelet_options>().pod_manifest_path;
+  if (const auto path = config.data_dir + "/manifests"; !holds_static_pods(path, static_pods))
+    manifests.source = manifest_directory(path);
+
+  return [=](const environment_ptr& env, const directory::directory_actor& directory) {
+    std::vector out{supervisor::child_of("backup", backup::backup, env, directory, on_demand)};
+    if (backups)
+      out.push_back({.name = "backup_schedule", .make = [=, schedule = *backups](caf::event_based_actor* parent) {
+                       return backup::spawn_schedule(*parent, env, directory, schedule);
+                     }});
+    if (manifests.source)
+      out.push_back({.name = "manifest_applier", .make = [=](caf::event_based_actor* parent) {
+                       return spawn_manifest_applier(*parent, env, directory, manifests);
+                     }});
+    return out;
+  };
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,57 @@
+#pragma once
+#include "actors/cluster/lifecycle/process_control.hpp"
+#include "actors/cluster/lifecycle/start.hpp"
+#include "actors/cluster/process/access_providers.hpp"
+#include "actors/cluster/process/actor_queries.hpp"
+#include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/servers.hpp"
+#include "storage/engine/disk_reserve.hpp"
+
+namespace troupe::actors::cluster {
+
+struct process_options {
+  webhook_reader read_webhook{};
+  page_handler pages{};
+  /// Called on any thread once the API responds and the default objects exist.
+  std::function<void()> ready{};
+  /// `control->wake` is also called when the components have failed.
+  std::shared_ptr<process_control> control = std::make_shared<process_control>();
+  /// If null, the process is not a node: it has no cluster.json, no kubeconfig and no lifecycle actor.
+  storage::engine::disk_reserve* reserve = nullptr;
+  cluster_config flags{};
+  std::string kubeconfig{};                        ///< The value of --kubeconfig
+  std::optional<net::discovery::keys> discovery{}; ///< If set, an API server host responds to LAN discovery.
+};
+
+/// Returns the URL at which this host reaches its own API server.
+[[nodiscard]] std::string local_api_url(const cluster_config& config);
+
+/// The listeners of a node, and the root supervisor of its actors.
+class cluster_process {
+public:
+  [[nodiscard]] static tl::expected<std::unique_ptr<cluster_process>, std::string> start(prepared_node node,
+                                                                                         process_options options);
+  ~cluster_process();
+
+  /// Returns the configuration with the ports that were opened.
+  [[nodiscard]] const cluster_config& config() const noexcept;
+  /// Returns the administrator's context in the kubeconfig.
+  [[nodiscard]] const merged_context& admin_context() const noexcept;
+  /// Drains requests and stops the components in order. Containers keep running.
+  void stop();
+  /// Whether the root supervisor has exited.
+  [[nodiscard]] bool failed() const noexcept;
+  /// Whether the node has used its saved state, because the control plane was unreachable at its start.
+  [[nodiscard]] bool started_offline() const noexcept;
+  /// Describes the other nodes that this one waits for, if any. Blocks for a moment.
+  [[nodiscard]] std::string awaited() const;
+  /// Whether this process's node can run pods. Blocks for a moment.
+  [[nodiscard]] node_readiness readiness() const;
+
+private:
+  struct impl;
+  explicit cluster_process(std::unique_ptr<impl> i);
+  std::unique_ptr<impl> impl_;
+};
+
+} // namespace troupe::actors::cluster

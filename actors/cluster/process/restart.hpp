@@ -1,0 +1,36 @@
+#pragma once
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::actors::cluster {
+
+inline constexpr const char* discovery_variable = "TROUPE_DISCOVERY_SECRET";
+
+/// The failure that a node reports if it is stopped during its start.
+inline constexpr const char* stopped_early = "stopped by a signal before the node was ready";
+
+/// Restarts a node by replacing its process image. The process ID stays, so systemd notices nothing, and containers
+/// keep running.
+class restarter {
+public:
+  /// Must run before the start removes the discovery secret and systemd's socket from the environment.
+  restarter();
+  /// Returns only on failure, with the exit status. Unless `ready_fd` is -1, the new image reports to it.
+  [[nodiscard]] int restart(int ready_fd, const char* binary = "/proc/self/exe") const;
+
+private:
+  std::vector<std::pair<const char*, std::string>> variables_;
+};
+
+/// Splits /proc/self/cmdline, and drops the arguments that only the first start needs: those for joining, and the pipe
+/// to the waiting parent.
+[[nodiscard]] std::vector<std::string> arguments_to_start_again(std::string_view command_line);
+/// The same for this process.
+[[nodiscard]] std::vector<std::string> own_restart_arguments();
+
+/// The arguments for the process that stays in the background: without --detach, and without what was needed for
+/// joining, which is over by then.
+[[nodiscard]] std::vector<std::string> arguments_to_stay(const std::vector<std::string>& arguments);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,66 @@
+#pragma once
+#include "actors/apiserver/pool.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include "actors/kubelet/port.hpp"
+#include "actors/store/etcd/entrance.hpp"
+#include "net/discovery/secret.hpp"
+#include "net/etcd/server.hpp"
+#include "net/http/server.hpp"
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+
+/// The servers of a node: the Kubernetes API, the kubelet's endpoints and the etcd API.
+namespace troupe::actors::cluster {
+
+/// Sees each request before the API does, and returns true if it has responded. It serves the dashboard.
+using page_handler = std::function<bool(net::http::request&, net::http::responder&)>;
+
+/// Listens for the API as `config` says and hands requests to `entry`. The error is a sentence.
+[[nodiscard]] tl::expected<std::unique_ptr<net::http::server>, std::string>
+serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
+          const page_handler& pages);
+
+/// With which the API is spoken: `shown` to clients, and who has a certificate of `authority_pem` is known by it.
+[[nodiscard]] tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
+                                                                       const std::string& authority_pem);
+
+/// The page of `/metrics`: the HTTP server and the actors of this process.
+[[nodiscard]] std::string metrics_text(const net::http::server& server);
+
+/// Updates the kubelet's metrics for the lifetime of its certificate.
+void record_node_certificate(const net::certificates::credential& node);
+
+/// Serves the kubelet's endpoints on port 10250, or on a free port if that is taken, and fills `config.kubelet_port`.
+/// Returns null if the node runs no containers or cannot listen.
+[[nodiscard]] std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const pki& keys,
+                                                               const std::shared_ptr<kubelet_port::entrance>& entry);
+
+/// The actor that handles those requests.
+[[nodiscard]] supervisor::child_spec kubelet_port_child(const cluster_config& config, const environment_ptr& env,
+                                                        const directory::directory_actor& directory,
+                                                        const std::shared_ptr<kubelet_port::entrance>& entry);
+
+/// Returns the reason why this node cannot apply --etcd-listen, or an empty string.
+[[nodiscard]] std::string etcd_refusal(const cluster_config& config);
+
+/// Listens as --etcd-listen says, with TLS, and hands calls of the cluster's administrators to `entry`. Fills
+/// `config.etcd_url`. The error is a sentence.
+[[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
+serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry);
+
+/// The actors that handle the calls of the etcd API.
+[[nodiscard]] supervisor::child_spec etcd_pool(const cluster_config& config, const environment_ptr& env,
+                                               const directory::directory_actor& directory,
+                                               const std::shared_ptr<etcd::entrance>& entry);
+
+/// The actor that responds to `troupe node --discover`.
+[[nodiscard]] supervisor::child_spec beacon_of(const cluster_config& config, const environment_ptr& env,
+                                               const directory::directory_actor& directory,
+                                               const net::discovery::keys& keys, const std::string& authority_pem);
+
+} // namespace troupe::actors::cluster

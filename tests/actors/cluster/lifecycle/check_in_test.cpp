@@ -1,0 +1,105 @@
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "tests/actors/cluster/lifecycle/server.hpp"
+
+namespace troupe::actors::cluster {
+namespace {
+
+struct member {
+  certificates::credential ca = make_ca();
+  fake_control_plane cluster{ca, ca};
+  machine m;
+  cluster_config config;
+  member() {
+    auto got = m.join(cluster.string_for(ca));
+    EXPECT_TRUE(got.has_value()) << got.error();
+    if (got) config = *got;
+  }
+};
+
+TEST(check_in, a_node_tells_where_it_is_and_learns_where_the_others_are) {
+  member it;
+  it.config.node_ip = "127.0.0.9";
+  const auto ok = run_blocking(check_in({local_host()}, it.config));
+  ASSERT_TRUE(ok.has_value()) << ok.error();
+  const auto asked = it.cluster.seen("/troupe/v1/renew");
+  ASSERT_EQ(asked.size(), 1U);
+  EXPECT_EQ(joining::decode_renew_request(asked[0].body)->address, "127.0.0.9");
+  EXPECT_EQ(asked[0].client, "system:node:host7");
+  EXPECT_EQ(policies::cluster::decode_nodes(it.m.file("roster.json"))->at(0).address, "127.0.0.2");
+}
+
+TEST(check_in, a_removed_node_does_not_run) {
+  member it;
+  it.cluster.refuse(401, "this node was removed from the cluster");
+  const auto said = run_blocking(check_in({local_host()}, it.config));
+  ASSERT_FALSE(said.has_value());
+  EXPECT_NE(said.error().find("removed"), std::string::npos);
+  EXPECT_NE(said.error().find("troupe node --join"), std::string::npos);
+}
+
+TEST(check_in, what_the_cluster_has_said_holds_until_it_says_otherwise) {
+  member it;
+  EXPECT_FALSE(noted_removal(it.config.data_dir));
+  it.cluster.refuse(401, "this node was removed from the cluster");
+  EXPECT_FALSE(run_blocking(check_in({local_host()}, it.config)).has_value());
+  EXPECT_TRUE(noted_removal(it.config.data_dir));
+  it.cluster.refuse(503, "starting");
+  EXPECT_FALSE(run_blocking(check_in({local_host()}, it.config)).has_value()) << "nobody can be asked, and it knows";
+  it.cluster.refuse(200, "");
+  EXPECT_TRUE(run_blocking(check_in({local_host()}, it.config)).has_value())
+      << "the cluster was restored from a time when it was a member";
+  EXPECT_FALSE(noted_removal(it.config.data_dir));
+}
+
+TEST(check_in, only_the_clusters_own_word_tells_that_a_node_was_removed) {
+  using join::standing;
+  member it;
+  EXPECT_EQ(standing_in_cluster(it.config), standing::member);
+  it.cluster.refuse(401, "this node was removed from the cluster");
+  EXPECT_EQ(standing_in_cluster(it.config), standing::removed);
+  it.cluster.refuse(401, "Unauthorized");
+  EXPECT_EQ(standing_in_cluster(it.config), standing::unanswered);
+  it.cluster.refuse(503, "starting");
+  EXPECT_EQ(standing_in_cluster(it.config), standing::unanswered);
+  // Somebody else answers at that address, and says what the cluster would say.
+  const auto stranger = make_ca();
+  fake_control_plane other(stranger, stranger);
+  other.refuse(401, "this node was removed from the cluster");
+  auto nodes = policies::cluster::decode_nodes(it.m.file("roster.json")).value();
+  nodes.at(0).api_port = other.address().port;
+  ASSERT_TRUE(certificates::save_public(it.config.data_dir + "/roster.json", policies::cluster::encode(nodes)));
+  EXPECT_EQ(standing_in_cluster(it.config), standing::unanswered);
+  std::filesystem::remove(it.config.data_dir + "/roster.json");
+  EXPECT_EQ(standing_in_cluster(it.config), standing::alone);
+}
+
+TEST(check_in, a_program_that_does_not_fit_does_not_run) {
+  member it;
+  it.cluster.refuse(400, "too old");
+  EXPECT_EQ(run_blocking(check_in({local_host()}, it.config)).error(), "too old");
+}
+
+TEST(check_in, a_node_runs_when_nobody_can_be_asked) {
+  member it;
+  it.cluster.refuse(503, "starting");
+  EXPECT_TRUE(run_blocking(check_in({local_host()}, it.config)).has_value());
+  std::filesystem::remove(it.config.data_dir + "/roster.json");
+  EXPECT_TRUE(run_blocking(check_in({local_host()}, it.config)).has_value());
+}
+
+TEST(check_in, a_certificate_is_renewed_with_the_one_that_counts) {
+  member it;
+  auto parts = renewal_of(it.config, local_host());
+  ASSERT_TRUE(parts.has_value()) << parts.error();
+  const auto key = certificates::key::make_ec().value();
+  const auto got = parts->ask(certificates::make_signing_request(key, "x").value());
+  ASSERT_TRUE(got.has_value()) << got.error().message;
+  ASSERT_TRUE(parts->keep({got->certificate_pem, key}).has_value());
+  const auto stored = certificates::load_credential(it.config.data_dir + "/pki", "node");
+  EXPECT_EQ(stored->key.id(), key.id());
+  it.cluster.refuse(401, "this node was removed from the cluster");
+  EXPECT_TRUE(parts->ask(certificates::make_signing_request(key, "x").value()).error().removed);
+}
+
+} // namespace
+} // namespace troupe::actors::cluster

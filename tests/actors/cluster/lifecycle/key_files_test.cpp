@@ -1,0 +1,69 @@
+#include "actors/cluster/lifecycle/key_files.hpp"
+#include "net/certificates/files.hpp"
+#include "policies/api/trust_anchors.hpp"
+#include "policies/framework/command_error.hpp"
+#include "tests/storage/engine/scratch.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::actors::cluster {
+namespace {
+
+key_files after_steps(key_files files, std::initializer_list<const char*> steps) {
+  for (const auto* step : steps)
+    files = rotated(files, {keyring_in(files).version.number + 1, step}, std::chrono::system_clock::now());
+  return files;
+}
+
+/// The files of a release whose encryption keys derive from the CA key.
+key_files files_without_keyring() {
+  auto files = new_authority(std::chrono::system_clock::now());
+  files.authority_key = net::certificates::key::from_pem(files.authority_key)->private_pem();
+  files.service_account_key = "first";
+  return files;
+}
+
+TEST(key_files, a_ca_rotation_keeps_old_values_readable_without_the_old_key) {
+  const auto before = files_without_keyring();
+  const auto sealed = cipher_of(before)->seal(storage::encryption::key_id(1), "place", "text");
+  const auto after = after_steps(before, {"add-encryption-secret", "add-ca", "use-ca", "drop-ca"});
+  EXPECT_EQ(cipher_of(after)->open("place", sealed), "text");
+  EXPECT_FALSE(policies::trust::bundles_overlap(before.authority, after.authority));
+  EXPECT_FALSE(after.authority_key.starts_with(before.authority_key));
+  EXPECT_EQ(keyring_in(after).other_authority_key, "");
+}
+
+TEST(key_files, a_release_without_a_keyring_agrees_on_derived_keys_after_a_ca_rotation) {
+  const auto files = after_steps(files_without_keyring(), {"add-ca", "use-ca", "drop-ca"});
+  const storage::encryption::cipher earlier(net::certificates::key::from_pem(files.authority_key)->secret_number());
+  const auto id = storage::encryption::key_id(1);
+  EXPECT_EQ(cipher_of(files)->seal(id, "place", "text"), earlier.seal(id, "place", "text"));
+}
+
+TEST(key_files, earlier_files_cannot_decrypt_values_of_a_new_secret) {
+  for (const auto& before : {files_without_keyring(), new_authority(std::chrono::system_clock::now())}) {
+    const auto cipher = cipher_of(after_steps(before, {"add-encryption-secret"}));
+    const auto id = cipher->new_key_id(1);
+    EXPECT_TRUE(storage::encryption::is_key_id(id) && cipher->is_independent(id));
+    EXPECT_FALSE(cipher_of(before)->open("place", cipher->seal(id, "place", "text")).has_value());
+  }
+}
+
+TEST(key_files, a_step_out_of_order_is_rejected) {
+  EXPECT_THROW((void)after_steps(files_without_keyring(), {"use-ca"}), command_error);
+  EXPECT_THROW((void)after_steps(files_without_keyring(), {"add-ca", "drop-ca"}), command_error);
+}
+
+TEST(key_files, an_interrupted_replacement_is_completed) {
+  const storage::engine::test::scratch directory;
+  const auto before = after_steps(files_without_keyring(), {"add-ca"}), after = after_steps(before, {"use-ca"});
+  save_key_files(directory.path(), before);
+  std::filesystem::create_directory(directory.file("ca.key.new"));
+  EXPECT_THROW(save_key_files(directory.path(), after), command_error);
+  std::filesystem::remove(directory.file("ca.key.new"));
+  const auto loaded = load_key_files(directory.path());
+  EXPECT_EQ(loaded.authority, after.authority);
+  EXPECT_EQ(loaded.authority_key, after.authority_key);
+}
+
+} // namespace
+} // namespace troupe::actors::cluster
