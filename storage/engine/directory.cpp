@@ -8,6 +8,7 @@
 #include <fstream>
 #include <iterator>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 
@@ -64,7 +65,7 @@ result<void> refuse_foreign(const std::string& path) {
   if (fs::exists(path + "/" + format_name, ec) || fs::exists(path + "/" + creating_name, ec)) return {};
   for (auto& entry : fs::directory_iterator(path, ec)) {
     auto name = entry.path().filename().string();
-    if (name != lock_name && name != std::string(creating_name) + ".new" && name != "lost+found")
+    if (name != lock_name && name != std::string(creating_name) + ".new" && name != "MEMBER" && !survives_repair(name))
       return failure(error{errc::foreign, fmt::format("{} contains \"{}\" but no {}", path, name, format_name)});
   }
   if (ec) return failure(error{errc::io, fmt::format("{}: {}", path, ec.message())});
@@ -98,7 +99,7 @@ result<directory> directory::open(const std::string& path) {
   self.fresh_ = true;
   if (fs::exists(path + "/" + creating_name, ec)) {
     for (auto& entry : fs::directory_iterator(path, ec))
-      if (!ec && entry.is_directory() && entry.path().filename() != "lost+found") fs::remove_all(entry.path(), ec);
+      if (!ec && entry.is_directory() && !survives_repair(entry.path().filename().string())) fs::remove_all(entry.path(), ec);
   } else if (auto ok = write_file(path, creating_name, magic); !ok) {
     return tl::unexpected(ok.error());
   }
@@ -121,6 +122,21 @@ result<void> to_result(const files::result& outcome) {
 }
 
 result<void> sync_directory(const std::string& path) { return to_result(files::sync(path)); }
+
+bool survives_repair(std::string_view name) {
+  return name == "lost+found" || name == "damaged" || name == "reserve" || name == "shards";
+}
+
+live_file directory::format_file() const {
+  const auto content = format_text();
+  return {path_ + "/" + format_name, live_file::format::checksummed, content.size(), crc32c(content)};
+}
+
+bool directory::is_replaced() const {
+  struct stat held{}, named{};
+  return ::fstat(lock_, &held) == 0 && ::stat((path_ + "/" + lock_name).c_str(), &named) == 0 &&
+         held.st_ino != named.st_ino;
+}
 
 result<void> directory::complete() {
   if (!fresh_ && format_ == directory_format) return {};

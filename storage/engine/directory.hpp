@@ -1,5 +1,6 @@
 #pragma once
 #include "storage/engine/error.hpp"
+#include "storage/engine/live_file.hpp"
 #include "storage/files/replace.hpp"
 
 namespace troupe::storage::engine {
@@ -28,6 +29,9 @@ public:
   [[nodiscard]] int format() const noexcept { return format_; }
   /// Declares the directory usable in the newest layout: all its parts exist now.
   [[nodiscard]] result<void> complete();
+  [[nodiscard]] live_file format_file() const;
+  /// Whether the path leads to another store than the one that was opened.
+  [[nodiscard]] bool is_replaced() const;
 
 private:
   directory(std::string path, int lock) : path_(std::move(path)), lock_(lock) {}
@@ -39,6 +43,9 @@ private:
 };
 
 [[nodiscard]] result<void> to_result(const files::result& outcome);
+
+/// Whether an entry stays in the directory when a repair creates a new store there.
+[[nodiscard]] bool survives_repair(std::string_view name);
 
 /// Makes new, changed and removed names of a directory durable.
 [[nodiscard]] result<void> sync_directory(const std::string& path);

@@ -32,8 +32,9 @@ struct reserve_file {
 
   /// A new store requires an empty directory, so the file is created only after the store's FORMAT file.
   bool open() {
-    if (fd >= 0) return true;
-    if (::access((directory + "/FORMAT").c_str(), F_OK) != 0) return false;
+    if (fd >= 0 && ::access((directory + "/reserve").c_str(), F_OK) == 0) return true;
+    if (::access((directory + "/FORMAT").c_str(), F_OK) != 0) return fd >= 0;
+    if (fd >= 0) ::close(fd); // The file was deleted.
     fd = ::open((directory + "/reserve").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     open_error = fd < 0 ? errno : 0;
     struct stat found{};

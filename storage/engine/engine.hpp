@@ -1,6 +1,7 @@
 #pragma once
 #include "storage/engine/batch.hpp"
 #include "storage/engine/error.hpp"
+#include "storage/engine/live_file.hpp"
 #include <memory>
 #include <optional>
 #include <string>
@@ -68,6 +69,8 @@ public:
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
   /// Reads everything and compares all checksums.
   [[nodiscard]] virtual result<void> verify() const = 0;
+  /// Any thread may call this. A flush or compaction can delete the listed files at any time.
+  [[nodiscard]] virtual result<std::vector<live_file>> live_files() const { return {}; }
 };
 
 struct family_options {

@@ -377,6 +377,24 @@ result<void> rocksdb_engine::verify() const {
   return {};
 }
 
+result<std::vector<live_file>> rocksdb_engine::live_files() const {
+  std::vector<std::string> names; // Each starts with a slash.
+  std::uint64_t manifest_bytes = 0;
+  if (auto s = db_->GetLiveFiles(names, &manifest_bytes, /*flush_memtable=*/false); !s.ok())
+    return from_status(s, "list files");
+  std::vector<live_file> out;
+  for (const auto& name : names) {
+    if (!name.starts_with("/MANIFEST-")) continue;
+    // CURRENT changes before the new manifest is listed, so only the size of its content is certain.
+    out.push_back({db_->GetName() + "/CURRENT", live_file::format::manifest, name.size()});
+    out.push_back({db_->GetName() + name, live_file::format::manifest, manifest_bytes});
+  }
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db_->GetLiveFilesMetaData(&tables);
+  for (const auto& table : tables) out.push_back({table.db_path + table.name, live_file::format::table, table.size});
+  return out;
+}
+
 result<std::unique_ptr<engine>> open_rocksdb(const options& o) { return rocksdb_engine::open(o); }
 
 } // namespace troupe::storage::engine

@@ -32,6 +32,7 @@ public:
   std::uint64_t flushed_sequence() const override;
   std::uint64_t size_bytes() const override;
   result<void> verify() const override;
+  result<std::vector<live_file>> live_files() const override;
 
   [[nodiscard]] std::unique_ptr<cursor> scan_at(family where, const scan_options& options,
                                                 const rocksdb::Snapshot* at) const;

@@ -22,6 +22,7 @@ public:
   raft::snapshot_meta snapshot() const override { return inner_->snapshot(); }
   raft::hard_state hard() const override { return inner_->hard(); }
   bool fresh() const override { return inner_->fresh(); }
+  std::vector<engine::live_file> live_files() const override { return inner_->live_files(); }
 
   engine::result<void> write(std::span<const record> records) override {
     // After an error nothing more may be written, as the interface has it.

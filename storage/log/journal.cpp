@@ -99,8 +99,24 @@ engine::result<void> journal::load_file(std::uint32_t number, bool newest) {
   number_ = number;
   salt_ = head->salt;
   end_ = synced_ = in.end();
-  files_.emplace(number, std::move(*file));
+  bytes->resize(in.end(), '\0'); // `read_all` drops the padding of the last frame.
+  add_file(number, std::move(*file), *bytes);
   return {};
+}
+
+void journal::add_file(std::uint32_t number, file_ptr file, std::string_view content) {
+  const std::lock_guard guard(mutex_);
+  contents_[number] = {name_of(number), engine::live_file::format::checksummed, content.size(),
+                       engine::crc32c(content), file->inode(), file->size()};
+  files_.emplace(number, std::move(file));
+}
+
+std::vector<engine::live_file> journal::live_files() const {
+  const std::lock_guard guard(mutex_);
+  std::vector<engine::live_file> out;
+  out.reserve(contents_.size());
+  for (const auto& [number, content] : contents_) out.push_back(content);
+  return out;
 }
 
 engine::result<void> journal::check() const {
@@ -226,7 +242,11 @@ engine::result<void> journal::write_frame(bool sync) {
     synced_ = end_;
     if (auto ok = watermark_.advance({number_, static_cast<std::uint32_t>(end_)}); !ok) return ok;
   }
+  auto& content = contents_.at(number_);
+  const auto checksum = engine::crc32c(bytes, content.checksum);
   std::lock_guard guard(mutex_);
+  content.bytes = end_;
+  content.checksum = checksum;
   for (auto& c : changes_) {
     if (auto* e = std::get_if<stored_entry>(&c)) {
       e->where.file = number_;
@@ -260,10 +280,7 @@ engine::result<void> journal::begin_file(std::size_t room) {
     file = journal_file::create(name_of(head.number), beginning, bytes);
   }
   if (!file) return tl::unexpected(file.error());
-  {
-    std::lock_guard guard(mutex_);
-    files_.emplace(head.number, std::move(*file));
-  }
+  add_file(head.number, std::move(*file), beginning);
   number_ = head.number;
   salt_ = head.salt;
   end_ = synced_ = beginning.size();
@@ -279,9 +296,13 @@ engine::result<void> journal::remove_unneeded() {
   synced_ = end_;
   std::error_code error;
   while (files_.begin()->first < oldest && !error) {
-    fs::remove(name_of(files_.begin()->first), error);
-    std::lock_guard guard(mutex_);
-    files_.erase(files_.begin());
+    const auto number = files_.begin()->first;
+    { // The scrubber must never find that a listed file is missing.
+      const std::lock_guard guard(mutex_);
+      files_.erase(number);
+      contents_.erase(number);
+    }
+    fs::remove(name_of(number), error);
   }
   if (error) return engine::failure(engine::error{engine::errc::io, fmt::format("{}: {}", path_, error.message())});
   return {};

@@ -33,9 +33,11 @@ public:
   engine::result<void> compact(const raft::snapshot_meta& upto, raft::log_index keep_from) override;
   raft::hard_state hard() const override;
   bool fresh() const override;
+  std::vector<engine::live_file> live_files() const override;
 
 private:
   using file_ptr = std::shared_ptr<journal_file>;
+  void add_file(std::uint32_t number, file_ptr file, std::string_view content);
   void add(const record& r);
   void add(change c, std::string_view entry = {});
   [[nodiscard]] engine::result<void> append(bool sync);
@@ -62,6 +64,7 @@ private:
 
   mutable std::mutex mutex_; ///< guards what follows, which only the writing thread changes
   std::map<std::uint32_t, file_ptr> files_;
+  std::map<std::uint32_t, engine::live_file> contents_; ///< What each file must contain
   journal_index index_;
 };
 

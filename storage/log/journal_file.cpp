@@ -60,6 +60,11 @@ engine::result<std::shared_ptr<journal_file>> journal_file::open(const std::stri
   return self;
 }
 
+std::uint64_t journal_file::inode() const {
+  struct stat found{};
+  return ::fstat(fd_, &found) == 0 ? found.st_ino : 0;
+}
+
 journal_file::~journal_file() { ::close(fd_); }
 
 engine::result<void> journal_file::write(std::uint64_t at, std::string_view bytes) {

@@ -30,6 +30,8 @@ public:
   [[nodiscard]] engine::result<std::string> read_all() const;
   /// Makes zeros of everything behind `end`, durably. Where their space can't be reserved again the file ends there.
   [[nodiscard]] engine::result<void> clear_from(std::uint64_t end);
+  /// Returns 0 if it is unknown.
+  [[nodiscard]] std::uint64_t inode() const;
   /// With its zeros.
   [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
 

@@ -30,7 +30,12 @@ public:
   [[nodiscard]] virtual raft::hard_state hard() const = 0;
   /// Nothing was ever written here: the caller must write a bootstrap record first.
   [[nodiscard]] virtual bool fresh() const = 0;
+  /// Any thread may call this.
+  [[nodiscard]] virtual std::vector<engine::live_file> live_files() const { return {}; }
 };
+
+/// Returns the newest configuration, committed or not. It reads all entries after the snapshot.
+[[nodiscard]] engine::result<raft::configuration> newest_members(const raft_log& log);
 
 /// The column families that the log needs, in order.
 [[nodiscard]] std::vector<engine::family_options> families();

@@ -87,6 +87,9 @@ public:
   [[nodiscard]] std::uint64_t size_bytes() const { return store_->size_bytes() + changes_.bytes(); }
   [[nodiscard]] engine::result<std::shared_ptr<const engine::view>> snapshot();
 
+  /// Unlike the other methods, this one may be called by any thread.
+  [[nodiscard]] engine::result<std::vector<engine::live_file>> live_files() const { return store_->live_files(); }
+
   struct lease {
     std::int64_t ttl_seconds = 0;
     std::set<std::string, std::less<>> keys;
