@@ -1,4 +1,5 @@
 #include "actors/store/etcd/members.hpp"
+#include "actors/store/interface/group.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
@@ -31,7 +32,11 @@ void fill_members(const store::store_status& group, const mvcc::range_response& 
                             : tl::make_unexpected(std::string("no value"));
     if (record) nodes.insert_or_assign(record->id, std::move(*record));
   }
-  auto members = group.members;
+  // Clients see node IDs, which a repair does not change.
+  std::vector<store::store_member> members;
+  for (const auto& each : group.members)
+    if (const auto node = policies::cluster::node_of(each.id); each.id == store::member_on(group, node))
+      members.push_back({node, each.voter});
   std::sort(members.begin(), members.end(), [](auto& a, auto& b) { return a.id < b.id; });
   for (auto& m : members) {
     auto& shown = *out.add_members();

@@ -5,6 +5,7 @@
 #include "actors/store/etcd/requests.hpp"
 #include "actors/store/etcd/sessions.hpp"
 #include "actors/store/etcd/status.hpp"
+#include "actors/store/interface/group.hpp"
 #include <algorithm>
 #include <caf/sec.hpp>
 #include <fmt/format.h>
@@ -261,7 +262,7 @@ void worker::handle(const status_call& c) {
     out.set_version(spoken_version);
     out.set_dbsize(static_cast<std::int64_t>(s.database_bytes));
     out.set_dbsizeinuse(static_cast<std::int64_t>(s.database_bytes));
-    out.set_leader(s.leader == s.self ? config_.member_id : s.leader);
+    out.set_leader(s.leader == s.self ? config_.member_id : policies::cluster::node_of(s.leader));
     out.set_raftindex(s.commit_index);
     out.set_raftterm(s.term);
     out.set_raftappliedindex(s.applied_index);
@@ -284,8 +285,9 @@ task<> worker::move_leader(move_leader_call c) {
   const auto target = c->request.targetid();
   if (!group->leading) co_return c->finish(to_status(make_error(actors::errc::not_leader)));
   if (target == config_.member_id) co_return finish(c, group->revision);
-  if (!config_.clustered || !is_voter(*group, target)) co_return c->finish(bad_transferee());
-  const store::command_request transfer = store::leadership_transfer{target};
+  const auto successor = store::member_on(*group, target);
+  if (!config_.clustered || !is_voter(*group, successor)) co_return c->finish(bad_transferee());
+  const store::command_request transfer = store::leadership_transfer{successor};
   const auto moved = co_await store_for(c).execute(transfer).or_error();
   if (moved) co_return finish(c, (*moved)->header_revision);
   const bool late = code_of(moved.error()) == actors::errc::unavailable || moved.error() == caf::sec::request_timeout;

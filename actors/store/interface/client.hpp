@@ -43,6 +43,7 @@ namespace troupe::actors::roles {
 inline auto store_shard(std::uint32_t shard) {
   return typed_role<store::replica_actor>("store/" + std::to_string(shard));
 }
+/// A member of a durable shard has this role with its node's ID, and also with its Raft ID if that differs.
 inline auto store_member(std::uint32_t shard, std::uint64_t node) {
   return typed_role<store::replica_actor>("store/" + std::to_string(shard) + "/member/" + std::to_string(node));
 }

@@ -213,7 +213,7 @@ std::string to_wire(const store_status& x) {
     for (auto n : {x.term, x.leader, x.self, x.applied_index, x.commit_index, x.last_index, x.snapshot_index,
                    x.database_bytes, x.watches, x.leases, x.waiting})
       w.number(n);
-    w.byte(static_cast<std::uint8_t>(x.leading | x.failed << 1 | x.changing << 2));
+    w.byte(static_cast<std::uint8_t>(x.leading | x.failed << 1 | x.changing << 2 | x.supports_repair << 3 | x.damaged << 4));
     w.number(x.members.size());
     for (auto& m : x.members) {
       w.number(m.id);
@@ -230,7 +230,7 @@ bool from_wire(std::string_view data, store_status& x) {
                     &x.database_bytes, &x.watches, &x.leases, &x.waiting})
       *n = in.number();
     auto f = in.byte();
-    x.leading = f & 1, x.failed = f & 2, x.changing = f & 4;
+    x.leading = f & 1, x.failed = f & 2, x.changing = f & 4, x.supports_repair = f & 8, x.damaged = f & 16;
     auto n = in.count();
     for (std::size_t i = 0; i < n && in.ok(); ++i) {
       auto& m = x.members.emplace_back();

@@ -106,6 +106,8 @@ struct store_status {
   bool leading = false, failed = false;
   bool changing = false; ///< a change of the membership is under way
   std::vector<store_member> members;
+  bool supports_repair = true; ///< An older release does not send this flag.
+  bool damaged = false;        ///< The member still runs, but could not start again from its files.
 };
 
 /// The versioned encodings. For damaged bytes, `from_wire` stores the empty value and returns false.

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/time.hpp"
 #include "policies/framework/tracing/syncs.hpp"
 #include <map>
 #include <mutex>
@@ -20,9 +21,20 @@ public:
     return {all_.begin(), all_.end()};
   }
 
+  void scrubbed(std::uint32_t shard, api::time_point at) {
+    const std::lock_guard guard(mutex_);
+    scrubs_[shard] = at;
+  }
+  /// Returns when the last clean scrub of each shard ended.
+  [[nodiscard]] std::map<std::uint32_t, api::time_point> scrubs() const {
+    const std::lock_guard guard(mutex_);
+    return scrubs_;
+  }
+
 private:
   mutable std::mutex mutex_;
   std::map<std::uint32_t, counts> all_;
+  std::map<std::uint32_t, api::time_point> scrubs_;
 };
 
 } // namespace troupe::actors::store

@@ -2,9 +2,12 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/group.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
+#include <fmt/ranges.h>
 #include <set>
 #include <spdlog/spdlog.h>
 
@@ -71,6 +74,7 @@ task<> autopilot_state::look() {
   try {
     const auto status = co_await client_of(store).status();
     meter->show(status);
+    report_redundancy(status);
     if (!status.leading) heard.clear();
     if (!status.leading) health::reporter(*self).clear_all("MembershipChangeFailing");
     if (!status.leading || status.changing) co_return again();
@@ -85,13 +89,12 @@ task<> autopilot_state::look() {
     if (config.ballots) {
       allowed = co_await self->request(config.ballots, config.timeout, member_atom::value, config.shard);
     } else {
-      for (auto& n : *nodes)
-        if (n.has(policies::cluster::component::store)) allowed.push_back(n.id);
+      allowed = co_await durable_members(status);
     }
     std::uint64_t preferred_voter = 0;
     if (follows_shard_0(status)) {
       const auto first = co_await client_of(shard_0).status();
-      preferred_voter = only_voter(first);
+      preferred_voter = member_on(status, policies::cluster::node_of(only_voter(first)));
     }
     auto wanted = decide(status, std::move(allowed), preferred_voter);
     if (!wanted.empty()) {
@@ -112,6 +115,39 @@ task<> autopilot_state::look() {
     report_rejected_change(*this, error.cause());
     again();
   }
+}
+
+task<std::vector<std::uint64_t>> autopilot_state::durable_members(const store_status& s) {
+  std::vector<std::uint64_t> out;
+  const auto known = nodes;
+  for (const auto& node : *known) {
+    if (!node.has(policies::cluster::component::store) || released.contains(node.id)) continue;
+    out.push_back(member_on(s, node.id));
+    if (out.back() == node.id || std::ranges::find(s.members, out.back(), &store_member::id)->alive) continue;
+    // After a rollback, the node runs its repaired files under its own ID.
+    if (repaired.try_emplace(node.id).second)
+      dependencies(self, directory).bind(roles::store_member(config.shard, node.id), repaired[node.id]);
+    if (!repaired[node.id]) continue;
+    const client member(self->core(), repaired[node.id], config.interval);
+    const auto running = co_await member.status().or_error();
+    if (running && !running->supports_repair) out.back() = node.id;
+  }
+  co_return out;
+}
+
+void autopilot_state::report_redundancy(const store_status& s) const {
+  static constexpr health::problem_kind degraded{
+      "ShardDegraded", "Start Troupe on those nodes. If it is running, 'troupe status' there shows the cause.",
+      std::chrono::seconds(30)};
+  std::vector<std::string> names;
+  if (s.leading) {
+    const auto* placed = map ? map->find(config.shard) : nullptr;
+    const auto hosts = policies::cluster::hosts_of(placed ? *placed : policies::cluster::shard{}, *nodes);
+    for (const auto id : policies::cluster::hosts_without_replica(group_members_of(s), hosts))
+      names.push_back(std::ranges::find(*nodes, id, &policies::cluster::node_record::id)->name);
+  }
+  degraded.set(*self, roles::store_shard(config.shard).name(),
+               names.empty() ? "" : fmt::format("the shard has no working replica on {}", fmt::join(names, ", ")));
 }
 
 /// Shards with one voter each keep it on the same node. Otherwise, the failure of any of those nodes stops the cluster.
@@ -143,6 +179,7 @@ void autopilot_state::nodes_changed(const shared<node_list>& now) {
   for (const auto& n : *nodes) {
     const bool has_changed = !n.removed && n.placed && n.placed->generation > 1;
     if (has_changed && !n.has(policies::cluster::component::store)) {
+      repaired.erase(n.id); // The declaration below replaces the one for the same role.
       if (const auto [at, is_new] = released.try_emplace(n.id); is_new)
         needs.bind(roles::store_member(0, n.id), at->second);
     } else if (released.contains(n.id)) {
@@ -182,8 +219,8 @@ autopilot_state::steps autopilot_state::decide(const store_status& s, std::vecto
   // A node learns from its own member that it has lost the store, so that member stays a learner while it runs.
   for (const auto& [node, member] : released) {
     if (!member) continue;
-    view.control_plane.push_back(node);
-    view.leaving.insert(node);
+    view.control_plane.push_back(member_on(s, node));
+    view.leaving.insert(member_on(s, node));
   }
   for (auto& m : s.members) {
     auto& last = heard.try_emplace(m.id, now).first->second;
@@ -191,7 +228,8 @@ autopilot_state::steps autopilot_state::decide(const store_status& s, std::vecto
     auto dead = std::chrono::duration_cast<std::chrono::seconds>(now - last).count();
     view.members.push_back({m.id, m.voter, m.match, m.alive, dead});
   }
-  return policies::cluster::next_change(on_hosts(std::move(view)), config.rules);
+  if (config.ballots) return policies::cluster::next_change(on_hosts(std::move(view)), config.rules);
+  return policies::cluster::next_durable_change(on_hosts(std::move(view)), config.rules);
 }
 
 task<> autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {

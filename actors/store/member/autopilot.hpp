@@ -38,6 +38,9 @@ struct autopilot_state {
   [[nodiscard]] steps decide(const store_status& s, std::vector<std::uint64_t> allowed, std::uint64_t preferred_voter);
   [[nodiscard]] bool follows_shard_0(const store_status& s) const;
   task<> carry_out(std::uint64_t term, const steps& wanted);
+  /// Returns the ID that each store node's member of a durable shard should have.
+  task<std::vector<std::uint64_t>> durable_members(const store_status& s);
+  void report_redundancy(const store_status& s) const;
   void again();
   [[nodiscard]] client client_of(const store_actor& member) const { return {self->core(), member, config.timeout}; }
   [[nodiscard]] std::set<std::uint64_t> leaving();
@@ -56,6 +59,8 @@ struct autopilot_state {
   caf::actor_clock::time_point ready_since;
   /// The members of shard 0 on nodes that may have had the store. A handle is null if the node runs none.
   std::map<std::uint64_t, store_actor> released;
+  /// By node, the running member of each node that has been repaired.
+  std::map<std::uint64_t, store_actor> repaired;
   std::map<std::uint64_t, caf::actor_clock::time_point> heard; ///< when each member was last alive
   /// By node: the removal that was seen, and when first.
   std::map<std::uint64_t, std::pair<std::int64_t, caf::actor_clock::time_point>> removals;

@@ -78,6 +78,7 @@ store_status status_of(const replica& member) {
   s.leases = kv.leases().size();
   s.leading = member.is_leader();
   s.failed = member.stopped();
+  s.damaged = !member.files()->damage().empty();
   std::map<std::uint64_t, raft::progress_view> progress;
   for (auto& p : fsm.progress_of_members())
     progress.emplace(p.id.value, p);

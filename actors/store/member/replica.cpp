@@ -8,11 +8,12 @@
 namespace troupe::actors::store {
 
 constexpr const char* damaged_replica_fix =
-    "Check this node's disk. If its data is damaged, remove the node and join it again, or restore a backup.";
+    "Check this node's disk. Troupe replaces damaged data if the other members have a quorum.";
 
 namespace {
 
-void keep_from_rejoining(const shard_files& files) try {
+void keep_from_rejoining(shard_files& files) try {
+  files.note_damage("the replica lacks writes that this node has acknowledged; it is an old copy");
   if (files.directory) mark_outdated(files.directory->path());
 } catch (const std::runtime_error& error) {
   spdlog::error("store: not_marked_outdated why=\"{}\"", error.what());
@@ -42,8 +43,9 @@ bool replica::step(raft::server_id from, const raft::message& message) {
   if (ok.error() == raft::step_errc::diverged) {
     // A heartbeat commits only entries that this member has acknowledged.
     const auto* heartbeat = std::get_if<raft::heartbeat>(&message);
-    const auto last = fsm_->entries_log().last_index();
-    const bool outdated = heartbeat && last && heartbeat->commit > last;
+    // Any leader contradicts a copy from the time when this member was the only voter.
+    const bool outdated = (heartbeat && heartbeat->commit > fsm_->entries_log().last_index()) ||
+                          fsm_->members().voters == std::vector{fsm_->id()};
     if (outdated) keep_from_rejoining(*files_);
     fail("step", outdated ? "the log lacks entries that this member has acknowledged"
                           : "a peer would overwrite a committed entry");
@@ -56,10 +58,11 @@ bool replica::step(raft::server_id from, const raft::message& message) {
 }
 
 void replica::tick() {
-  if (const auto index = fsm_->take_unreadable())
-    health::reporter(*self_).record({"RaftLogUnreadable", subject(),
-                                     fmt::format("cannot read the log from entry {}", index.value),
-                                     damaged_replica_fix});
+  if (const auto index = fsm_->take_unreadable()) {
+    const auto cause = fmt::format("cannot read the log from entry {}", index.value);
+    files_->note_damage(cause);
+    health::reporter(*self_).record({"RaftLogUnreadable", subject(), cause, damaged_replica_fix});
+  }
   fsm_->tick();
 }
 

@@ -1,11 +1,14 @@
 #include "actors/store/member/replica_record.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/text/strings.hpp"
+#include "storage/engine/checksum.hpp"
 #include "storage/engine/directory.hpp"
 #include <cerrno>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <iomanip>
+#include <sstream>
 
 namespace troupe::actors::store {
 
@@ -24,6 +27,11 @@ std::string absence_of(const std::string& path) {
 void sync_names_in(const std::string& directory) {
   if (const auto synced = storage::engine::sync_directory(directory); !synced)
     throw std::runtime_error(synced.error().text());
+}
+
+std::string identity_line(policies::cluster::replica_identity identity) {
+  const auto body = fmt::format("{} {}", identity.member, identity.admitted);
+  return fmt::format("{} {:08x}\n", body, storage::engine::crc32c(body));
 }
 
 } // namespace
@@ -73,6 +81,31 @@ void record_replicas(const std::string& store, const std::set<std::uint32_t>& sh
     if (const auto file = fmt::format("{}/shards/{}", store, shard); !std::ofstream(file))
       throw std::system_error(errno, std::generic_category(), "cannot create " + file);
   if (!shards.empty()) sync_names_in(store + "/shards");
+}
+
+storage::engine::result<policies::cluster::replica_identity> load_identity(const std::string& path) {
+  policies::cluster::replica_identity identity;
+  std::ifstream in(path + "/MEMBER");
+  if (!in && errno == ENOENT) return identity;
+  std::string line(64, '\0');
+  line.resize(static_cast<std::size_t>(in.read(line.data(), std::ssize(line)).gcount()));
+  std::istringstream(line) >> identity.member >> identity.admitted;
+  if (line == identity_line(identity)) return identity;
+  return tl::unexpected(storage::engine::error{storage::engine::errc::damaged, path + "/MEMBER cannot be read"});
+}
+
+storage::engine::result<void> save_identity(const std::string& path, policies::cluster::replica_identity identity) {
+  if (identity.member != 0)
+    return storage::engine::to_result(
+        storage::files::replace(path + "/MEMBER", identity_line(identity), storage::files::durability::power_failure));
+  if (const auto removed = net::owned::directory(path).remove("MEMBER"); !removed)
+    return tl::unexpected(storage::engine::error{storage::engine::errc::io, removed.error()});
+  return storage::engine::sync_directory(path);
+}
+
+storage::engine::live_file identity_file(const std::string& path, policies::cluster::replica_identity identity) {
+  const auto line = identity_line(identity);
+  return {.path = path + "/MEMBER", .bytes = line.size(), .checksum = storage::engine::crc32c(line)};
 }
 
 } // namespace troupe::actors::store

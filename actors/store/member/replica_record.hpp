@@ -1,4 +1,6 @@
 #pragma once
+#include "policies/store/interface/repair.hpp"
+#include "storage/engine/live_file.hpp"
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -23,5 +25,13 @@ void clear_outdated_mark(const std::string& path);
 
 /// Adds to the record. Call it after a replica is created and before its member starts.
 void record_replicas(const std::string& store, const std::set<std::uint32_t>& shards);
+
+// The file MEMBER exists only in a repaired replica. These functions return their errors.
+[[nodiscard]] storage::engine::result<policies::cluster::replica_identity> load_identity(const std::string& path);
+/// Saving the default identity deletes the file.
+[[nodiscard]] storage::engine::result<void> save_identity(const std::string& path,
+                                                          policies::cluster::replica_identity identity);
+[[nodiscard]] storage::engine::live_file identity_file(const std::string& path,
+                                                       policies::cluster::replica_identity identity);
 
 } // namespace troupe::actors::store

@@ -303,6 +303,8 @@ shard_actor::behavior_type store(shard_pointer self, store_dependencies with, st
     return shard_actor::behavior_type::make_empty_behavior();
   };
   if (with.files->log_failed()) return give_up("the raft log failed and must be reopened");
+  if (!with.files->state) return give_up("a snapshot could not be installed");
+  if (auto damage = with.files->damage(); !damage.empty()) return give_up(std::move(damage));
   const auto writer_id = with.files->take_over();
   auto fsm = start_raft(with, config);
   if (!fsm) return give_up(fsm.error());

@@ -1,6 +1,7 @@
 #include "actors/store/member/shard_files.hpp"
 #include "actors/framework/base/chance.hpp"
 #include "actors/store/interface/sync_board.hpp"
+#include "actors/store/member/replica_record.hpp"
 #include "net/owned/directory.hpp"
 #include "storage/log/journal.hpp"
 #include <algorithm>
@@ -152,14 +153,13 @@ engine::result<void> drop_incoming(const store_config& c) {
 
 /// Renames so that at every instant a restart finds either state.
 engine::result<void> swap_directories(const store_config& c) {
-  std::error_code error;
   auto state = c.path + "/state", old = c.path + "/state.old";
   if (fs::exists(incoming_path(c))) {
     if (auto ok = remove_from_replica(c, "state.old"); !ok) return ok;
-    if (fs::exists(state)) fs::rename(state, old, error);
-    if (!error) fs::rename(incoming_path(c), state, error);
-    if (error) return io_error("install the received state", error);
-    if (auto ok = engine::sync_directory(c.path); !ok) return ok;
+    constexpr auto durable = storage::files::durability::power_failure;
+    if (fs::exists(state))
+      if (auto ok = engine::to_result(storage::files::move(state, old, durable)); !ok) return ok;
+    if (auto ok = engine::to_result(storage::files::move(incoming_path(c), state, durable)); !ok) return ok;
   }
   return drop_incoming(c);
 }
@@ -217,18 +217,12 @@ engine::result<void> shard_files::complete_incoming(const store_config& c, std::
   if (!kept(c)) return {};
   if (auto ok = incoming->flush(true); !ok) return ok;
   incoming.reset();
-  std::ofstream out(incoming_mark(c), std::ios::trunc);
-  out << index << "\n";
-  out.close();
-  int fd = ::open(incoming_mark(c).c_str(), O_RDONLY | O_CLOEXEC);
-  bool ok = out && fd >= 0 && ::fsync(fd) == 0;
-  auto why = errno;
-  if (fd >= 0) ::close(fd);
-  if (!ok) return io_error("mark the received state", std::error_code(why, std::generic_category()));
-  return engine::sync_directory(c.path);
+  return engine::to_result(
+      storage::files::replace(incoming_mark(c), fmt::format("{}\n", index), storage::files::durability::power_failure));
 }
 
 engine::result<void> shard_files::install_incoming(const store_config& c) {
+  const std::lock_guard guard(inspection_);
   state.reset();
   auto from = std::exchange(incoming, nullptr);
   if (kept(c)) {
@@ -242,6 +236,27 @@ engine::result<void> shard_files::install_incoming(const store_config& c) {
   if (!fresh) return tl::unexpected(fresh.error());
   state = std::move(*fresh);
   return {};
+}
+
+engine::result<std::vector<engine::live_file>> shard_files::live_files() const {
+  const std::lock_guard guard(inspection_);
+  if (!directory || !state) return {};
+  auto out = state->live_files();
+  if (!out) return out;
+  std::ranges::move(log->live_files(), std::back_inserter(*out));
+  out->push_back(directory->format_file());
+  if (identity.member != 0) out->push_back(identity_file(directory->path(), identity));
+  return out;
+}
+
+void shard_files::note_damage(std::string description) {
+  const std::lock_guard guard(inspection_);
+  if (damage_.empty()) damage_ = std::move(description);
+}
+
+std::string shard_files::damage() const {
+  const std::lock_guard guard(inspection_);
+  return damage_;
 }
 
 std::uint64_t shard_files::take_over() {
@@ -258,6 +273,9 @@ engine::result<std::shared_ptr<shard_files>> open_shard(const store_config& c) {
     auto directory = engine::directory::open(c.path);
     if (!directory) return tl::unexpected(directory.error());
     files->directory = std::make_unique<engine::directory>(std::move(*directory));
+    const auto identity = load_identity(c.path);
+    if (!identity) return tl::unexpected(identity.error());
+    files->identity = *identity;
     if (files->directory->format() < 2)
       if (auto ok = copy_old_log(c); !ok) return tl::unexpected(ok.error());
   }

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/store/interface/view.hpp"
 #include "actors/store/member/config.hpp"
+#include "policies/store/interface/repair.hpp"
 #include "storage/engine/directory.hpp"
 #include "storage/log/log.hpp"
 #include "storage/mvcc/state.hpp"
@@ -23,6 +24,7 @@ struct shard_files {
   std::shared_ptr<viewing> looking = std::make_shared<viewing>();
 
   std::uint32_t shard = 0;
+  policies::cluster::replica_identity identity{};
   std::shared_ptr<sync_board> syncs; ///< null: nobody counts
   /// Writes to the log and counts how long it took if there was something to sync. `now` is a clock that never jumps.
   [[nodiscard]] storage::engine::result<void> write_log(std::span<const storage::log::record> records,
@@ -52,7 +54,15 @@ struct shard_files {
     return writer == writer_;
   }
 
+  // Any thread may call these three.
+  [[nodiscard]] storage::engine::result<std::vector<storage::engine::live_file>> live_files() const;
+  /// Records that the member could not start again from these files. The first description is kept.
+  void note_damage(std::string description);
+  [[nodiscard]] std::string damage() const;
+
 private:
+  mutable std::mutex inspection_; ///< Guards `damage_` and the replacement of `state`.
+  std::string damage_;
   std::atomic<bool> log_failed_ = false;
   std::uint64_t made_ = 0; ///< incoming states of a forgetful shard, each in a place of its own
   std::mutex mutex_;

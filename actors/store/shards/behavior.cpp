@@ -101,6 +101,8 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
   auto& s = self->state;
   s.host.env = std::move(env);
   s.host.config = std::move(config);
+  if (!s.host.config.replicas.storages)
+    s.host.config.replicas.storages = store::replica_directories(s.host.config.store.path);
   s.host.directory = directory;
   self->set_down_handler([&s](caf::down_msg& down) {
     s.map.unsubscribe(down.source);

@@ -3,15 +3,10 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
-#include "actors/store/interface/transport.hpp"
 #include "actors/store/member/autopilot.hpp"
-#include "actors/store/member/replica_record.hpp"
-#include "actors/store/member/store.hpp"
 #include "actors/store/shards/shards.hpp"
-#include "policies/store/interface/saved_state.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
-#include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -27,29 +22,16 @@ struct opener_state {
   static inline const char* name = "shard_opener";
 };
 
-/// `first` is the directory of shard 0. Without `create`, only an existing replica is opened.
-opened_files open_replica(const store::store_config& config, const std::string& first, bool create) {
-  if (!create && (config.path.empty() || !std::filesystem::exists(config.path))) return {};
-  const bool durable = !config.path.empty() && !config.forgetful;
-  const auto recorded = durable ? store::recorded_replicas(first) : std::nullopt;
-  const bool created_before = recorded && recorded->contains(config.shard);
-  const auto missing = durable ? store::missing_part_of_replica(config.path) : "";
-  if (policies::cluster::action_for({created_before, missing.empty()}) == policies::cluster::replica_action::reject)
-    return {nullptr, missing};
-  auto found = store::open_shard(config);
-  if (!found) return {nullptr, found.error().text()};
-  if (durable && !created_before) store::record_replicas(first, {config.shard});
-  return {std::move(*found), {}};
-}
-
 /// Opening a store reads and syncs.
 opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* self, const store::store_config& config,
-                                   const std::string& first, bool create, const shards_shell& answer_to) {
+                                   const shards_shell& answer_to) {
   self->send(self, open_atom::value);
   return {[=](open_atom) {
     opened_files out;
     try {
-      out = open_replica(config, first, create);
+      auto files = store::open_shard(config);
+      if (files) out.files = std::move(*files);
+      else out.error = files.error().text();
     } catch (const std::exception& e) {
       out.error = e.what();
     }
@@ -88,20 +70,6 @@ child_spec pilot(directory::directory_actor directory, std::uint32_t shard, std:
             settings.ballots = ballots.lock();
             return caf::actor(parent->spawn(store::autopilot, directory, settings));
           }};
-}
-
-child_spec member(environment_ptr env, directory::directory_actor directory, std::shared_ptr<store::shard_files> files,
-                  store::store_config config, std::uint32_t shard) {
-  return {.name = roles::store_shard(shard).name(), .make = [=](caf::event_based_actor* parent) {
-            auto carrier = parent->spawn(store::transport, directory, shard);
-            store::store_dependencies with{env, files, carrier};
-            auto made = parent->spawn(store::store, std::move(with), config);
-            made->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
-            directory::offer(directory, roles::own_store_member(shard, config.self), made);
-            return made;
-          },
-          // A disk that failed is not better at the next try: the files are opened anew.
-          .restart = {.rule = policies::supervision::restart_rule::on_failure, .failures_max = 1}};
 }
 
 namespace cluster = policies::cluster;
@@ -163,47 +131,40 @@ void local_members::track(std::uint32_t shard, std::uint64_t id) {
 void local_members::open(std::uint32_t shard) {
   auto* known = map_.find(shard);
   if (!known || running_[shard]) return;
-  if (!known->in_memory) return open_files(*known, 0);
+  if (!known->in_memory) return start_replica(*known);
   lives_.erase(shard); // Its pause is over.
   mind_life(shard);
 }
 
-void local_members::open_files(const policies::cluster::shard& s, std::uint64_t member) {
-  // A former host may still have a vote, so it runs its member until the group has removed it.
-  const bool create = s.in_memory || host_.is_local(s);
-  spawn_blocking(*host_.self, *host_.env, opener, config_of(host_.config, *map_.current(), s, member),
-                 host_.config.store.path, create, shards_shell(host_.self));
+/// A former host may still have a vote, so it runs its member until the group has removed it.
+void local_members::start_replica(const policies::cluster::shard& s) {
+  track(s.id, host_.config.store.self);
+  store::replica_settings settings{host_.config.replicas, config_of(host_.config, *map_.current(), s, 0), {}, s, host_.nodes};
+  running_[s.id] = store::spawn_replica_manager(*host_.self, host_.env, host_.directory, std::move(settings));
+  host_.self->monitor(running_[s.id]);
 }
 
 void local_members::opened(std::uint32_t shard, const opened_files& found) {
   auto* known = map_.find(shard);
   if (!known) return;
   const auto name = roles::store_shard(shard).name();
-  if (found.error.empty()) health::reporter(*host_.self).clear("ReplicaUnavailable", name);
-  if (!found.files && found.error.empty()) return mark_closed(shard);
   if (!found.files) {
     spdlog::error("shards: open_failed shard={} error=\"{}\"", shard, found.error);
     health::reporter(*host_.self).raise(
-        {"ReplicaUnavailable", name, "cannot open the replica: " + found.error,
-         "Put the shard's directory back or repair its disk. If the data is lost, remove this "
-         "node and join it again, or restore a backup."},
+        {"ReplicaUnavailable", name, "cannot open the replica: " + found.error, "Check this node's disk."},
         std::chrono::seconds(3));
-    if (known->in_memory) pause_life(shard, host_.config.reopen_delay);
-    else host_.self->delayed_send(host_.self, host_.config.reopen_delay, open_atom::value, shard);
-    return;
+    return pause_life(shard, host_.config.reopen_delay);
   }
+  health::reporter(*host_.self).clear("ReplicaUnavailable", name);
   spdlog::info("shards: member_started shard={}", shard);
   supervisor::supervisor_config c{name, {}};
-  auto settings = config_of(host_.config, *map_.current(), *known, known->in_memory ? lives_[shard].member : 0);
-  const auto id = settings.self;
-  track(shard, id);
-  c.children.push_back(member(host_.env, host_.directory, found.files, std::move(settings), shard));
-  c.children.push_back(
-      pilot(host_.directory, shard, id, known->in_memory ? store::ballots_actor(host_.self) : store::ballots_actor()));
+  const auto settings = config_of(host_.config, *map_.current(), *known, lives_[shard].member);
+  track(shard, settings.self);
+  c.children.push_back(store::member_child(host_.env, host_.directory, found.files, settings));
+  c.children.push_back(pilot(host_.directory, shard, settings.self, store::ballots_actor(host_.self)));
   auto& slot = running_[shard];
   slot = host_.self->spawn(supervisor::supervisor, std::move(c));
   host_.self->monitor(slot);
-  if (!known->in_memory) return;
   lives_[shard].changing = false;
   mind_life(shard); // Its group may have ended meanwhile.
 }
@@ -234,7 +195,7 @@ void local_members::down(const caf::down_msg& message) {
     who = nullptr;
     const auto current = lives_.find(shard);
     const bool is_volatile = current != lives_.end();
-    if (retiring_.erase(shard) > 0 && !is_volatile) return mark_closed(shard);
+    if ((retiring_.erase(shard) > 0 || !message.reason) && !is_volatile) return mark_closed(shard);
     const bool had_to_go = is_volatile && current->second.changing;
     if (!had_to_go) spdlog::error("shards: member_ended shard={} error=\"{}\"", shard, text_of(message.reason));
     if (is_volatile) pause_life(shard, had_to_go ? caf::timespan{0} : host_.config.reopen_delay);
@@ -258,6 +219,7 @@ void local_members::mind_life(std::uint32_t shard) {
   auto& l = lives_[shard];
   if (l.changing) return;
   if (l.member == 0) {
+    if (running_.contains(shard) && running_.at(shard)) return end_life(shard, "the shard has become volatile");
     // A former host that still has a vote must record that it has lost its memory, or the group may wait for it.
     if (host_.is_local(*s) || has_vote(*s->in_memory, host_.config.store.self)) start_task(begin_life(shard));
     return;
@@ -284,7 +246,8 @@ task<> local_members::begin_life(std::uint32_t shard) {
   if (cluster::founds(*s->in_memory, *member))
     spdlog::info("shards: group_begins shard={} revision={} losses={}", shard, s->in_memory->begun_at,
                  s->in_memory->losses);
-  open_files(*s, *member);
+  spawn_blocking(*host_.self, *host_.env, opener, config_of(host_.config, *map_.current(), *s, *member),
+                 shards_shell(host_.self));
 }
 
 /// The next one begins after that time.

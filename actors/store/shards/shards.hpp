@@ -7,6 +7,7 @@
 #include "actors/store/member/config.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "actors/store/member/upkeep.hpp"
+#include "actors/store/repair/replica_manager.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <optional>
@@ -26,9 +27,10 @@ struct shards_config {
   caf::timespan leader_patience{std::chrono::seconds(10)};
   /// How often a host without a healthy member of its own checks the others, and how long it waits for each.
   caf::timespan route_interval{std::chrono::milliseconds(500)}, probe_timeout{std::chrono::seconds(1)};
+  store::replica_host replicas{}; ///< Without storages, the replicas are in the directories of `store`.
 };
 
-/// A shard's files, opened beside the schedulers. If they are null without an error, this host has no replica.
+/// A volatile shard's files, opened beside the schedulers.
 struct opened_files {
   std::shared_ptr<store::shard_files> files;
   std::string error;
@@ -142,7 +144,7 @@ private:
   };
 
   void track(std::uint32_t shard, std::uint64_t id);
-  void open_files(const policies::cluster::shard& s, std::uint64_t member);
+  void start_replica(const policies::cluster::shard& s);
   void mark_closed(std::uint32_t shard);
 
   // Members of volatile shards.
@@ -155,7 +157,7 @@ private:
   const host_context& host_;
   map_tracker& map_;
   std::function<void()> changed_;
-  std::map<std::uint32_t, caf::actor> running_; ///< The supervisors. One is null while its member is being opened.
+  std::map<std::uint32_t, caf::actor> running_; ///< A replica manager, a volatile member's supervisor, or null
   std::map<std::uint32_t, tracked_member> own_;
   std::set<std::uint32_t> retiring_, closed_; ///< Shards on other hosts, whose member here is stopping or absent.
   std::map<std::uint32_t, life> lives_;

@@ -36,7 +36,7 @@ struct volatile_group {
 /// The margin is more than what can be in a log and not yet counted.
 inline constexpr std::int64_t revisions_step = std::int64_t{1} << 24, revisions_margin = std::int64_t{1} << 20;
 
-/// The id of a node's member in one of its lives. Of shards that forget nothing, life 0: the node's own id.
+/// The id of a node's member in one of its lives. In a durable shard, the life is 0 until the first repair.
 [[nodiscard]] constexpr std::uint64_t member_id(std::uint64_t node, std::uint64_t life) noexcept {
   return life << 32 | node;
 }

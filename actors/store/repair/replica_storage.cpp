@@ -1,0 +1,216 @@
+#include "actors/store/repair/replica_storage.hpp"
+#include "actors/store/member/replica_record.hpp"
+#include "net/owned/directory.hpp"
+#include "policies/store/interface/saved_state.hpp"
+#include "policies/text/strings.hpp"
+#include "storage/files/replace.hpp"
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+#include <map>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::store {
+
+namespace {
+
+namespace engine = storage::engine;
+namespace fs = std::filesystem;
+
+constexpr auto durably = storage::files::durability::power_failure;
+
+void require_success(const storage::files::result& outcome) {
+  if (!outcome) throw std::runtime_error(outcome.error().message);
+}
+
+/// A file in the place of the directory is renamed.
+void ensure_directory(const fs::path& path) {
+  if (fs::is_regular_file(path))
+    require_success(storage::files::move(path, path.parent_path() / ("damaged-" + path.filename().string()), durably));
+  require_success(storage::files::create_directories(path, 0700, durably));
+}
+
+/// The copies stay inside the replica's directory, because that may be a mount point.
+void set_replica_aside(const fs::path& replica) {
+  ensure_directory(replica);
+  std::vector<std::string> names;
+  for (const auto& entry : fs::directory_iterator(replica))
+    if (auto name = entry.path().filename().string(); !engine::survives_repair(name)) names.push_back(std::move(name));
+  if (names.empty()) return;
+  const auto parent = replica / "damaged";
+  ensure_directory(parent);
+  std::set<std::uint64_t> copies;
+  for (const auto& entry : fs::directory_iterator(parent))
+    if (const auto n = text::parse_integer<std::uint64_t>(entry.path().filename().string())) copies.insert(*n);
+  const auto number = copies.empty() ? 1 : *copies.rbegin() + 1;
+  const auto target = parent / std::to_string(number);
+  ensure_directory(target);
+  // Without FORMAT the replica does not open, so a crash cannot leave a partial one in use.
+  std::ranges::partition(names, [](const std::string& name) { return name == "FORMAT"; });
+  for (const auto& name : names)
+    require_success(storage::files::move(replica / name, target / name, durably));
+  spdlog::warn("store: replica_set_aside path={}", target.string());
+  copies.insert(number);
+  for (const auto surplus : policies::cluster::surplus_copies(copies))
+    if (const auto removed = net::owned::directory(parent).remove(std::to_string(surplus)); !removed)
+      spdlog::error("store: damaged_copy_not_deleted error=\"{}\"", removed.error());
+}
+
+class replica_directory final : public replica_storage {
+public:
+  replica_directory(std::string first, std::uint32_t shard, std::function<void(shard_files&)> on_open)
+      : first_(std::move(first)), path_(shard == 0 || first_.empty() ? first_ : fmt::format("{}-{}", first_, shard)),
+        shard_(shard), on_open_(std::move(on_open)) {}
+
+  result<std::shared_ptr<shard_files>> open(const store_config& config, bool create) override try {
+    const std::lock_guard guard(mutex_);
+    if (files_) return files_;
+    const auto missing = path_.empty() ? "the replica was in memory" : missing_part_of_replica(path_);
+    const auto action = policies::cluster::action_for({shard_ == 0 ? !create : has_existed(), missing.empty()});
+    if (action == policies::cluster::replica_action::reject)
+      return engine::failure(engine::error{engine::errc::missing, missing});
+    if (action == policies::cluster::replica_action::create && !create) return nullptr;
+    return open_files(config).map([this] { return files_; });
+  } catch (const std::runtime_error& error) {
+    return engine::failure(engine::error{engine::errc::io, error.what()});
+  }
+
+  bool close() override {
+    const std::lock_guard guard(mutex_);
+    if (files_.use_count() == 1) files_.reset();
+    return !files_;
+  }
+
+  void release() override {
+    const std::lock_guard guard(mutex_);
+    files_.reset();
+  }
+
+  result<void> check() override try {
+    const std::lock_guard guard(mutex_);
+    const auto listed = list();
+    if (!listed) return tl::unexpected(listed.error());
+    if (listed->empty()) return {};
+    for (const auto& file : *listed)
+      if (auto ok = examine(file, engine::check_metadata); !ok) return ok;
+    // A complete copy in the place of the open files would pass all checks at the next start.
+    if (!files_->damage().empty() && files_->directory->is_replaced() && !is_marked_outdated(path_))
+      mark_outdated(path_);
+    return {};
+  } catch (const std::runtime_error& error) {
+    return engine::failure(engine::error{engine::errc::io, error.what()});
+  }
+
+  result<scrub_progress> scrub() override {
+    constexpr std::uint64_t step_bytes = 4 << 20;
+    const std::lock_guard guard(mutex_);
+    if (unscrubbed_.empty()) {
+      auto listed = list();
+      if (!listed) return tl::unexpected(listed.error());
+      unscrubbed_ = std::move(*listed);
+    }
+    std::uint64_t bytes = 0;
+    for (; !unscrubbed_.empty() && bytes < step_bytes; unscrubbed_.pop_back()) {
+      if (auto ok = examine(unscrubbed_.back(), engine::check_content); !ok) return tl::unexpected(ok.error());
+      bytes += unscrubbed_.back().bytes;
+    }
+    return scrub_progress{bytes, unscrubbed_.empty()};
+  }
+
+  result<void> replace(const store_config& config, policies::cluster::replica_identity identity) override try {
+    const std::lock_guard guard(mutex_);
+    if (!path_.empty()) {
+      set_replica_aside(path_);
+      if (auto ok = save_identity(path_, identity); !ok) return ok;
+    }
+    auto joining = config;
+    joining.join = true;
+    return open_files(std::move(joining)).map([&] { files_->identity = identity; });
+  } catch (const std::runtime_error& error) {
+    return engine::failure(engine::error{engine::errc::io, error.what()});
+  }
+
+  result<void> reset_identity() override {
+    const std::lock_guard guard(mutex_);
+    if (files_) files_->identity = {};
+    return path_.empty() ? result<void>() : save_identity(path_, {});
+  }
+
+private:
+  [[nodiscard]] bool is_recorded() const { return fs::exists(fmt::format("{}/shards/{}", first_, shard_)); }
+
+  [[nodiscard]] bool has_existed() const {
+    return !path_.empty() && (is_recorded() || fs::exists(path_ + "/FORMAT") || fs::exists(path_ + "/MEMBER"));
+  }
+
+  result<void> open_files(store_config config) {
+    config.path = path_;
+    config.shard = shard_;
+    auto opened = open_shard(config);
+    if (!opened) return tl::unexpected(opened.error());
+    // While shard 0 is lost there is no place for the record. The other members then know of this replica.
+    if (shard_ != 0 && !path_.empty() && !is_recorded() && fs::exists(first_ + "/FORMAT")) {
+      ensure_directory(first_ + "/shards");
+      record_replicas(first_, {shard_});
+    }
+    files_ = std::move(*opened);
+    unscrubbed_.clear();
+    if (on_open_) on_open_(*files_);
+    return {};
+  }
+
+  [[nodiscard]] result<std::vector<engine::live_file>> list() const {
+    if (!files_) return {};
+    return files_->live_files();
+  }
+
+  /// The member deletes and replaces files as it works. A failure therefore counts only if it repeats, and if the file
+  /// is still in use after each attempt.
+  result<void> examine(engine::live_file file, result<void> (*verify)(const engine::live_file&)) {
+    constexpr int attempts = 3;
+    result<void> outcome;
+    for (int attempt = 0; attempt < attempts; ++attempt) {
+      outcome = verify(file);
+      if (outcome) return {};
+      const auto listed = list();
+      if (!listed) return tl::unexpected(listed.error());
+      const auto current = std::ranges::find(*listed, file.path, &engine::live_file::path);
+      if (current == listed->end()) return {};
+      file = *current;
+    }
+    if (outcome.error().code == engine::errc::io) return outcome;
+    files_->note_damage(outcome.error().detail);
+    return {};
+  }
+
+  const std::string first_, path_; ///< The directories of shard 0 and of this shard
+  const std::uint32_t shard_;
+  const std::function<void(shard_files&)> on_open_;
+  std::mutex mutex_; ///< The worker of a restarted actor may overlap with its predecessor.
+  std::shared_ptr<shard_files> files_;
+  std::vector<engine::live_file> unscrubbed_; ///< The rest of the current pass
+};
+
+struct directory_table {
+  std::mutex mutex;
+  std::map<std::uint32_t, std::shared_ptr<replica_storage>> by_shard;
+};
+
+} // namespace
+
+replica_storages replica_directories(std::string path, std::function<void(shard_files&)> on_open) {
+  return [first = std::move(path), hook = std::move(on_open),
+          table = std::make_shared<directory_table>()](std::uint32_t shard) {
+    const std::lock_guard guard(table->mutex);
+    auto& found = table->by_shard[shard];
+    if (!found) found = std::make_shared<replica_directory>(first, shard, hook);
+    return found;
+  };
+}
+
+bool is_repairable(const engine::error& error) {
+  return error.code != engine::errc::no_space && error.code != engine::errc::locked &&
+         error.code != engine::errc::newer_format;
+}
+
+} // namespace troupe::actors::store
