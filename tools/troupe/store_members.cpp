@@ -26,6 +26,9 @@ int show_members(const store_settings& s, const json::object& found) {
   print_objects(objects_at(found, "members"), {{"ID", "id"}, {"NAME", "name"}, {"VOTER", "voter"}, {"LEADER", "leader"},
                                                {"MATCH", "match"}, {"AWAY-SINCE", "awaySince", "-"}});
   if (auto advice = api::string_at(found, {"quorum", "advice"}); !advice.empty()) fmt::print("\n{}\n", advice);
+  for (const auto& replica : objects_at(found, "degraded"))
+    fmt::print(stderr, "Warning: shard {} has no working replica on {}; see 'troupe inspect problems'\n",
+               cell(replica, "shard"), cell(replica, "name"));
   return 0;
 }
 

@@ -2,8 +2,10 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/client.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
 #include "actors/store/interface/stores.hpp"
+#include "policies/store/interface/repair.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -55,7 +57,8 @@ task<> session_state::prepare() {
   std::optional<std::uint32_t> shard; // Unset while the map is being read
   try {
     for (;;) {
-      for (const auto& each : sources) self->send_exit(each.reader, caf::exit_reason::user_shutdown);
+      for (const auto& each : sources)
+        if (each.reader) self->send_exit(each.reader, caf::exit_reason::user_shutdown);
       sources.clear();
       const auto before = co_await read_map();
       if (cluster::unfinished(*before)) {
@@ -66,7 +69,7 @@ task<> session_state::prepare() {
       shards_left = map->shards.size();
       while (shards_left > 0) {
         shard = map->shards[--shards_left].id;
-        co_await take_view(shard.value());
+        co_await take_view_or_omit(shard.value());
       }
       shard.reset();
       const auto after = co_await read_map();
@@ -78,11 +81,28 @@ task<> session_state::prepare() {
   }
 }
 
-task<> session_state::take_view(std::uint32_t shard) {
+task<> session_state::take_view_or_omit(std::uint32_t shard) {
+  const bool is_expendable = cluster::is_expendable(*map, shard);
+  const auto timeout = is_expendable ? config.timeout / 2 : config.timeout;
+  try {
+    co_await take_view(shard, timeout);
+  } catch (const request_error& error) {
+    if (!is_expendable) throw;
+    health::reporter(*self).record(
+        {"BackupIncomplete", roles::store_shard(shard).name(),
+         fmt::format("a backup omits this shard, which is volatile or has only Events: {}", error.what()),
+         "Start the shard's hosts, or remove a lost one with 'troupe node remove'."});
+    store::command_response empty;
+    empty.header_revision = cluster::revision_ceiling(*map, *map->find(shard));
+    sources.push_back({shard, {}, share(std::move(empty))});
+  }
+}
+
+task<> session_state::take_view(std::uint32_t shard, caf::timespan timeout) {
   auto& core = self->core();
-  const auto member = co_await directory::client(core, directory, config.timeout).find(roles::store_shard(shard));
+  const auto member = co_await directory::client(core, directory, timeout).find(roles::store_shard(shard));
   // When this returns, the member has applied every write that was acknowledged until now.
-  co_await store::client(core, member, config.timeout).committed_revision();
+  co_await store::client(core, member, timeout).committed_revision();
   const source_client backups(core, member, config.timeout);
   const auto reader = co_await backups.start_reader();
   const auto head = co_await reader_client(core, reader, config.timeout).open();
@@ -127,7 +147,8 @@ task<> session_state::write_more() {
         for (const auto& [id, seconds] : head->leases) file->add(storage::backup::lease{id, seconds});
       }
       const reader_client reader(self->core(), sources.back().reader, config.timeout);
-      const auto piece = co_await reader.next_piece();
+      auto piece = share(store::mvcc::range_response{});
+      if (sources.back().reader) piece = co_await reader.next_piece();
       for (const auto& kv : piece->kvs) file->add(*kv);
       if (!piece->more) sources.pop_back();
       if (sources.empty()) file->end();

@@ -32,7 +32,9 @@ struct session_state {
 
   task<shared<shards::shard_map>> read_map() const;
   task<> prepare();
-  task<> take_view(std::uint32_t shard);
+  task<> take_view(std::uint32_t shard, caf::timespan timeout);
+  /// An expendable shard that does not respond is written as an empty one.
+  task<> take_view_or_omit(std::uint32_t shard);
   /// Rejects the backup with `error`, or with advice if the shard has no quorum.
   task<> explain(std::uint32_t shard, std::string error);
   void write_all();
@@ -51,7 +53,7 @@ struct session_state {
   std::size_t shards_left = 0;           ///< The number of shards whose view has not been requested
   struct source {
     std::uint32_t shard = 0;
-    store::backup_reader_actor reader;
+    store::backup_reader_actor reader; ///< Null for an omitted shard
     shared<store::command_response> head; ///< The revision and the leases. Null once they are written.
   };
   std::vector<source> sources; ///< Not yet read completely, the next one last

@@ -45,9 +45,11 @@ api::result<void> store_reachability::check_quorum(const store::store_status& st
     for (const auto& node : *nodes_)
       names[node.id] = node.name;
   std::vector<policies::cluster::seen_voter> voters;
+  using policies::cluster::node_of;
   for (const auto& member : status.members)
-    if (member.voter) voters.push_back({names[member.id], member.id == status.self ? 0 : away_since(member.id)});
-  const auto quorum = policies::cluster::count_quorum(voters, names[status.self]);
+    if (member.voter)
+      voters.push_back({names[node_of(member.id)], member.id == status.self ? 0 : away_since(node_of(member.id))});
+  const auto quorum = policies::cluster::count_quorum(voters, names[node_of(status.self)]);
   if (quorum.lost()) return api::failure(api::service_unavailable(quorum.advice));
   return {};
 }

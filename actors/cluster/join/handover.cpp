@@ -1,5 +1,7 @@
 #include "actors/cluster/join/handover.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/group.hpp"
 #include "policies/cluster/join/departure.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -42,11 +44,44 @@ task<std::vector<joining::shard_votes>> read_votes(const registrar_context& cont
   co_return votes;
 }
 
-void request_leadership(const registrar_context& context) {
-  context.store_client()
-      .execute(store::leadership_transfer{context.config.node_id})
-      .then([](const shared<store::command_response>&) {},
-            [](caf::error& e) { spdlog::info("registrar: leader_stays why=\"{}\"", text_of(e)); });
+task<> request_leadership(const registrar_context& context) {
+  try {
+    const auto status = co_await context.store_client().status();
+    const store::command_request transfer =
+        store::leadership_transfer{store::member_on(status, context.config.node_id)};
+    co_await context.store_client().execute(transfer);
+  } catch (const request_error& error) {
+    spdlog::info("registrar: leader_stays why=\"{}\"", error.what());
+  }
+}
+
+/// Gives up the expendable shards that only an unreachable node has, unless its removal would be rejected anyway.
+/// Returns false if it has tried to change the shard map.
+task<bool> abandon_shards(const registrar_context& context, const registry_session& session, std::uint64_t node,
+                          joining::departure_view view) {
+  const auto is_lost = [node](const joining::shard_votes& s) { return s.hosts == std::set{node} && s.leader == 0; };
+  if (view.stays || view.reachable.contains(node) || std::ranges::none_of(view.shards, is_lost)) co_return true;
+  const auto stored = co_await session.read_shard_map();
+  auto next = stored.map;
+  std::vector<std::uint32_t> abandoned;
+  for (auto& s : view.shards) {
+    if (!is_lost(s) || !policies::cluster::is_expendable(next, s.shard) || next.find(s.shard)->hosts != s.hosts)
+      continue;
+    next = policies::cluster::with_restarted_shard(std::move(next), s.shard);
+    s.hosts.clear();
+    abandoned.push_back(s.shard);
+  }
+  if (abandoned.empty() || joining::judge_departure(node, view).what == joining::departure::verdict::refused)
+    co_return true;
+  const bool committed = co_await session.commit(shards::map_update(next, stored.revision));
+  if (!committed) co_return false;
+  for (const auto shard : abandoned)
+    health::reporter(context.core.self())
+        .record({"ShardAbandoned", roles::store_shard(shard).name(),
+                 "the shard's only host was removed while it was unreachable, so the shard is now empty and volatile",
+                 "To keep its types on disk, move them with 'troupe store move'."});
+  co_await context.shards_client().current_map(); // The next attempt must see the change.
+  co_return false;
 }
 
 api::status handover_failure(const std::string& name, const joining::departure& verdict, bool stays) {
@@ -68,7 +103,10 @@ task<bool> store_handover::release(const registry::entry<policies::cluster::node
                                    bool stays) {
   auto record = node.value;
   const auto votes = co_await read_votes(context_);
-  const auto verdict = joining::judge_departure(record.id, {all.records(), context_.reachable_nodes(), votes, stays});
+  const joining::departure_view view{all.records(), context_.reachable_nodes(), votes, stays};
+  const bool is_current = co_await abandon_shards(context_, session_, record.id, view);
+  if (!is_current) co_return false;
+  const auto verdict = joining::judge_departure(record.id, view);
   const bool is_free = verdict.what == joining::departure::verdict::free;
   // Without the mark, a learner could get a vote just before its record changes.
   if (is_free && (!stays || record.leaving != 0)) co_return true;
@@ -90,7 +128,7 @@ task<bool> store_handover::release(const registry::entry<policies::cluster::node
   const bool can_lead = own && own->value.id != record.id && own->value.has(component::store);
   if (!is_free && can_lead && !requested_leadership_ && time_left() <= context_.config.vote_patience / 2) {
     requested_leadership_ = true;
-    request_leadership(context_);
+    start_task(request_leadership(context_));
   }
 
   // The mark tells the autopilot of every shard's leader to do without the node's vote.

@@ -1,5 +1,6 @@
 #include "actors/cluster/join/services.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/store/interface/group.hpp"
 #include "policies/api/time.hpp"
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/quorum.hpp"
@@ -16,25 +17,66 @@ json::object describe(const store_reachability& reachability, const store::store
   json::array members, away;
   std::vector<cluster::seen_voter> voters;
   for (auto& m : s.members) {
-    auto since = m.id == s.self ? 0 : reachability.away_since(m.id);
+    const auto node = cluster::node_of(m.id);
+    auto since = m.id == s.self ? 0 : reachability.away_since(node);
     json::object one{{"id", m.id},
-                     {"name", all.name_of(m.id)},
+                     {"node", node},
+                     {"name", all.name_of(node)},
                      {"voter", m.voter},
                      {"leader", m.id == s.leader},
                      {"match", m.match},
                      {"alive", s.leading ? m.alive : since == 0}};
     if (since != 0) one["awaySince"] = api::format_time(api::time_point(std::chrono::seconds(since)));
-    if (m.voter) voters.push_back({all.name_of(m.id), since});
-    if (m.voter && since != 0) away.push_back(json::value(all.name_of(m.id)));
+    if (m.voter) voters.push_back({all.name_of(node), since});
+    if (m.voter && since != 0) away.push_back(json::value(all.name_of(node)));
     members.push_back(std::move(one));
   }
-  auto q = cluster::count_quorum(voters, all.name_of(s.self));
+  auto q = cluster::count_quorum(voters, all.name_of(cluster::node_of(s.self)));
   return {{"self", s.self},         {"leader", s.leader},           {"leading", s.leading},
           {"term", s.term},         {"revision", s.revision},       {"appliedIndex", s.applied_index},
           {"lastIndex", s.last_index}, {"databaseBytes", s.database_bytes}, {"members", std::move(members)},
           {"wantedVoters", all.wanted_voters.value},
           {"quorum", {{"voters", q.voters}, {"needed", q.needed}, {"present", q.present}, {"away", std::move(away)},
                       {"advice", q.advice}}}};
+}
+
+constexpr std::chrono::milliseconds member_timeout{500};
+
+/// Adds the host to `degraded` unless it runs an intact member of the shard that has finished any repair.
+task<> check_replica(const registrar_context& context, const cluster::shard& shard, std::uint64_t host,
+                     std::set<std::pair<std::uint32_t, std::uint64_t>>& degraded) {
+  const auto id = shard.in_memory ? cluster::member_of(*shard.in_memory, host).value_or(host) : host;
+  const directory::client roles_client(context.core, context.directory, member_timeout);
+  bool works = false;
+  try {
+    if (context.reachability.away_since(host) == 0) {
+      const auto member = co_await roles_client.find(roles::store_member(shard.id, id));
+      const auto status = co_await store::client(context.core, member, member_timeout).status();
+      auto members = store::group_members_of(status);
+      for (auto& each : members) each.alive = each.id == status.self && !status.damaged && status.leader != 0;
+      works = cluster::hosts_without_replica(members, {host}).empty();
+    }
+  } catch (const request_error&) {
+    works = false;
+  }
+  if (!works) degraded.emplace(shard.id, host);
+}
+
+/// Lists the replicas that should exist and do not work. It needs no quorum.
+task<json::array> degraded_replicas(const registrar_context& context, const registry& all) {
+  auto range = shards::map_range();
+  range.linearizable = false;
+  const auto found = co_await context.store_client().range(std::move(range));
+  const auto stored = shards::stored_map_in(*found).value_or(shards::stored_map{}); // See ShardMapUnreadable.
+  std::set<std::pair<std::uint32_t, std::uint64_t>> degraded;
+  std::vector<task<>> checks;
+  for (const auto& shard : stored.map.shards)
+    for (const auto host : cluster::hosts_of(shard, all.records()))
+      checks.push_back(check_replica(context, shard, host, degraded));
+  co_await when_all(std::move(checks));
+  json::array out;
+  for (const auto& [shard, host] : degraded) out.push_back(json::object{{"shard", shard}, {"name", all.name_of(host)}});
+  co_return out;
 }
 
 task<answer> store_report(const registrar_context& context, const registry& all) {
@@ -85,7 +127,12 @@ task<> hash_member(const registrar_context& context, std::uint32_t shard, std::u
 task<answer> store_service::show() const {
   registry_session session(context_);
   const auto all = co_await session.read(/*linearizable=*/false);
-  co_return co_await store_report(context_, all);
+  json::array degraded;
+  if (context_.shard_manager) degraded = co_await degraded_replicas(context_, all);
+  const auto status = co_await context_.store_client().status();
+  auto report = describe(context_.reachability, status, all);
+  report["degraded"] = std::move(degraded);
+  co_return json_response(report);
 }
 
 /// The body may name the new leader as `{"name": …}`. Without a body, the most up-to-date member takes over.
@@ -100,6 +147,8 @@ task<answer> store_service::transfer_leadership(const question& request) const {
     if (transfer.to == 0 && all.member(name))
       reject(api::bad_request(name + " does not run the store, so it cannot lead it"));
     if (transfer.to == 0) reject(api::bad_request("there is no node \"" + name + "\" to lead the store"));
+    const auto status = co_await context_.store_client().status();
+    transfer.to = store::member_on(status, transfer.to);
   }
   const store::command_request command = transfer;
   co_await context_.store_client().execute(command);

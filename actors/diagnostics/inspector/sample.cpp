@@ -67,7 +67,7 @@ json::object describe(std::uint32_t shard, const store::store_status& s) {
           {"watches", s.watches},
           {"leases", s.leases},
           {"waiting", s.waiting},
-          {"failed", s.failed},
+          {"failed", s.failed || s.damaged},
           {"changing", s.changing},
           {"members", std::move(members)}};
 }
@@ -252,6 +252,10 @@ task<json::object> local_actors::describe_store() const {
     for (auto& [shard, counts] : config_.syncs->all())
       for (auto& member : out["shards"].get_array())
         if (api::int_at(member, {"shard"}) == shard) member.get_object()["syncs"] = document(counts);
+  if (config_.syncs)
+    for (const auto& [shard, at] : config_.syncs->scrubs())
+      for (auto& member : out["shards"].get_array())
+        if (api::int_at(member, {"shard"}) == shard) member.get_object()["scrubbedAt"] = api::format_time(at);
   co_return out;
 }
 

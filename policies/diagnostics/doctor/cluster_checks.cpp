@@ -26,6 +26,7 @@ std::optional<finding> condition_problem(std::string_view node, const api::json:
 findings check_store(const api::json::object& inspection) {
   findings links, store;
   std::map<std::string, std::int64_t> slowest_sync_ns;
+  std::set<std::pair<std::uint32_t, std::string>> reported; // Hosts without a member relay the status of another.
   for (const auto& member : inspection::members_of(inspection)) {
     if (!member.error.empty())
       links.push_back({"links", verdict::failed, fmt::format("Node {} does not respond", member.node),
@@ -38,6 +39,11 @@ findings check_store(const api::json::object& inspection) {
     else if (member.leader.empty())
       store.push_back({"store", verdict::failed, fmt::format("Shard {} has no leader on {}", member.shard, member.node),
                        "Start a majority of the control-plane nodes; see 'troupe store members'."});
+    for (const auto& node : member.missing)
+      if (reported.emplace(member.shard, node).second)
+        store.push_back({"store", verdict::failed,
+                         fmt::format("Shard {} has no working replica on {}", member.shard, node),
+                         "Start Troupe on that host. If it is running, see 'troupe inspect problems'."});
     if (member.syncs.count > 0)
       slowest_sync_ns[member.node] = std::max(slowest_sync_ns[member.node], member.syncs.p99_ns);
   }
@@ -45,7 +51,7 @@ findings check_store(const api::json::object& inspection) {
   auto out = or_passed(std::move(links), "links", fmt::format("{0} of {0} nodes respond", nodes.size()));
   if (std::ranges::all_of(nodes, [](const auto& node) { return api::list_at(node, {"shards"}).empty(); }))
     store.push_back({"store", verdict::failed, "No store member responds", "Start the control-plane nodes."});
-  append(out, or_passed(std::move(store), "store", "Every store member that responds has a leader"));
+  append(out, or_passed(std::move(store), "store", "Every store member responds and has a leader"));
   for (const auto& [node, ns] : slowest_sync_ns)
     out.push_back(check_sync_latency("the store of " + node, api::duration(ns / 1000)));
   return out;

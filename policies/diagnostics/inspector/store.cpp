@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/store.hpp"
+#include "policies/store/interface/repair.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -19,6 +20,21 @@ std::string role_of(const json::value& s) {
   return "learner";
 }
 
+std::vector<std::string> missing_replicas(const json::value& s, const std::map<std::int64_t, std::string>& names) {
+  std::vector<cluster::group_member> members;
+  cluster::node_ids hosts;
+  for (const auto& each : api::list_at(s, {"members"})) {
+    members.push_back({.id = static_cast<std::uint64_t>(api::int_at(each, {"id"})), .alive = api::bool_at(each, {"alive"})});
+    hosts.insert(cluster::node_of(members.back().id));
+  }
+  std::vector<std::string> out;
+  for (const auto node : cluster::hosts_without_replica(members, hosts)) {
+    const auto name = names.find(static_cast<std::int64_t>(node));
+    out.push_back(name == names.end() ? fmt::format("node {}", node) : name->second);
+  }
+  return out;
+}
+
 shard_member read(const json::value& s, const std::map<std::int64_t, std::string>& names) {
   shard_member m;
   m.shard = static_cast<std::uint32_t>(api::int_at(s, {"shard"}));
@@ -36,6 +52,8 @@ shard_member read(const json::value& s, const std::map<std::int64_t, std::string
   m.leases = api::int_at(s, {"leases"});
   m.waiting = api::int_at(s, {"waiting"});
   m.failed = api::bool_at(s, {"failed"});
+  m.scrubbed_at = api::string_at(s, {"scrubbedAt"});
+  if (m.role == "leader") m.missing = missing_replicas(s, names);
   m.in_memory = api::bool_at(s, {"volatile"});
   auto sync = [&](std::string_view what) { return std::max<std::int64_t>(0, api::int_at(s, {"syncs", what})); };
   m.syncs = {sync("count"),   sync("p50Ns"),      sync("p99Ns"), sync("worstNs"),
@@ -89,6 +107,7 @@ json::object document(const shard_member& m) {
           {"waiting", m.waiting},
           {"failed", m.failed},
           {"volatile", m.in_memory},
+          {"scrubbedAt", m.scrubbed_at},
           {"syncs", json::object{{"count", m.syncs.count},
                                  {"p50Ns", m.syncs.p50_ns},
                                  {"p99Ns", m.syncs.p99_ns},
@@ -118,7 +137,7 @@ std::vector<std::string> sync_cells(const shard_member& m) {
 
 cells store_table(const std::vector<shard_member>& members) {
   cells out{{"SHARD", "NODE", "ROLE", "LEADER", "TERM", "REVISION", "COMMIT", "APPLIED", "LOG", "SNAPSHOT",
-             "LAG", "SIZE", "WATCHES", "LEASES", "SYNC-P50", "SYNC-P99", "WORST", "BATCH", "STATE"}};
+             "LAG", "SIZE", "WATCHES", "LEASES", "SYNC-P50", "SYNC-P99", "WORST", "BATCH", "SCRUBBED", "STATE"}};
   for (auto& m : members) {
     if (!m.error.empty()) {
       auto& row = out.emplace_back(out.front().size(), "-");
@@ -133,6 +152,7 @@ cells store_table(const std::vector<shard_member>& members) {
     row.push_back(short_bytes(size));
     for (auto n : {m.watches, m.leases}) row.push_back(std::to_string(n));
     for (auto& cell : sync_cells(m)) row.push_back(std::move(cell));
+    row.push_back(m.scrubbed_at.empty() ? "-" : m.scrubbed_at);
     row.push_back(state_of(m));
     out.push_back(std::move(row));
   }

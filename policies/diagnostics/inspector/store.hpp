@@ -25,6 +25,8 @@ struct shard_member {
   bool failed = false;
   bool in_memory = false; ///< the shard is volatile
   std::string error;      ///< why there is nothing else; workers have no store and are left out
+  std::string scrubbed_at{}; ///< When the last clean scrub ended, or empty
+  std::vector<std::string> missing{}; ///< Known to the leader: the nodes whose replica does not work
 };
 
 /// From what the inspectors say, `{"nodes": [{"node", "name", "shards": […]}]}`; by shard and node.
