@@ -98,7 +98,7 @@ rules::findings examine_cluster(api_client& cluster) {
     for (const auto* check : checks)
       out.push_back({check, is_denied ? verdict::skipped : verdict::failed, "Cannot read " + path,
                      is_denied ? "Use an administrator's kubeconfig." : "Check the quorum with 'troupe inspect store'.",
-                     response.error()});
+                     response.error().message});
     return response;
   };
   if (const auto store = read("/troupe/v1/inspect/store", {"links", "store"}))

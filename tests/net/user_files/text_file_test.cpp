@@ -1,9 +1,9 @@
-#include "tools/options/text_file.hpp"
+#include "net/user_files/text_file.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>
 
-namespace troupe::tools {
+namespace troupe::net::user_files {
 namespace {
 
 using namespace std::string_view_literals;
@@ -36,4 +36,4 @@ TEST_F(text_file, names_what_cannot_be_read) {
 }
 
 } // namespace
-} // namespace troupe::tools
+} // namespace troupe::net::user_files

@@ -1,0 +1,1 @@
+troupe_test(net_user_files_test LINKS net_adapters)
