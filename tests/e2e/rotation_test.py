@@ -13,6 +13,7 @@ from register_load import Writers
 
 RUNS = "hosts"
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+DEFAULT_USER = "system:serviceaccount:default:default"
 
 
 def rotate(fleet, host, *args):
@@ -23,6 +24,28 @@ def rotated(fleet, host, *args):
     done = rotate(fleet, host, *args, "--yes")
     expect(done.returncode == 0, done.stderr)
     shutil.copy(f"{host.data}/kubeconfig", fleet.kubeconfig)
+    return done
+
+
+def status(fleet, host):
+    return json.loads(rotate(fleet, host, "status", "-o", "json").stdout)
+
+
+def trusted(host):
+    return pathlib.Path(host.data, "pki/ca.crt").read_text()
+
+
+def expect_no_restart(fleet, *hosts):
+    for host in hosts:
+        expect_equal(fleet.processes[host].text().count("ready in"), 1)
+
+
+def watch(fleet, host, *credentials):
+    """Returns a client with an open watch, which exits when its connection is closed."""
+    flags = ["--kubeconfig=/dev/null", f"--server=https://{host.address}:{API_PORT}", "--insecure-skip-tls-verify"]
+    process = host.start(fleet.bench.kubectl, *flags, *credentials, "get", "--raw", "/api/v1/namespaces?watch=1")
+    process.says("kube-system")
+    return process
 
 
 def secret_text(kubectl, name, key):
@@ -57,11 +80,10 @@ def test_the_ca_is_rotated_under_load_while_a_node_fails(c):
 
         with Writers(fleet, voters, "rotation") as load:
             since = time.monotonic()
-            command = voters[0].start(c.troupe, "rotate", "ca", "--yes", "--data-dir", voters[0].data)
-            command.says(f"waiting for {voters[1].name}")
-            command.kill()
             fleet.processes[worker].kill()
-            expect_in(f"waiting for {worker.name}", rotate(fleet, voters[1], "ca", "--yes", "--timeout=8s").stderr)
+            command = voters[0].start(c.troupe, "rotate", "ca", "--yes", "--keep-old", "--data-dir", voters[0].data)
+            command.says("Trusting the new CA")
+            command.kill()
             expect_in("troupe rotate ca", rotate(fleet, voters[1], "encryption-key", "--yes").stderr)
             fleet.again(worker)
             rotated(fleet, voters[2], "ca", "--keep-old")
@@ -71,7 +93,13 @@ def test_the_ca_is_rotated_under_load_while_a_node_fails(c):
         old_admin = [f"--client-certificate={old}/admin.crt", f"--client-key={old}/admin.key"]
         expect_in("APIVersions", as_client(fleet, voters[1], f"{old}/ca.crt", *old_admin))
 
+        new_admin = [flag.replace(str(old), f"{voters[0].data}/pki") for flag in old_admin]
+        old_watch, new_watch = watch(fleet, voters[0], *old_admin), watch(fleet, voters[0], *new_admin)
         rotated(fleet, voters[1], "ca")
+        old_watch.wait(10)
+        expect(new_watch.running(), new_watch.text())
+        new_watch.kill()
+        expect_no_restart(fleet, *hosts)
         authority = pathlib.Path(worker.data, "pki/ca.crt").read_text()
         expect(authority.count("BEGIN") == 1 and authority != pathlib.Path(old, "ca.crt").read_text(), authority)
         for host in voters:
@@ -112,7 +140,11 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
 
         old_tokens, old = tokens(), shutil.copytree(f"{host.data}/pki", f"{hosts.home}/old")
         fleet.of(host, "store", "snapshot", "save", f"{hosts.home}/before")
+        k.run("create", "clusterrolebinding", "reader", "--clusterrole=view", "--serviceaccount=default:default")
+        wait_for("the permission", lambda: "yes" in k.call("auth", "can-i", "watch", "ns", f"--as={DEFAULT_USER}").stdout)
+        old_watch = watch(fleet, host, f"--token={old_tokens[0]}")
         rotated(fleet, host, "service-account-key", "--grace=1s")
+        old_watch.wait(10)
         for token in old_tokens:
             expect_in("must be logged in", as_client(fleet, host, ca, f"--token={token}"))
         for token in tokens():
@@ -125,6 +157,7 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         wait_for("the CA in the pod", lambda: k.run("exec", "client", "--", "cat", f"{ACCOUNT}/ca.crt") == authority)
         now = k.json("get", "pod", "client")["status"]["containerStatuses"]
         expect_equal([s["containerID"] for s in now], [s["containerID"] for s in statuses])
+        expect_no_restart(fleet, host)  # DNS runs in this process.
 
         fleet.of(host, "store", "snapshot", "save", f"{hosts.home}/after", "--without-keys")
         restore = [c.troupe, "store", "snapshot", "restore", f"{hosts.home}/after", "--pki", old]
@@ -135,6 +168,57 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         fleet.again(host)
         expect_equal((pathlib.Path(ca).read_text(), secret_text(k, "legacy", "namespace")), (authority, "default"))
         expect_equal(encryption_key(fleet, host)[:8], newest[:8])  # This half of the ID names the secret.
+
+
+def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
+    with Hosts(4) as hosts:
+        server, cut_off, stopped, revoked = hosts
+        fleet = Fleet(c, hosts)
+        fleet.up(server)
+        for host in hosts[1:]:
+            fleet.join(host, roles="worker")
+        old = shutil.copytree(f"{stopped.data}/pki", f"{hosts.home}/old")
+        cut_off.pause()
+        for host in (stopped, revoked):
+            fleet.processes[host].kill()
+        for key in (["service-account-key", "--revoke"], ["encryption-key"], ["ca"], ["ca"]):
+            expect_in(stopped.name, rotated(fleet, server, *key).stdout)
+        expect_in("offline during a key rotation", server.call(c.troupe, "doctor", "--data-dir", server.data).stdout)
+        old_node = [f"--client-certificate={old}/node.crt", f"--client-key={old}/node.key"]
+        expect_in("must be logged in", as_client(fleet, server, f"{old}/ca.crt", *old_node))
+
+        cut_off.resume()
+        fleet.again(stopped)
+        wait_for("two workers to catch up", lambda: status(fleet, server)["behind"] == [revoked.name])
+        expect_in(f"must join again: {revoked.name}\n", rotated(fleet, server, "ca", "--revoke").stdout)
+        expect_no_restart(fleet, server, cut_off, stopped)
+        expect_in("must join again", fleet.refused(revoked))
+        fleet.join(revoked, roles="worker")
+        wait_for("the worker to report its keys", lambda: not status(fleet, server)["revoked"])
+        expect_equal({trusted(host) for host in hosts}, {trusted(server)})
+
+
+def test_a_rotation_is_canceled_and_ends_with_a_backup(c):
+    with Hosts(2) as hosts:
+        (server, worker), fleet = hosts, Fleet(c, hosts)
+        fleet.up(server)
+        fleet.join(worker, roles="worker")
+        k, before, ca = fleet.kubectl(server), trusted(server), f"{server.data}/pki/ca.crt"
+        old_token = k.run("create", "token", "default").strip()
+        rotated(fleet, server, "service-account-key", "--keep-old")
+        new_token = k.run("create", "token", "default").strip()
+        rotated(fleet, server, "cancel", "--grace=1s")
+        rotated(fleet, server, "ca", "--keep-old")
+        rotated(fleet, server, "cancel")
+        expect_equal((trusted(server), trusted(worker)), (before, before))
+        expect_in("APIVersions", as_client(fleet, server, ca, f"--token={old_token}"))
+        expect_in("must be logged in", as_client(fleet, server, ca, f"--token={new_token}"))
+
+        result = json.loads(rotated(fleet, server, "ca", "-o", "json").stdout)
+        expect(trusted(worker) == trusted(server) != before, "the CA was not replaced")
+        node, path = result["backup"]["location"].split(":", 1)
+        server.run(c.troupe, "store", "snapshot", "restore", path, "--data-dir", f"{hosts.home}/restored")
+        expect_equal((node, pathlib.Path(hosts.home, "restored/pki/ca.crt").read_text()), (server.name, trusted(server)))
 
 
 def test_the_command_waits_for_a_server_that_restarts(c):
@@ -157,7 +241,7 @@ def test_a_ca_with_a_path_length_limit_waits_for_clients(c):
         key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{pki}/ca.key"]
         limits = ["-addext", "basicConstraints=critical,CA:TRUE,pathlen:0", "-addext", "keyUsage=keyCertSign"]
         host.run("openssl", "req", "-x509", "-config", "/dev/null", *key, *limits, "-subj", "/CN=a", "-out", pki / "ca.crt")
-        fleet.up(host)
+        fleet.up(host, "--backup-interval=0")
         k = fleet.kubectl(host)
         k.run("create", "secret", "generic", "kept", "--from-literal=a=b")
 
@@ -171,5 +255,5 @@ def test_a_ca_with_a_path_length_limit_waits_for_clients(c):
         expect_equal(json.loads(rotate(fleet, host, "status", "-o", "json").stdout)["waitingForClients"], True)
         rotated(fleet, host, "ca", "--clients-restarted", "--keep-old")
         expect_in("'troupe rotate ca --yes'", rotate(fleet, host, "status").stdout)
-        rotated(fleet, host, "ca")
+        expect_in("no backup was taken: scheduled backups are disabled", rotated(fleet, host, "ca").stderr)
         expect_equal(secret_text(k, "kept", "a"), "b")

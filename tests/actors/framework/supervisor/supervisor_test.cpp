@@ -63,6 +63,21 @@ struct supervisor_test : testing::Test {
   }
 };
 
+TEST_F(supervisor_test, a_reloaded_value_restarts_only_its_users_even_if_they_have_finished) {
+  const reloadable<int> value;
+  auto running = spec("running"), finished = spec("finished");
+  running.restart_on = finished.restart_on = value.changes();
+  finished.restart.rule = policies::supervision::restart_rule::on_failure;
+  start({spec("other"), running, finished});
+  caf::anon_send_exit(made[2], caf::exit_reason::user_shutdown);
+  pass(1s);
+  ASSERT_EQ(made.size(), 3U);
+  value.set(1);
+  run();
+  EXPECT_EQ(ended, (std::vector<std::string>{"finished", "running"}));
+  EXPECT_EQ(made.size(), 5U);
+}
+
 TEST_F(supervisor_test, a_new_list_stops_what_is_gone_or_changed_before_it_starts_anything) {
   start({spec("kept"), spec("gone"), spec("changed")});
   auto changed = spec("changed");
