@@ -1,9 +1,11 @@
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/gateway.hpp"
+#include "actors/cluster/link/liveness.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/cluster/member_health.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
@@ -68,6 +70,8 @@ void links_state::nodes_changed(const shared<node_list>& received) {
     apply_record(l);
     send_nodes(l, encoded);
   }
+  tell_linked();
+  schedule_member_check();
 }
 
 void links_state::save_roster() {
@@ -122,6 +126,7 @@ void links_state::dial_failed(const std::string& why, std::uint64_t node) {
   auto& d = dials[node];
   if (d.error != why) spdlog::info("link: not_reached node={} why=\"{}\"", node, why);
   d.error = why;
+  if (std::exchange(d.rejected, false)) tell_linked();
   again(node);
 }
 
@@ -133,6 +138,7 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   if (!peer) wrong = "the peer's certificate is not a node certificate";
   else if (peer->id == config.self.id) wrong = "the peer has the same ID as this node";
   else if (record && record->removed) wrong = "the peer was removed from the cluster";
+  else if (record && record->name != peer->name) wrong = "the peer's ID belongs to another node";
   else if (dialed != 0 && peer->id != dialed) wrong = "a different node responded at that address";
   else if (dialed == 0 && !policies::cluster::dials(*peer, config.self))
     wrong = "the peer is not the side that opens this link";
@@ -142,22 +148,35 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
     if (dialed != 0) dial_failed(std::string(wrong), dialed);
     return;
   }
-  // A process that started anew is faster than the news of its end.
-  if (auto* old = link_to(peer->id)) drop(old->number, "a new link replaced it");
+  if (dialed == 0 && link_to(peer->id)) start_task(resolve_duplicate(c, *peer));
+  else add_link(c, *peer, dialed != 0);
+}
+
+/// A second connection comes from a copy of the node, or from a node whose first link is dead but still open.
+task<> links_state::resolve_duplicate(net::link::channel_ptr c, node_identity peer) {
+  const std::string any_process;
+  const bool is_clone = co_await has_other_process(self->core(), directory, peer.id, any_process);
+  if (is_clone) health::reporter(*self).record(policies::cluster::clone_incident(peer.name, c->address()));
+  if (is_clone || is_removed(peer.id)) c->close();
+  else add_link(c, peer, false);
+}
+
+void links_state::add_link(const net::link::channel_ptr& c, const node_identity& peer, bool dialed) {
+  if (auto* old = link_to(peer.id)) drop(old->number, "a new link replaced it");
   auto number = ++last;
   auto& l = links[number];
   l.number = number;
-  l.peer = *peer;
+  l.peer = peer;
   l.connection = c;
   l.ids = std::make_shared<reachable>();
-  l.gateway = self->spawn(gateway, number, config.self, *peer, links_actor(self), directory);
+  l.gateway = self->spawn(gateway, number, config.self, peer, links_actor(self), directory);
   l.ids->allow(l.gateway.id());
-  if (has_channel(*peer)) c->hear(config.channels->hearer());
+  if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
-  auto fd = c->attach(judge_for(*peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
+  auto fd = c->attach(judge_for(peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
   if (!fd) return drop(number, fd.error());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
-  if (dialed != 0) connect(l, std::move(scribe));
+  if (dialed) connect(l, std::move(scribe));
   else publish(l, std::move(scribe));
 }
 
@@ -202,12 +221,44 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   apply_record(l);
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   if (l.peer.control_plane) tell_linked();
+  if (missing.erase({"NodeUnreachable", "nodes/" + l.peer.name}) == 0) return;
+  // The next check raises the components that are still unavailable.
+  health::reporter(*self).clear("NodeUnreachable", "nodes/" + l.peer.name);
+  health::reporter(*self).clear_all("ComponentUnavailable");
+}
+
+std::set<std::uint64_t> links_state::linked_nodes() const {
+  std::set<std::uint64_t> out;
+  for (const auto& [number, l] : links)
+    if (l.other) out.insert(l.peer.id);
+  return out;
 }
 
 void links_state::tell_linked() const {
-  if (!config.linked) return;
-  config.linked(std::any_of(links.begin(), links.end(),
-                            [](auto& l) { return l.second.other && l.second.peer.control_plane; }));
+  if (!config.linked || !nodes) return;
+  const auto rejects = [this](const auto& each) { return each.second.rejected && !is_removed(each.first); };
+  config.linked(std::ranges::none_of(dials, rejects) &&
+                policies::cluster::links_prove_membership(config.self, *nodes, linked_nodes()));
+}
+
+void links_state::schedule_member_check() {
+  if (!std::exchange(checks_members, true)) self->delayed_send(self, std::chrono::seconds(1), tick_atom::value);
+}
+
+/// Repeats only while something is missing.
+void links_state::check_members() {
+  constexpr std::chrono::seconds restart_time{10};
+  checks_members = false;
+  if (!nodes) return;
+  const health::reporter problems(*self);
+  const auto before = std::exchange(missing, {});
+  for (auto& problem : policies::cluster::missing_members(config.self, *nodes, linked_nodes())) {
+    missing.emplace(problem.reason, problem.subject);
+    problems.raise(std::move(problem), restart_time);
+  }
+  for (const auto& each : before)
+    if (!missing.contains(each)) problems.clear(each.first, each.second);
+  if (!missing.empty()) schedule_member_check();
 }
 
 /// A worker has nothing to say to the store.
@@ -229,7 +280,9 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
   actors::notify(basp, caf::unpublish_atom::value, l.gateway.address(),
                  static_cast<std::uint16_t>(l.number % 65535 + 1));
   self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
+  dials[l.peer.id].rejected = !l.other && policies::cluster::dials(config.self, l.peer);
   again(l.peer.id);
+  schedule_member_check();
   if (l.peer.control_plane) tell_linked();
 }
 
@@ -319,6 +372,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
             self->state.own_role(role, player);
           },
           [=](retry_atom, std::uint64_t node) { self->state.dial(node); },
+          [=](tick_atom) { self->state.check_members(); },
           [=](write_atom) { self->state.save_roster(); },
           [=](remove_atom) { self->state.drop_removed(); }};
 }

@@ -24,7 +24,7 @@ struct links_config {
   policies::cluster::node_identity self;
   std::string nodes_file;       ///< where the nodes are kept for the next start; empty: nowhere
   node_api_maker make_node_api; ///< null without an API server
-  /// Told after each change whether another control-plane node is linked; null: nobody wants to know.
+  /// Is called after each change with whether the links show that this node is a member. It may be null.
   std::function<void(bool)> linked;
   std::shared_ptr<link::channels> channels; ///< of a control-plane node, to the others; null: there are none
   caf::timespan retry_min{std::chrono::milliseconds(100)}, retry_max{std::chrono::seconds(5)};
@@ -72,12 +72,18 @@ struct links_state {
     bool under_way = false;
     std::uint32_t failures = 0;
     std::string error;
+    bool rejected = false; ///< The peer closed the last connection before its hello, as it does for a copy of a node.
   };
 
   [[nodiscard]] const policies::cluster::node_record* record_of(std::uint64_t node) const;
   [[nodiscard]] bool is_removed(std::uint64_t node) const;
   [[nodiscard]] peer_link* link_to(std::uint64_t node);
+  [[nodiscard]] std::set<std::uint64_t> linked_nodes() const;
   void tell_linked() const;
+  void schedule_member_check();
+  void check_members();
+  task<> resolve_duplicate(net::link::channel_ptr c, policies::cluster::node_identity peer);
+  void add_link(const net::link::channel_ptr& c, const policies::cluster::node_identity& peer, bool dialed);
   [[nodiscard]] bool has_channel(const policies::cluster::node_identity& peer) const;
   void connect(peer_link& l, caf::io::scribe_ptr scribe);
   void publish(peer_link& l, caf::io::scribe_ptr scribe);
@@ -107,6 +113,8 @@ struct links_state {
   std::map<std::uint64_t, peer_link> links;   ///< by number
   std::map<std::uint64_t, dialing> dials;     ///< by node
   std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process
+  std::set<std::pair<std::string, std::string>> missing; ///< The reasons and subjects that `check_members` has raised
+  bool checks_members = false;                           ///< The timer for `check_members` is set.
   std::uint64_t last = 0;
   bool retries_save = false; ///< The timer for the next `save_roster` is set.
 };

@@ -49,6 +49,8 @@ using links_actor = caf::typed_actor<
     caf::reacts_to<retry_atom, std::uint64_t>,
     /// Its own timer, to save the roster again after a failure.
     caf::reacts_to<write_atom>,
+    /// Its own timer, to compare the links with the members.
+    caf::reacts_to<tick_atom>,
     /// Its own timer: drops those that were removed a while ago.
     caf::reacts_to<remove_atom>>;
 

@@ -1,3 +1,4 @@
+#include "actors/framework/health/reporter.hpp"
 #include "tests/actors/cluster/link/host.hpp"
 
 namespace troupe::actors::link {
@@ -146,6 +147,23 @@ TEST(links, a_worker_learns_of_further_control_plane_nodes) {
   b.knows({a.record(), b.record()});
   w.knows({a.record()});
   EXPECT_TRUE(w.finds("node/2"));
+}
+
+TEST(links, a_copy_of_a_node_gets_no_link_while_the_original_responds) {
+  host a(first), copy(worker);
+  auto original = std::make_unique<host>(worker);
+  original->knows({a.record()});
+  ASSERT_TRUE(a.finds("node/3"));
+  const auto linked = a.find("node/3");
+  copy.knows({a.record()});
+  ASSERT_TRUE(eventually([&] {
+    return std::ranges::any_of(health::problems_of(a.sys),
+                               [](const auto& each) { return each.reason == "NodeCloned" && each.count >= 3; });
+  }));
+  EXPECT_TRUE(a.find("node/3") == linked);
+  EXPECT_FALSE(copy.find("node/1", 50ms));
+  original.reset();
+  EXPECT_TRUE(copy.finds("node/1"));
 }
 
 TEST(links, a_removed_node_is_put_out) {
