@@ -21,6 +21,7 @@
 #include "actors/runtime/component.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
+#include "policies/cluster/member_health.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/client/endpoint.hpp"
@@ -99,6 +100,14 @@ int leave(const cluster_config& config) {
   return status_removed;
 }
 
+/// The status keeps systemd from restarting the copy, which would take over as soon as the original restarts.
+int exit_as_clone(const cluster_config& config, int ready_fd) {
+  const auto error = policies::cluster::clone_error(config.node_name);
+  starter(ready_fd).failed(error);
+  complain(error);
+  return status_removed;
+}
+
 tl::expected<policies::authentication::review_webhook, std::string> read_webhook(const std::string& file) {
   const auto server = resolve({.kubeconfig = file, .credential_plugins = false});
   if (!server) return tl::make_unexpected(fmt::format("the webhook's kubeconfig {}: {}", file, server.error()));
@@ -139,6 +148,10 @@ struct process_owner {
   std::optional<int> exit_if_requested(cluster_process& cluster, int ready_fd) const {
     if (control->requested == process_exit::none) return std::nullopt;
     cluster.stop();
+    if (control->requested == process_exit::cloned) {
+      local_host().remove_pods(cluster.config(), false);
+      return exit_as_clone(cluster.config(), ready_fd);
+    }
     if (control->requested == process_exit::removed) {
       starter(ready_fd).failed(removed_text(cluster.config().data_dir));
       return leave(cluster.config());
@@ -314,6 +327,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   storage::engine::disk_reserve reserve(saved.data_dir + "/store");
   saved.disabled = s.disabled.value_or(saved.disabled);
   const auto node = run_blocking(prepare_start({local_host()}, saved, s.cluster));
+  if (!node && policies::cluster::is_clone_error(node.error())) return exit_as_clone(saved, s.ready_fd);
   if (!node && noted_removal(saved.data_dir)) {
     starter(s.ready_fd).failed(node.error());
     return leave(saved);

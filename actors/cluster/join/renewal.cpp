@@ -59,6 +59,7 @@ void renewal_state::wait(std::chrono::seconds time) {
 }
 
 void renewal_state::schedule() {
+  if (!env->clock_problem().empty()) return wait(std::chrono::seconds(10));
   auto facts = certificates::inspect(config.current.certificate_pem);
   if (!facts) {
     spdlog::error("renewal: certificate_unreadable error=\"{}\"", facts.error().message);

@@ -28,6 +28,7 @@ void standing_state::answered(standing s) {
   busy = false;
   if (s != standing::unanswered) config.unrecorded = s == standing::unrecorded;
   if (!doubtful && !config.unrecorded) return;
+  if (s == standing::cloned) return config.cloned();
   if (s == standing::removed) {
     if (told || config.grace.count() == 0) return config.removed();
     spdlog::error("standing: removed grace_ms={}",

@@ -10,6 +10,7 @@ namespace troupe::actors::join {
 enum class standing {
   member,
   removed,
+  cloned,     ///< Another process runs as this node.
   unrecorded, ///< It is a member, but its record lacks its placement or its --disable flag.
   unanswered, ///< nobody who could be asked has answered: that says nothing
   alone       ///< there is nobody to ask
@@ -22,7 +23,8 @@ struct standing_config {
   /// control-plane node that leaves is done by then.
   caf::timespan grace{0};
   caf::timespan pause_min{std::chrono::seconds(1)}, pause_max{std::chrono::seconds(15)};
-  bool unrecorded = false; ///< Keep asking, also while linked, until the node's record is up to date.
+  bool unrecorded = false;        ///< Keep asking, also while linked, until the node's record is up to date.
+  std::function<void()> cloned{}; ///< This process runs from a copy of the node's data directory.
 };
 
 struct standing_state {
@@ -38,12 +40,12 @@ struct standing_state {
   self_pointer self;
   standing_config config;
   caf::timespan pause{0};
-  bool doubtful = true; ///< no control-plane node is linked
+  bool doubtful = true; ///< The links do not show that the node is a member.
   bool waiting = false, busy = false, told = false;
 };
 
-/// `standing(self, config)`: while no other control-plane node is linked, asks whether this node still belongs to
-/// the cluster. Takes (peer_atom, bool): one is linked, or the last one is gone. At first it gives links a moment.
+/// Asks whether this node is still a member, unless `(peer_atom, true)` has reported that its links show this. After
+/// the start, it first gives the links a moment.
 caf::behavior watch_standing(standing_state::self_pointer self, standing_config config);
 
 } // namespace troupe::actors::join

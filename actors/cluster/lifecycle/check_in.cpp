@@ -2,11 +2,13 @@
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/member_health.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/text/address.hpp"
@@ -65,6 +67,23 @@ task<cluster_result> post_renew(node_context context, const joining::address& se
   return context.send({server, credentials, "POST", "renew", joining::encode(request), timeout});
 }
 
+void throw_if_clone(const cluster_result& response) {
+  if (response && response->code == 400 && policies::cluster::is_clone_error(response->message()))
+    throw command_error(response->message());
+}
+
+/// A copy of the only API server host can learn of the original only at the node's former address.
+task<> check_former_address(node_context context, const cluster_config& c, const trust& credentials,
+                            joining::renew_request request) {
+  constexpr std::chrono::milliseconds timeout{500};
+  const auto roster = saved_roster(c.data_dir, context.host.disk());
+  const auto own = std::ranges::find(roster, c.node_id, &policies::cluster::node_record::id);
+  if (own == roster.end() || own->api_port == 0 || own->address == c.node_ip) co_return;
+  const joining::address former{own->address, own->api_port};
+  const auto response = co_await post_renew(context, former, credentials, request, timeout);
+  throw_if_clone(response);
+}
+
 } // namespace
 
 std::vector<joining::address> api_servers(const cluster_config& c, bool own, node_disk& disk) {
@@ -89,6 +108,7 @@ joining::renew_request renew_request_of(const cluster_config& c, node_host& host
   joining::renew_request r;
   r.program = host.version();
   r.address = c.node_ip;
+  r.pod_cidr = c.pod_cidr;
   r.link_port = c.link_port;
   r.api_port = c.components().has(component::apiserver) ? c.api_port : std::uint16_t{0};
   r.placed = policies::cluster::placement{c.components(), c.disabled, c.generation};
@@ -111,6 +131,7 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
   for (const auto& server : servers) {
     const auto response = co_await post_renew(context, server, credentials, request, timeout);
     if (response && says_removed(*response)) throw node_removed(removed_text(c.data_dir, disk));
+    throw_if_clone(response);
     if (!response || !response->ok()) {
       error = fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error());
       continue;
@@ -141,8 +162,10 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
                                     join_again));
 
   const auto deadline = context.steady_now() + std::chrono::seconds(seeks_dual_stack ? 10 : 3);
-  const auto request = renew_request_of(c, context.host);
+  auto request = renew_request_of(c, context.host);
+  request.process = "starting"; // This process has no links yet, so any process that has one is another.
   const auto servers = api_servers(c, false, disk);
+  if (servers.empty()) co_await check_former_address(context, c, *credentials, request);
   for (const auto& server : servers) {
     const auto timeout = std::min(context.time_until(deadline), check_in_timeout);
     if (timeout.count() <= 0) break;
@@ -193,7 +216,8 @@ task<join::standing> ask_standing(node_context context, cluster_config c,
                                   std::function<void(const node_list&)> received) {
   using join::standing;
   if (api_servers(c, false, context.host.disk()).empty()) co_return standing::alone;
-  const auto request = renew_request_of(c, context.host);
+  auto request = renew_request_of(c, context.host);
+  if (context.actor != nullptr) request.process = link::process_id(context.actor->self().home_system());
   try {
     const auto reply = co_await request_renewal(context, c, false, request, check_in_timeout);
     received(reply.nodes);
@@ -201,6 +225,7 @@ task<join::standing> ask_standing(node_context context, cluster_config c,
   } catch (const node_removed&) {
     co_return standing::removed;
   } catch (const command_error& error) {
+    if (policies::cluster::is_clone_error(error.what())) co_return standing::cloned;
     spdlog::debug("standing: no_response why=\"{}\"", error.what());
   }
   co_return standing::unanswered;

@@ -1,6 +1,7 @@
 #include "actors/cluster/lifecycle/lifecycle.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/late_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
@@ -21,6 +22,7 @@ constexpr std::chrono::milliseconds reaction_delay{200};
 std::vector<named_step> lifecycle_steps(const running_node& node) {
   std::vector<named_step> steps;
   steps.push_back({"state_check", state_step(node)});
+  steps.push_back({"clock", clock_step()});
   steps.push_back({"placement", placement_step()});
   steps.push_back({"key_update", key_step()});
   steps.push_back({"address", late_network_step()});
@@ -116,6 +118,7 @@ join::standing_config standing_of(const running_node& node) {
   out.ask = [host = &node.context.host, config = node.config, received](actor_core& self) {
     return ask_standing({*host, &self}, config, received);
   };
+  out.cloned = [process = node.process] { process->request(process_exit::cloned); };
   out.removed = [process = node.process] { process->request(process_exit::removed); };
   for (const auto& record : saved_roster(node.config.data_dir, node.context.host.disk()))
     if (record.id == node.config.node_id) out.unrecorded = !is_recorded(node.config, record);

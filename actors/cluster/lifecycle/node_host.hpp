@@ -2,6 +2,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/lifecycle/cluster_client.hpp"
 #include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/guarded_clock.hpp"
 #include "actors/framework/base/task.hpp"
 #include "net/certificates/disk.hpp"
 #include "policies/framework/command_error.hpp"
@@ -44,6 +45,8 @@ public:
   [[nodiscard]] virtual node_stores& stores() = 0;
   /// Returns the wall clock.
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() = 0;
+  /// Returns the source of `now`, or null if the host's time has no guard.
+  [[nodiscard]] virtual guarded_clock* clock() { return nullptr; }
   /// Call this through `node_context::send`.
   virtual task<cluster_result> send(actor_core* caller, cluster_request request) = 0;
 

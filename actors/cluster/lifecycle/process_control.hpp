@@ -27,7 +27,7 @@ private:
   weak_handle<> handle_;
 };
 
-enum class process_exit : std::uint8_t { none, restart, removed };
+enum class process_exit : std::uint8_t { none, restart, removed, cloned };
 
 /// Connects the lifecycle with the owner of the process, which is the main thread or the simulation. It is thread-safe.
 struct process_control {
@@ -42,7 +42,7 @@ struct process_control {
   std::atomic<process_exit> requested{process_exit::none};
   std::atomic<bool> serving{false}; ///< Set by the owner when the start is over
   std::atomic<bool> placement_needs_restart{false};
-  std::atomic<bool> linked{false}; ///< To another control-plane node
+  std::atomic<bool> linked{false}; ///< The links show that the node is a member.
   actor_slot lifecycle, standing;
 };
 

@@ -1,5 +1,6 @@
 #include "actors/cluster/lifecycle/start.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
@@ -20,6 +21,7 @@ void prepare_stores(const cluster_config& config, node_host& host) {
 
 task<prepared_node> prepare_start(node_context context, cluster_config saved, cluster_config flags) {
   auto& host = context.host;
+  start_clock(saved.data_dir, host);
   saved.version = host.version();
   unwrap(choose_node_addresses(saved, flags, host));
   // During the change to dual-stack, only some API servers know the CIDRs that the flags must match.

@@ -16,6 +16,7 @@
 #include "actors/runtime/component.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/owned/directory.hpp"
+#include "net/tls/context.hpp"
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -26,9 +27,15 @@ namespace {
 namespace fs = std::filesystem;
 
 struct this_machine final : node_host {
+  this_machine() {
+    net::tls::set_verification_clock(
+        [] { return std::chrono::system_clock::to_time_t(guarded_clock::of_process().now()); });
+  }
+
   node_disk& disk() override { return local_disk(); }
   node_stores& stores() override { return local_stores(); }
   std::chrono::system_clock::time_point now() override { return env->now(); }
+  guarded_clock* clock() override { return &guarded_clock::of_process(); }
   task<cluster_result> send(actor_core* caller, cluster_request request) override {
     return send_over_https(caller, std::move(request));
   }
