@@ -3,12 +3,6 @@
 
 namespace troupe::net::certificates {
 
-namespace {
-
-/// Clocks of other machines may be behind by this much.
-
-} // namespace
-
 failure crypto_failure(std::string action, errc code) {
   if (const auto* reason = ERR_reason_error_string(ERR_peek_error())) action.append(": ").append(reason);
   ERR_clear_error();

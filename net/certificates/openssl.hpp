@@ -14,6 +14,7 @@ failure crypto_failure(std::string action, errc code = errc::crypto);
 /// Returns the first certificate, or null.
 x509_ptr parse_certificate(std::string_view pem);
 
+/// Clocks of other machines may be behind by this much.
 inline constexpr std::chrono::seconds clock_skew = std::chrono::minutes(5);
 
 /// Sets the version, the serial number, the key and the validity, which begins `backdating` before `when.now`.

@@ -41,7 +41,8 @@ std::string clock_violation(const std::string& key, const std::string* was, cons
   const auto created = api::parse_time(api::string_at(object, {"metadata", "creationTimestamp"}));
   if (!created) return {};
   constexpr api::time_point start = std::chrono::sys_days(std::chrono::year(2026) / 1 / 1);
-  const bool is_recent = std::chrono::abs(start + std::chrono::milliseconds(now_ms) - *created) < std::chrono::minutes(50);
+  const bool is_recent =
+      std::chrono::abs(start + std::chrono::milliseconds(now_ms) - *created) < std::chrono::minutes(50);
   if (is_created == is_recent) return {};
   return fmt::format("{} was {} with the creation time {}", key, is_created ? "created" : "deleted early",
                      api::format_time(*created));

@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/removal.hpp"
@@ -119,7 +120,9 @@ bool must_join_again(const cluster_config& c, node_host& host) {
   if (c.components().has(component::apiserver)) return false; // It has the CA's key, and signs its own.
   auto text = host.disk().load(fs::path(c.data_dir) / "pki/node.crt");
   auto facts = text ? certificates::inspect(*text) : tl::make_unexpected(text.error());
-  return facts && facts->not_after < host.now();
+  if (!facts || facts->not_after >= host.now()) return false;
+  start_clock(c.data_dir, host); // This check can precede `prepare_start`.
+  return facts->not_after < host.now();
 }
 
 task<joining::renew_reply> request_renewal(node_context context, const cluster_config& c, bool own,

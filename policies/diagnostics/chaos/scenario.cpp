@@ -211,7 +211,8 @@ bool of_disk(fault_kind k) noexcept {
 const std::set<std::string>& known_checks() {
   static const std::set<std::string> all{"writes",     "watches", "leaders", "members", "bindings",
                                          "identities", "finalizers", "owners", "surge", "leaks", "convergence",
-                                         "autoscaling", "placement", "informers", "jobs", "capacity", "access", "clocks"};
+                                         "autoscaling", "placement", "informers", "jobs", "capacity", "access",
+                                         "clocks"};
   return all;
 }
 
