@@ -2,9 +2,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "actors/store/interface/client.hpp"
-#include "actors/store/interface/transport.hpp"
 #include "actors/store/member/autopilot.hpp"
-#include "actors/store/member/store.hpp"
 #include "actors/store/shards/mover.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <caf/send.hpp>
@@ -22,26 +20,20 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   using supervisor::child_of;
   auto shard_config = host.options.get<shards::shards_config>();
   shard_config.store = parts.config;
+  shard_config.replicas = parts.replicas;
   shard_config.has_store = host.runs(policies::cluster::component::store);
   const auto manager = child_of("shards", shards::shards, env, directory, shard_config);
   if (!shard_config.has_store) return {manager};
 
-  supervisor::child_spec first_shard{.name = "store"};
-  first_shard.make = [env, directory, parts, id = host.node_id](caf::event_based_actor* parent) {
-    auto carrier = parent->spawn(transport, directory, 0U);
-    auto shard = parent->spawn(store, store_dependencies{env, parts.files, carrier}, parts.config);
-    shard->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
-    directory::offer(directory, roles::store_shard(0), shard);
-    directory::offer(directory, roles::store_member(0, id), shard);
-    return shard;
+  const replica_settings replica{parts.replicas, parts.config, host.options.get<autopilot_settings>()};
+  supervisor::child_spec first_shard{.name = "replica_manager"};
+  first_shard.make = [=](caf::event_based_actor* parent) {
+    return spawn_replica_manager(*parent, env, directory, replica);
   };
-  // Only a new process can recover from a disk failure. After an exception, the store reloads its state.
+  // Only a new process can recover from a failed write.
   first_shard.restart = {
       .rule = policies::supervision::restart_rule::on_failure, .failures_max = 1, .survives_exceptions = true};
-  auto autopilot_config = host.options.get<autopilot_settings>();
-  autopilot_config.member = host.node_id;
-  return {first_shard, manager, child_of("mover", shards::mover, directory, host.options.get<shards::mover_config>()),
-          child_of("autopilot", autopilot, directory, autopilot_config)};
+  return {first_shard, manager, child_of("mover", shards::mover, directory, host.options.get<shards::mover_config>())};
 }
 
 } // namespace troupe::actors::store

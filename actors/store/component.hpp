@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/settings/component.hpp"
-#include "actors/store/member/shard_files.hpp"
+#include "actors/store/repair/replica_manager.hpp"
 
 namespace troupe::actors::store {
 
@@ -9,7 +9,7 @@ struct etcd_options {
 };
 
 struct store_parts {
-  std::shared_ptr<shard_files> files; ///< Shard 0, opened
+  replica_host replicas; ///< A new replica of shard 0 must have been created.
   store_config config;
 };
 

@@ -59,6 +59,7 @@ void vote_alone(const std::string& path, std::uint64_t own) {
   raft::configuration alone;
   alone.voters = {{own}};
   append(**files, {{raft::entry_kind::configuration, raft::encode(alone)}});
+  unwrap(actors::store::save_identity(path, {}));
 }
 
 std::vector<cluster::node_record> nodes_in(mvcc::state& state) {
@@ -106,6 +107,7 @@ content read_content(const std::string& store, std::uint64_t own) {
     if (!std::filesystem::exists(path_of(store, s.id) + "/FORMAT"))
       throw command_error(
           fmt::format("this node has no replica of shard {} yet: recover on another node, or restore a backup", s.id));
+    if (s.id != 0) unwrap(open_shard_of(path_of(store, s.id), own)); // It must be intact and complete.
   }
   return out;
 }

@@ -11,7 +11,6 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/process.hpp"
 #include "actors/cluster/process/restart.hpp"
-#include "actors/cluster/process/saved_store.hpp"
 #include "actors/cluster/process/upgrade_agent.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/kubelet/context.hpp"
@@ -120,11 +119,6 @@ tl::expected<policies::authentication::review_webhook, std::string> read_webhook
                                                   server->token, {}, {}, {}};
 }
 
-std::string failure_text(const cluster_process& cluster, const char* otherwise) {
-  const auto current = check_store_is_current(cluster.config());
-  return current ? otherwise : current.error();
-}
-
 bool is_stop_signal(int number) { return number == SIGINT || number == SIGTERM || number == SIGHUP; }
 
 int stop_on_signal(cluster_process& cluster) {
@@ -168,7 +162,7 @@ struct process_owner {
 int serve(cluster_process& cluster, const process_owner& owner, const sigset_t& signals) {
   for (;;) {
     if (cluster.failed())
-      return complain(failure_text(cluster, "an essential component failed repeatedly; see the log above"));
+      return complain(cluster.failure_text("an essential component failed repeatedly; see the log above"));
     if (const auto status = owner.exit_if_requested(cluster, -1)) return *status;
     if (is_stop_signal(sigwaitinfo(&signals, nullptr))) return stop_on_signal(cluster);
   }
@@ -239,7 +233,7 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     }
     if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
     if (cluster.failed())
-      return tl::make_unexpected(fail(s, failure_text(cluster, "a component failed during startup; see the log")));
+      return tl::make_unexpected(fail(s, cluster.failure_text("a component failed during startup; see the log")));
     if (const auto status = owner.exit_if_requested(cluster, s.ready_fd)) return tl::make_unexpected(*status);
     if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
     if (serving && !ready && !std::exchange(offline, true)) report_offline(cluster.config(), to, manager);

@@ -79,7 +79,7 @@ std::string settle_components(start_settings& s, bool joins) {
     return "--disable network cannot be combined with --network wireguard; remove network from --disable";
   if (auto error = start_error(s); !error.empty()) return error;
   const bool joins_without_store = s.joins() && !c.components().has(joining::component::store);
-  const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host());
+  const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host(), c.options.get<actors::cluster::backup_options>());
   return intact ? "" : intact.error();
 }
 

@@ -25,8 +25,8 @@ public:
   [[nodiscard]] virtual std::string missing_part(const std::string& data_dir) = 0;
   /// Does the same for the additional shards of a stopped node.
   [[nodiscard]] virtual std::string missing_shard(const cluster_config& config) = 0;
-  /// Returns a function that describes the first replica that was lost while it is open, or returns an empty string.
-  [[nodiscard]] virtual std::function<std::string()> monitor(const cluster_config& config) = 0;
+  /// Returns the path of the node's newest scheduled backup that passes verification, or an empty string.
+  [[nodiscard]] virtual std::string newest_backup(const cluster_config&) { return {}; }
   /// Records that a new store has no additional shards yet.
   virtual void mark_initialized(const std::string& data_dir) = 0;
   /// Moves all replicas out of the way, so that the node starts empty if it gets the store back.

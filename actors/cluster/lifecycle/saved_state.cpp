@@ -62,7 +62,7 @@ std::string roster_problem(const cluster_config& config, node_disk& disk) {
 std::string first_lost_part(const cluster_config& config, node_host& host) {
   auto& disk = host.disk();
   const bool initializing = is_initializing(config.data_dir, disk);
-  if (config.components().has(component::store)) {
+  if (config.components().has(component::store) && store_peers(config, disk).empty()) {
     auto missing = host.stores().missing_part(config.data_dir);
     const auto action = policies::cluster::action_for({.created_before = !initializing, .present = missing.empty()});
     if (action == policies::cluster::replica_action::reject) return missing;
@@ -94,7 +94,11 @@ void end_initialization(const std::string& data_dir, node_host& host) try {
 }
 
 tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
-                                                  node_host& host) try {
+                                                  node_host& host, const backup_options& backups) try {
+  const auto lost_state = [&](cluster_config node, const std::string& problem) {
+    if (!backups.directory.empty()) node.options.edit<backup_options>() = backups;
+    return lost_state_text(node, problem, host);
+  };
   auto& disk = host.disk();
   // The start reports these two cases when it creates or locks the directory.
   if (host.is_unavailable(data_dir)) return {};
@@ -102,25 +106,22 @@ tl::expected<void, std::string> check_saved_state(const std::string& data_dir, b
   if (!disk.exists(file)) {
     const bool was_member = has_node_files(data_dir, disk) && !is_initializing(data_dir, disk) && !joins_without_store;
     if (!was_member && !host.stores().has_replica(data_dir)) return {};
-    return tl::make_unexpected(lost_state_text(remains_of_node(data_dir, disk), file + " is missing"));
+    return tl::make_unexpected(lost_state(remains_of_node(data_dir, disk), file + " is missing"));
   }
   const auto config = load_instance(data_dir, disk);
   if (!config && is_from_newer_release(data_dir, disk)) return tl::make_unexpected(config.error());
-  if (!config) return tl::make_unexpected(lost_state_text(remains_of_node(data_dir, disk), config.error()));
+  if (!config) return tl::make_unexpected(lost_state(remains_of_node(data_dir, disk), config.error()));
   if (const auto lost = first_lost_part(*config, host); !lost.empty())
-    return tl::make_unexpected(lost_state_text(*config, lost));
+    return tl::make_unexpected(lost_state(*config, lost));
   return {};
 } catch (const std::runtime_error& error) {
   return tl::make_unexpected(error.what());
 }
 
 state_monitor::state_monitor(cluster_config config, node_host& host)
-    : config_(std::move(config)), disk_(&host.disk()), lost_replica_(host.stores().monitor(config_)) {
-  static_cast<void>(lost_part()); // This records the open replicas. The next call reports any loss.
-}
+    : config_(std::move(config)), disk_(&host.disk()) {}
 
 std::string state_monitor::lost_part() try {
-  if (auto lost = lost_replica_(); !lost.empty()) return lost;
   auto& disk = *disk_;
   const auto instance = config_.data_dir + "/cluster.json";
   std::vector modified{disk.stamp(instance)};
@@ -135,13 +136,19 @@ std::string state_monitor::lost_part() try {
   return error.what();
 }
 
+std::set<std::uint64_t> store_peers(const cluster_config& config, node_disk& disk) {
+  std::set<std::uint64_t> out;
+  for (const auto& node : link::load_nodes(config.data_dir + "/roster.json", disk).value_or(node_list{}))
+    if (node.id != config.node_id && node.has(component::store)) out.insert(node.id);
+  return out;
+}
+
 store::store_config store_settings_of(const cluster_config& config, node_disk& disk) {
   auto store = config.options.get<store::store_config>();
   if (config.sync) store.path = config.data_dir + "/store";
   store.self = config.node_id;
   // A founder that gets the store back must join the existing group, not start a second one.
-  const auto is_peer = [&](const auto& n) { return n.id != config.node_id && n.has(component::store); };
-  store.join = !config.founder || std::ranges::any_of(saved_roster(config.data_dir, disk), is_peer);
+  store.join = !config.founder || !store_peers(config, disk).empty();
   store.patience = std::chrono::seconds(2);
   return store;
 }
@@ -159,17 +166,23 @@ cluster_config remains_of_node(const std::string& data_dir, node_disk& disk) {
   return config;
 }
 
-std::string lost_state_text(const cluster_config& config, const std::string& problem) {
+std::string lost_state_text(const cluster_config& config, const std::string& problem, node_host& host) {
   const auto directory = text::shell_word(config.data_dir);
+  const auto backup = config.control_plane ? host.stores().newest_backup(config) : "";
+  const auto restore = fmt::format("troupe store snapshot restore {} --replace --data-dir {}",
+                                   backup.empty() ? "FILE" : text::shell_word(backup), directory);
   auto out = fmt::format("this node cannot start, because it has lost part of its state: {}\n"
-                         "- If the current data was moved or its disk is not mounted, put it back and start again.\n"
-                         "- If the cluster is running on other nodes, run 'troupe node remove {}' there. Then run "
-                         "'troupe node reset --data-dir {}' here, and join again.",
-                         problem, config.node_name.empty() ? "NAME" : config.node_name, directory);
-  if (config.control_plane)
-    out += fmt::format("\n- If no other node has the store, run 'troupe store snapshot restore FILE --replace "
-                       "--data-dir {}'. By default, backups are in {}/{}.",
-                       directory, config.data_dir, scheduled_backups_name);
+                         "- If the current data was moved or its disk is not mounted, put it back and start again.",
+                         problem);
+  if (!backup.empty() && roster_problem(config, host.disk()).empty() && store_peers(config, host.disk()).empty())
+    return out + fmt::format("\n- Otherwise, run '{}' to return to the newest intact backup.", restore);
+  out += fmt::format("\n- If the cluster is running on other nodes, run 'troupe node remove {}' there. Then run "
+                     "'troupe node reset --data-dir {}' here, and join again.",
+                     config.node_name.empty() ? "NAME" : config.node_name, directory);
+  if (config.control_plane) out += fmt::format("\n- If no other node has the store, run '{}'.", restore);
+  if (config.control_plane && backup.empty())
+    out += fmt::format(" No intact scheduled backup was found. By default, backups are in {}/{}.", config.data_dir,
+                       scheduled_backups_name);
   return out;
 }
 

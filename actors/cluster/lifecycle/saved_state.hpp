@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include <filesystem>
+#include <set>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -32,10 +33,12 @@ void end_initialization(const std::string& data_dir, node_host& host);
 /// Checks a data directory before a start writes to it. A join without the store may replace a lost cluster.json,
 /// because the cluster recognizes the node by its key.
 [[nodiscard]] tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
-                                                                node_host& host);
+                                                                node_host& host, const backup_options& backups = {});
 
 /// Returns the error for a node that cannot start because of `problem`, with the ways to recover.
-[[nodiscard]] std::string lost_state_text(const cluster_config& config, const std::string& problem);
+[[nodiscard]] std::string lost_state_text(const cluster_config& config, const std::string& problem, node_host& host);
+/// Returns the other nodes that have the store according to the roster. They can repair this node's replicas.
+[[nodiscard]] std::set<std::uint64_t> store_peers(const cluster_config& config, node_disk& disk);
 
 /// Detects the loss of state while the node runs. Its open files keep working, so nothing else fails until a restart.
 class state_monitor {
@@ -48,7 +51,6 @@ public:
 private:
   cluster_config config_;
   node_disk* disk_;
-  std::function<std::string()> lost_replica_;
   std::vector<std::optional<std::int64_t>> intact_at_;
 };
 

@@ -13,8 +13,10 @@ namespace {
 void prepare_stores(const cluster_config& config, node_host& host) {
   if (!config.components().has(component::store)) return host.stores().set_aside(config.data_dir);
   if (host.disk().exists(std::filesystem::path(config.data_dir) / initializing_marker)) return;
-  if (const auto missing = host.stores().missing_shard(config); !missing.empty())
-    throw command_error(lost_state_text(config, missing));
+  if (!store_peers(config, host.disk()).empty()) return; // The node starts, and repairs its replicas.
+  auto missing = host.stores().missing_part(config.data_dir);
+  if (missing.empty()) missing = host.stores().missing_shard(config);
+  if (!missing.empty()) throw command_error(lost_state_text(config, missing, host));
 }
 
 } // namespace

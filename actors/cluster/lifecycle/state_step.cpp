@@ -1,12 +1,13 @@
 #include "actors/cluster/lifecycle/state_step.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/transport.hpp"
+#include "actors/store/interface/replica_problem.hpp"
 
 namespace troupe::actors::cluster {
 
 namespace {
 
-/// The grace period covers the renames that install a snapshot.
+/// The grace period covers an editor that saves a file in two steps.
 constexpr health::problem_kind state_lost{
     "StateLost",
     "If other nodes have the store, join this node again. Otherwise, run 'troupe store snapshot save FILE --kubeconfig "
@@ -29,6 +30,8 @@ public:
     state_lost.set(node.problems, {}, lost);
     roster_unreadable.set(node.problems, {}, roster);
     node.is_damaged = !lost.empty() || !roster.empty();
+    if (node.context.actor && !store::replica_problem(node.context.actor->self().system(), "StateLost").empty())
+      node.is_damaged = true;
   }
 
 private:

@@ -8,6 +8,7 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/interface/client.hpp"
+#include "actors/store/interface/replica_problem.hpp"
 #include "actors/store/interface/shards.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/awaited.hpp"
@@ -75,7 +76,7 @@ bool store_awaits_leader(blocking_client& client, const cluster_config& config) 
   if (!config.runs(component::store)) return false;
   const auto member = client.look_up(roles::store_shard(0));
   const auto status = client.status_of(member);
-  if (!status || status->self != config.node_id) return true;
+  if (!status || policies::cluster::node_of(status->self) != config.node_id) return true;
   const auto is_own_vote = [&](const auto& each) { return each.voter && each.id == status->self; };
   if (status->leading || std::ranges::none_of(status->members, is_own_vote)) return false;
   // A linearizable read succeeds only after the replica has applied all committed entries.
@@ -103,6 +104,7 @@ node_readiness readiness_from_status(corev1::node_status status) {
 node_readiness check_node_readiness(caf::actor_system& system, const directory::directory_actor& directory,
                                     const cluster_config& config) {
   blocking_client client(system, directory, std::chrono::seconds(2));
+  if (auto damage = store::replica_problem(system, "ReplicaDamaged"); !damage.empty()) return {std::move(damage), true};
   if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
   if (!config.worker) return {};
   if (auto problem = node_problem(config); !problem.empty()) return {std::move(problem)};
@@ -125,6 +127,8 @@ node_readiness check_node_readiness(caf::actor_system& system, const directory::
 
 std::string awaited_by(caf::actor_system& system, const directory::directory_actor& directory,
                        const link::links_actor& links, const cluster_config& config) {
+  if (const auto damage = store::replica_problem(system, "ReplicaDamaged"); !damage.empty())
+    return "the repair of its store (" + damage + ")";
   using link_views = std::vector<link::link_view>;
   blocking_client client(system, directory, std::chrono::milliseconds(500));
   std::vector<std::uint64_t> voters;
@@ -134,7 +138,7 @@ std::string awaited_by(caf::actor_system& system, const directory::directory_act
     if (!status && config.runs(component::store)) return {};
     const auto members = status ? status->members : std::vector<store::store_member>();
     for (const auto& member : members)
-      if (member.voter) voters.push_back(member.id);
+      if (member.voter) voters.push_back(policies::cluster::node_of(member.id));
   }
   const auto needed = config.control_plane ? component::store : component::apiserver;
   std::vector<policies::cluster::seen_peer> peers;

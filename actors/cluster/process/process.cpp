@@ -85,7 +85,9 @@ struct cluster_process::impl {
   std::optional<caf::scoped_actor> main_thread; ///< Owns `problems`
   health::reporter problems;
   environment_ptr env;
-  std::shared_ptr<store::shard_files> files; ///< null without the store
+  store::replica_host replicas; ///< Has no storages without the store
+  std::mutex damage_mutex;
+  std::string damage; ///< Of a replica that no other node can repair
   std::shared_ptr<store::sync_board> syncs = std::make_shared<store::sync_board>();
   std::shared_ptr<apiserver::entrance> entry = std::make_shared<apiserver::entrance>();
   std::unique_ptr<net::http::server> server; ///< null without the API server
@@ -138,14 +140,21 @@ store::store_config cluster_process::impl::store_settings() const {
 }
 
 void cluster_process::impl::open_store() {
-  files = open_saved_store(config, store_settings());
-  if (seams) files->log = storage::log::ailing(std::move(files->log), seams->disk);
+  replicas.storages = open_saved_store(config, store_settings(), [faults = seams](store::shard_files& files) {
+    if (faults && files.shard == 0) files.log = storage::log::ailing(std::move(files.log), faults->disk);
+  });
+  replicas.peers = store_peers(config, local_disk());
+  replicas.stop = [this](const std::string& found) {
+    const std::scoped_lock lock(damage_mutex);
+    damage = found;
+    options.control->wake();
+  };
 }
 
 void cluster_process::impl::listen(const pki& keys) {
   server = unwrap(serve_api(config, keys, entry, options.pages));
   config.api_port = server->port();
-  if (!config.options.get<store::etcd_options>().listen.empty() && files)
+  if (!config.options.get<store::etcd_options>().listen.empty() && replicas.storages)
     etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
 }
 
@@ -322,7 +331,7 @@ api_server_parts cluster_process::impl::api_parts(const pki& keys) {
 
 void cluster_process::impl::spawn(const pki& keys) {
   const auto recorder = std::make_shared<events::recorder_actor>();
-  host_parts parts{{env, directory, recorder}, keys.authority_pem, {files, store_settings()}};
+  host_parts parts{{env, directory, recorder}, keys.authority_pem, {replicas, store_settings()}};
   if (server) parts.api = api_parts(keys);
   parts.traffic = [env = env, directory = directory](const cluster_config& now) {
     return traffic_children(now, env, directory);
@@ -401,7 +410,14 @@ cluster_process::~cluster_process() { stop(); }
 
 const cluster_config& cluster_process::config() const noexcept { return impl_->config; }
 const merged_context& cluster_process::admin_context() const noexcept { return impl_->admin_context; }
-bool cluster_process::failed() const noexcept { return impl_->root_ended; }
+bool cluster_process::failed() const noexcept {
+  const std::scoped_lock lock(impl_->damage_mutex);
+  return impl_->root_ended || !impl_->damage.empty();
+}
+std::string cluster_process::failure_text(const std::string& otherwise) const {
+  const std::scoped_lock lock(impl_->damage_mutex);
+  return impl_->damage.empty() ? otherwise : lost_state_text(impl_->config, impl_->damage, local_host());
+}
 bool cluster_process::started_offline() const noexcept { return impl_->started_offline; }
 std::string cluster_process::awaited() const {
   return awaited_by(*impl_->system, impl_->directory, impl_->outside->minder(), impl_->config);
@@ -416,7 +432,7 @@ void cluster_process::stop() {
   if (!impl_->system) return;
   // Clients move to another API server before this one drains.
   if (const auto vip = impl_->vip_speaker.get()) caf::anon_send_exit(vip, caf::exit_reason::user_shutdown);
-  if (impl_->files) hand_over(*impl_->system, impl_->directory);
+  if (impl_->replicas.storages) hand_over(*impl_->system, impl_->directory);
   if (impl_->server) impl_->server->drain(std::chrono::seconds(2));
   if (impl_->etcd) impl_->etcd->stop(etcd_grace);
   actors::notify(impl_->root, stop_atom::value);

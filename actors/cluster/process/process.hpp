@@ -41,6 +41,8 @@ public:
   void stop();
   /// Whether the root supervisor has exited.
   [[nodiscard]] bool failed() const noexcept;
+  /// Describes the damage to the store and its fix, if that is why the node has failed.
+  [[nodiscard]] std::string failure_text(const std::string& otherwise) const;
   /// Whether the node has used its saved state, because the control plane was unreachable at its start.
   [[nodiscard]] bool started_offline() const noexcept;
   /// Describes the other nodes that this one waits for, if any. Blocks for a moment.

@@ -1,16 +1,18 @@
 #include "actors/cluster/process/saved_store.hpp"
+#include "actors/cluster/backup/archive.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/stopped_store.hpp"
 #include "actors/cluster/process/store_directories.hpp"
 #include "actors/store/member/replica_record.hpp"
+#include "policies/cluster/backup_schedule.hpp"
 #include "policies/store/interface/saved_state.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <map>
-#include <sys/stat.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
 
@@ -29,7 +31,7 @@ std::string first_missing_shard(const cluster_config& config) {
     return {};
   const auto map =
       open_shard_of(store, config.node_id).and_then([](const auto& files) { return map_in(*files->state); });
-  if (!map) throw command_error(map.error());
+  if (!map) return map.error();
   const auto nodes = saved_roster(config.data_dir);
   std::set<std::uint32_t> present;
   for (const auto& shard : map->shards) {
@@ -46,44 +48,23 @@ std::string first_missing_shard(const cluster_config& config) {
   return {};
 }
 
-class replica_monitor {
-public:
-  explicit replica_monitor(cluster_config config) : config_(std::move(config)) {}
-  std::string operator()();
-
-private:
-  std::string check_replica(const std::string& path);
-
-  cluster_config config_;
-  /// The device and inode of the lock file of each replica that this process has seen complete.
-  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> locks_;
-};
-
-std::string replica_monitor::check_replica(const std::string& path) {
-  const auto file_id = [](const std::string& file) {
-    struct stat status{};
-    using id = std::pair<std::uint64_t, std::uint64_t>;
-    return ::stat(file.c_str(), &status) == 0 ? id(status.st_dev, status.st_ino) : id();
-  };
-  const auto missing = missing_part_of_replica(path);
-  const auto lock = file_id(path + "/lock");
-  if (missing.empty() && locks_.try_emplace(path, lock).first->second == lock) return {};
-  if (!locks_.contains(path)) return {};
-  for (const auto& descriptor : fs::directory_iterator("/proc/self/fd"))
-    if (file_id(descriptor.path()) == locks_.at(path))
-      return missing.empty() ? path + " was replaced, so new writes do not reach it" : missing;
-  locks_.erase(path); // The replica is closed, because its shard has moved to other nodes.
+std::string newest_intact_backup(const cluster_config& config) {
+  // Without cluster.json, only the default directory is known to hold this node's backups.
+  auto directory = config.options.get<backup_options>().directory;
+  if (directory.empty() || config.cluster_id.empty()) directory = fs::path(config.data_dir) / scheduled_backups_name;
+  const auto archive = backup::directory_archive(directory);
+  const policies::cluster::backup_names own(config.cluster_id, config.node_name);
+  auto names = archive->list("");
+  if (!names) spdlog::warn("troupe: backups_not_listed error=\"{}\"", names.error());
+  if (!names) return {};
+  std::ranges::sort(*names, std::greater<>());
+  for (const auto& name : *names) {
+    if (config.cluster_id.empty() ? !name.ends_with(".backup") : !own.time_of(name)) continue;
+    auto source = archive->read(name);
+    if (source && storage::backup::verify(std::move(*source))) return fs::path(directory) / name;
+    spdlog::warn("troupe: backup_damaged name={}", name);
+  }
   return {};
-}
-
-std::string replica_monitor::operator()() {
-  if (!config_.components().has(component::store)) return {};
-  const auto store = config_.data_dir + "/store";
-  auto lost = check_replica(store);
-  if (lost.empty() && !locks_.contains(store)) lost = missing_part_of_replica(store);
-  for (const auto shard : store::recorded_replicas(store).value_or(std::set<std::uint32_t>()))
-    if (lost.empty()) lost = check_replica(fmt::format("{}-{}", store, shard));
-  return lost;
 }
 
 struct stores_on_disk final : node_stores {
@@ -97,7 +78,7 @@ struct stores_on_disk final : node_stores {
     return missing_part_of_replica(data_dir + "/store");
   }
   std::string missing_shard(const cluster_config& config) override { return first_missing_shard(config); }
-  std::function<std::string()> monitor(const cluster_config& config) override { return replica_monitor(config); }
+  std::string newest_backup(const cluster_config& config) override { return newest_intact_backup(config); }
   void mark_initialized(const std::string& data_dir) override {
     if (fs::exists(data_dir + "/store/FORMAT")) store::record_replicas(data_dir + "/store", {});
   }
@@ -117,21 +98,26 @@ node_stores& local_stores() {
   return stores;
 }
 
-tl::expected<void, std::string> check_store_is_current(const cluster_config& config) try {
-  const auto store = config.data_dir + "/store";
-  if (!store::is_marked_outdated(store)) return {};
-  return tl::make_unexpected(lost_state_text(config, missing_part_of_replica(store)));
-} catch (const std::runtime_error& error) {
-  return tl::make_unexpected(error.what());
-}
-
-std::shared_ptr<store::shard_files> open_saved_store(const cluster_config& config, const store::store_config& store) {
-  using storage::engine::errc;
-  auto opened = store::open_shard(store);
-  if (opened) return std::move(*opened);
-  const auto problem = fmt::format("cannot open the store in {}: {}", store.path, opened.error().text());
-  const bool is_lost = opened.error().code == errc::damaged || opened.error().code == errc::missing;
-  throw command_error(is_lost ? lost_state_text(config, problem) : problem);
+store::replica_storages open_saved_store(const cluster_config& config, const store::store_config& store,
+                                         std::function<void(store::shard_files&)> on_open) try {
+  auto storages = store::replica_directories(store.path, std::move(on_open));
+  const bool is_new = store.path.empty() || fs::exists(fs::path(config.data_dir) / initializing_marker);
+  const bool is_sole = store_peers(config, local_disk()).empty();
+  std::set<std::uint32_t> shards{0};
+  if (is_sole && !is_new) shards.merge(store::recorded_replicas(store.path).value_or(shards));
+  for (const auto shard : shards) {
+    // `prepare_start` has rejected a sole node that lacks a replica which it needs.
+    if (shard != 0 && !missing_part_of_replica(fmt::format("{}-{}", store.path, shard)).empty()) continue;
+    const auto opened = storages(shard)->open(store, is_new || is_sole);
+    if (opened || (!is_sole && !is_new && store::is_repairable(opened.error()))) continue;
+    const auto problem = fmt::format("cannot open the store in {}{}: {}", store.path,
+                                     shard == 0 ? "" : fmt::format("-{}", shard), opened.error().text());
+    const bool is_lost = !is_new && store::is_repairable(opened.error());
+    throw command_error(is_lost ? lost_state_text(config, problem, local_host()) : problem);
+  }
+  return storages;
+} catch (const fs::filesystem_error& error) {
+  throw command_error(error.what());
 }
 
 } // namespace troupe::actors::cluster

@@ -1,17 +1,15 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
-#include "actors/store/member/shard_files.hpp"
+#include "actors/store/repair/replica_storage.hpp"
 
 namespace troupe::actors::cluster {
 
 /// Returns the store directories on this machine's file system.
 [[nodiscard]] node_stores& local_stores();
 
-/// Fails if the leader has found that this node's replica of shard 0 is an old copy.
-[[nodiscard]] tl::expected<void, std::string> check_store_is_current(const cluster_config& config);
-
-/// Opens the replica of shard 0. Throws a `command_error`.
-[[nodiscard]] std::shared_ptr<store::shard_files> open_saved_store(const cluster_config& config,
-                                                                   const store::store_config& store);
+/// Opens or creates the replica of shard 0. Damage throws a `command_error`, unless other nodes can repair it. A node
+/// without such peers opens its other shards too.
+[[nodiscard]] store::replica_storages open_saved_store(const cluster_config& config, const store::store_config& store,
+                                                       std::function<void(store::shard_files&)> on_open = {});
 
 } // namespace troupe::actors::cluster

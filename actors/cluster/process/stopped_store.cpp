@@ -30,19 +30,13 @@ void read_log(const storage::log::raft_log& log, raft::log_index low, raft::log_
 
 /// Returns the last committed entry. A sole voter commits by writing. Any other member knows only its hard state.
 raft::log_index committed(const storage::log::raft_log& log, raft::server_id own) {
-  auto members = log.snapshot().members;
-  read_log(log, std::max(log.first_index(), log.snapshot().index + 1), log.last_index() + 1, [&](const raft::entry& e) {
-    if (e.kind != raft::entry_kind::configuration) return;
-    auto decoded = raft::decode_configuration(e.view());
-    if (!decoded) throw command_error(fmt::format("entry {} does not decode", e.index.value));
-    members = *decoded;
-  });
+  const auto members = unwrap(storage::log::newest_members(log));
   bool alone = members.voters == std::vector{own} && !members.joint();
   return alone ? log.last_index() : std::max(log.hard().commit, log.snapshot().index);
 }
 
 tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint64_t own) try {
-  const auto last = committed(*files.log, {own});
+  const auto last = committed(*files.log, {files.identity.member != 0 ? files.identity.member : own});
   auto& state = *files.state;
   read_log(*files.log, raft::log_index{state.applied_index()} + 1, last + 1, [&](const raft::entry& e) {
     if (e.kind != raft::entry_kind::command) {
@@ -101,6 +95,8 @@ tl::expected<std::shared_ptr<store::shard_files>, std::string> open_shard_of(con
     return failure(fmt::format("open {}: {}{}", path, files.error().text(),
                                running ? "; save from the running store with --endpoint" : ""));
   }
+  if ((*files)->log->last_index().value < (*files)->identity.admitted)
+    return failure(fmt::format("the repair of {} has not finished, so its data is incomplete: use another node", path));
   if (auto ok = apply_rest(**files, own); !ok) return failure(fmt::format("read {}: {}", path, ok.error()));
   return std::move(*files);
 }

@@ -36,9 +36,11 @@ constexpr const char* repair_running_fix = "No action is needed: Troupe is copyi
 constexpr const char* no_quorum_fix =
     "Start the shard's other members, and Troupe will repair this one. If its disk is not mounted, mount it. If the "
     "others cannot reach a quorum, run 'troupe store recover' on an intact node, or restore a backup.";
-constexpr const char* only_copy_fix =
+/// The node postpones its own restarts while this is listed.
+constexpr health::problem_kind only_copy{
+    "StateLost",
     "Do not stop this node, because its open files may be the only complete copy. Start any other members, and Troupe "
-    "will repair it. Otherwise run 'troupe store snapshot save FILE', stop the node, and restore FILE with --replace.";
+    "will repair it. Otherwise run 'troupe store snapshot save FILE', stop the node, and restore FILE with --replace."};
 constexpr const char* old_release_fix =
     "Upgrade all nodes that run the store, and Troupe will repair this one. Or remove this node and join it again.";
 
@@ -259,7 +261,8 @@ task<> replica_manager_state::check_standing(const store_status& own) {
   if (standing == cluster::member_standing::valid) co_return;
   renumber = standing == cluster::member_standing::renumbered;
   if (!renumber) damage = "the replica is an old copy: the shard has replaced its member";
-  stop_member();
+  // After an interrupted repair, the quorum may still need this member.
+  if (std::ranges::count(report.members, own.self, &cluster::group_member::id) == 0) stop_member();
 }
 
 /// A failed write is no reason to replace intact files. The parent opens them again.
@@ -284,10 +287,11 @@ task<caf::timespan> replica_manager_state::repair() {
   if (running) co_await run(storage_action::check); // This marks a copy that has replaced the directory.
   const auto report = co_await group->survey();
   const auto verdict = cluster::may_repair(report, node());
+  only_copy.set(*self, subject(), running && verdict == cluster::repair_verdict::no_quorum ? damage : "");
   if (verdict == cluster::repair_verdict::old_release) {
     report_damage(old_release_fix, "another member runs an older release");
   } else if (verdict == cluster::repair_verdict::no_quorum) {
-    report_damage(running ? only_copy_fix : no_quorum_fix, "the shard has no quorum without this node");
+    report_damage(running ? "See the problem StateLost." : no_quorum_fix, "the shard has no quorum without this node");
     if (!running && settings.host.peers.empty() && settings.host.stop) std::exchange(settings.host.stop, {})(damage);
   } else if (running) {
     report_damage(repair_running_fix);

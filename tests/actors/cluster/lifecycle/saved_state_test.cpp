@@ -75,32 +75,13 @@ TEST_F(saved_state_test, the_first_node_needs_every_part_after_its_first_start) 
 TEST_F(saved_state_test, a_running_node_notices_the_loss_of_each_part) {
   first_start();
   state_monitor monitor(config, local_host());
-  for (const auto* name : {"store", "store/journal", "store/state", "cluster.json", "pki/ca.key"}) {
+  for (const auto* name : {"cluster.json", "pki/ca.key"}) {
     const auto path = config.data_dir + "/" + name, aside = config.data_dir + "/aside";
     EXPECT_EQ(monitor.lost_part(), "");
     fs::rename(path, aside);
     EXPECT_THAT(monitor.lost_part(), HasSubstr(path + " is missing"));
     fs::rename(aside, path);
   }
-}
-
-TEST_F(saved_state_test, a_running_node_notices_the_loss_of_the_database_manifest) {
-  first_start();
-  const auto open = open_saved_store(config, store_settings_of(config));
-  state_monitor monitor(config, local_host());
-  for (const auto& file : fs::directory_iterator(config.data_dir + "/store/state"))
-    if (file.path().filename().string().starts_with("MANIFEST-")) fs::remove(file);
-  EXPECT_THAT(monitor.lost_part(), HasSubstr("state/MANIFEST-"));
-}
-
-TEST_F(saved_state_test, a_copy_does_not_replace_an_open_store) {
-  first_start();
-  const auto open = open_saved_store(config, store_settings_of(config));
-  state_monitor monitor(config, local_host());
-  const auto path = config.data_dir + "/store", aside = config.data_dir + "/aside";
-  fs::rename(path, aside);
-  fs::copy(aside, path, fs::copy_options::recursive);
-  EXPECT_THAT(monitor.lost_part(), HasSubstr(path + " was replaced"));
 }
 
 TEST_F(saved_state_test, an_api_server_host_reissues_its_own_certificates) {
@@ -146,7 +127,12 @@ TEST_F(saved_state_test, an_interrupted_join_can_be_repeated_but_a_later_one_cre
   ASSERT_TRUE(host.join(cluster.string_for(ca), "store"));
   end_initialization(config.data_dir, local_host());
   ASSERT_TRUE(host.join(cluster.string_for(ca), "store"));
-  EXPECT_THAT(error(), HasSubstr("/store is missing"));
+  // The node starts, so that the other members can repair its replica.
+  EXPECT_EQ(error(), "");
+  config = load_instance(config.data_dir).value();
+  const auto replica = open_saved_store(config, store_settings_of(config))(0)->open({}, false);
+  ASSERT_FALSE(replica);
+  EXPECT_THAT(replica.error().text(), HasSubstr("/store is missing"));
 }
 
 TEST_F(saved_state_test, a_node_that_is_given_the_store_may_create_it) {
