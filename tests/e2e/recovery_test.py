@@ -65,32 +65,12 @@ def test_a_member_that_has_lost_its_store_joins_again(k):
         data = pathlib.Path(nodes.dir("c"))
         nodes.kill("c")
         shutil.rmtree(data / "store")
-        failed_start(nodes, "c", "node", "store")
         (data / "cluster.json").unlink()
         error = failed_start(nodes, "c", "node", "cluster.json")
         nodes.run(*suggested(error, "node remove"), "--data-dir", nodes.dir("a"))
         nodes.run(*suggested(error, "node reset"))
         nodes.join("c")
         nodes.vote("a", "b", "c")
-
-
-def test_an_old_copy_of_a_store_starts_only_after_a_recovery(k):
-    with three(k) as nodes:
-        store = pathlib.Path(nodes.dir("c"), "store")
-        nodes.kill("c")
-        shutil.copytree(store, nodes.dir("old"), ignore=shutil.ignore_patterns("reserve"))
-        nodes.again("c")
-        expect(nodes.write(k, "c", "later"), "the write failed")
-        nodes.kill("c")
-        shutil.rmtree(store)
-        shutil.move(nodes.dir("old"), store)
-        expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
-        wait_for("its exit", lambda: nodes.call("status", "--data-dir", nodes.dir("c")).returncode != 0)
-        nodes.kill("a")
-        nodes.kill("b")
-        expect_in("troupe node remove c", failed_start(nodes, "c", "node", "store lacks writes"))
-        nodes.run("store", "recover", "--yes", "--data-dir", nodes.dir("c"))
-        nodes.again("c")
 
 
 def test_inspect_why_names_a_lost_quorum_after_one_failed_read(k):

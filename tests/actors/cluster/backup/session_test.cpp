@@ -1,4 +1,5 @@
 #include "tests/actors/cluster/backup/scene.hpp"
+#include "tests/support/problems.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::actors::backup {
@@ -62,6 +63,22 @@ TEST_F(session_test, has_every_type_once_when_they_are_in_several_shards) {
   ASSERT_TRUE(map()->moves.empty());
   // The map of shards is a key as well.
   EXPECT_EQ(content(begin()->bytes), "0:2 1:5 ");
+}
+
+TEST_F(session_test, omits_an_unreachable_shard_only_if_it_has_nothing_but_events) {
+  auto lost = with_shard(*map(), 0);
+  lost.shards[1].hosts = {2};
+  lost.types["events"] = {1, 5, 4, 1};
+  write_map(lost);
+  auto to = begin();
+  pass(6s);
+  EXPECT_EQ(content(to->bytes), "0:7 1:0 ");
+  EXPECT_TRUE(lists_problem(sys, "BackupIncomplete"));
+  lost.types["pods"] = {1, 5, 4, 1};
+  write_map(lost);
+  to = begin();
+  pass(11s);
+  EXPECT_EQ(to->refused.code, 503);
 }
 
 TEST_F(session_test, waits_for_a_type_that_moves) {

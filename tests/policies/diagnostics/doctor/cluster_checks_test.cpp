@@ -10,6 +10,9 @@ TEST(doctor_cluster, checks_links_leaders_and_sync_times) {
   const auto check = [](const std::string& nodes) {
     return verdicts(check_store(api::json::parse(R"({"nodes": [)" + nodes + "]}").as_object()));
   };
+  EXPECT_EQ(check(R"({"node": 1, "name": "a", "shards": [{"shard": 1, "leader": 1, "leading": true,
+                      "members": [{"id": 1, "alive": true}, {"id": 2}]}]}, {"node": 2, "name": "b"})"),
+            "links=passed store=failed");
   EXPECT_EQ(check(R"({"node": 1, "name": "a", "shards": [{"leader": 1, "syncs": {"count": 9, "p99Ns": 1000000}}]},
                      {"node": 2, "name": "worker", "error": "it has no store"})"),
             "links=passed store=passed disk-latency=passed");
