@@ -4,6 +4,7 @@
 #include "actors/apiserver/interface/render.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
+#include "policies/framework/settings_objects.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -41,7 +42,9 @@ authorization::attributes attributes_of(const net::http::request& r, const user&
 log::event event_of(const log::verdict& how, const authorization::attributes& what, const std::string& version,
                     const user& who) {
   log::event out;
-  out.at = how.at;
+  const bool hides_bodies =
+      policies::stored_settings::may_contain_credentials(what.api_group, what.resource, what.ns, what.name);
+  out.at = hides_bodies ? log::level::metadata : how.at;
   out.omit_managed_fields = how.omit_managed_fields;
   out.verb = what.verb;
   out.who = identity_of(who);

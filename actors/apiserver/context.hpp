@@ -74,6 +74,9 @@ struct server_context {
   int workers = 1;                              ///< Each has `seats` seats.
   std::shared_ptr<injected_faults> faults{};    ///< Null unless the node allows chaos tests.
   std::vector<std::string> disabled_admission_plugins{};
+  /// Validates the ConfigMap or the Secret with the cluster's settings. May be null.
+  api::result<void> (*validate_settings)(const api::json::object& object, bool is_secret) = nullptr;
+  bool lacks_settings = false; ///< The policies are unknown, so the server only lets administrators repair them.
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

@@ -10,6 +10,8 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/response_text.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
+#include "policies/framework/settings_objects.hpp"
+#include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
 
@@ -84,6 +86,13 @@ std::shared_ptr<const std::string> json_body(std::shared_ptr<const std::string> 
   return line;
 }
 
+/// Whether an API server that lacks the cluster's settings still serves the request.
+bool can_repair_settings(const call& request) {
+  if (std::ranges::count(request.who.groups, "system:masters") == 0) return false;
+  return request.what == verb::get || request.what == verb::list || request.what == verb::watch ||
+         policies::stored_settings::is_settings_object(request.group, request.resource, request.ns, request.name);
+}
+
 } // namespace
 
 filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_client& providers,
@@ -129,6 +138,10 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     [[fallthrough]];
   }
   case stage::route: {
+    const bool lacks_settings = env_.config().lacks_settings;
+    if (lacks_settings && c.path.is_resource && !can_repair_settings(c.what))
+      return respond_error(
+          *x, api::service_unavailable("this API server lacks the cluster's settings; run 'troupe doctor'"));
     const auto types = env_.types();
     if (const auto* group = remote_group_of(*types, c)) return remote_.proxy(*group, std::move(c), *x);
     const auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
@@ -136,7 +149,8 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
     if (!c.path.is_resource) {
       const bool has_store = registry_.has_store() && !store::has_lost_quorum(env_.self()->system());
-      const policies::routing::server_health health{has_store, authorizer_.ready(), registry_.ready()};
+      const policies::routing::server_health health{has_store, authorizer_.ready(),
+                                                    registry_.ready() && !lacks_settings};
       if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
       return;
     }

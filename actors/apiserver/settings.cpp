@@ -1,5 +1,6 @@
 #include "actors/apiserver/settings.hpp"
 #include "actors/apiserver/context.hpp"
+#include "actors/apiserver/settings_files.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "policies/text/address_span.hpp"
 #include "policies/text/formats.hpp"
@@ -46,14 +47,32 @@ settings::parsed_field admission_plugins_field(std::vector<std::string>& enabled
   return {.set = add, .get = [&enabled] { return text::join(enabled, ","); }, .repeats = true};
 }
 
+std::string cache_ttl_error(const std::string& value) {
+  return value.empty() || settings::parse_duration(value) ? "" : value + " is not a duration such as 30s";
+}
+
+std::string oidc_conflict(const access_options& c) {
+  if (c.issuer_url.empty() && c.client_id.empty()) return {};
+  if (!c.configuration_file.empty()) return "authentication-config cannot be used with the oidc settings";
+  const auto issuer =
+      policies::authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix,
+                                           c.groups_claim, c.groups_prefix, c.required_claims},
+                                          "");
+  return issuer ? "" : issuer.error();
+}
+
 void declare_access(settings::table& table) {
   auto& access = table.edit<access_options>();
-  table.section(settings::help_group::oidc, settings::scope::cluster);
-  table.add("authentication-config", "FILE", &access.configuration_file,
-            "AuthenticationConfiguration file with one or more providers; replaces the --oidc flags");
+  table.constrain([&access] { return oidc_conflict(access); });
+  table.section(settings::help_group::oidc, settings::scope::cluster, {policies::cluster::component::apiserver});
+  table
+      .add("authentication-config", "FILE", &access.configuration_file,
+           "AuthenticationConfiguration file with one or more providers; replaces the --oidc flags")
+      .file(authentication_config_format);
   table.add("oidc-issuer-url", "URL", &access.issuer_url, "URL of the provider, such as https://login.example.com");
   table.add("oidc-client-id", "ID", &access.client_id, "Audience that tokens must have");
-  table.add("oidc-ca-file", "FILE", &access.ca_file, "CA bundle to verify the provider (default: the system CAs)");
+  table.add("oidc-ca-file", "FILE", &access.ca_file, "CA bundle to verify the provider (default: the system CAs)")
+      .file(settings::ca_bundle_format);
   table.add("oidc-username-claim", "CLAIM", &access.username_claim, "Claim that holds the username");
   table.add("oidc-username-prefix", "PREFIX", &access.username_prefix,
             "Prefix for usernames, or - for none (default: ISSUER#, or none for the email claim)");
@@ -64,49 +83,66 @@ void declare_access(settings::table& table) {
       .add("oidc-signing-algs", "ALGORITHM", &access.signing_algorithms, "Accepted signing algorithms (default: RS256)")
       .one_of({"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"});
 
-  table.section(settings::help_group::webhooks, settings::scope::cluster);
-  table.add("authentication-token-webhook-config-file", "FILE", &access.authentication.file,
-            "Kubeconfig of a webhook that authenticates bearer tokens");
+  table.section(settings::help_group::webhooks, settings::scope::cluster, {policies::cluster::component::apiserver});
+  table
+      .add("authentication-token-webhook-config-file", "FILE", &access.authentication.file,
+           "Kubeconfig of a webhook that authenticates bearer tokens")
+      .file(webhook_kubeconfig_format)
+      .credential();
   table
       .add("authentication-token-webhook-version", "VERSION", &access.authentication.version,
            "API version of the TokenReview requests")
       .one_of({"v1", "v1beta1"});
-  table.add("authentication-token-webhook-cache-ttl", "DURATION", &access.authentication.allowed_ttl,
-            "How long to cache authentication responses");
-  table.add("authorization-webhook-config-file", "FILE", &access.authorization.file,
-            "Kubeconfig of a webhook that authorizes requests that RBAC does not allow");
+  table
+      .add("authentication-token-webhook-cache-ttl", "DURATION", &access.authentication.allowed_ttl,
+           "How long to cache authentication responses")
+      .check(cache_ttl_error);
+  table
+      .add("authorization-webhook-config-file", "FILE", &access.authorization.file,
+           "Kubeconfig of a webhook that authorizes requests that RBAC does not allow")
+      .file(webhook_kubeconfig_format)
+      .credential();
   table
       .add("authorization-webhook-version", "VERSION", &access.authorization.version,
            "API version of the SubjectAccessReview requests")
       .one_of({"v1", "v1beta1"});
-  table.add("authorization-webhook-cache-authorized-ttl", "DURATION", &access.authorization.allowed_ttl,
-            "How long to cache \"allowed\" responses");
-  table.add("authorization-webhook-cache-unauthorized-ttl", "DURATION", &access.authorization.denied_ttl,
-            "How long to cache \"denied\" responses");
+  table
+      .add("authorization-webhook-cache-authorized-ttl", "DURATION", &access.authorization.allowed_ttl,
+           "How long to cache \"allowed\" responses")
+      .check(cache_ttl_error);
+  table
+      .add("authorization-webhook-cache-unauthorized-ttl", "DURATION", &access.authorization.denied_ttl,
+           "How long to cache \"denied\" responses")
+      .check(cache_ttl_error);
 }
 
 } // namespace
 
 void declare_settings(settings::table& table) {
   auto& listener = table.edit<listener_options>();
-  table.section(settings::help_group::node, settings::scope::cluster);
-  table
-      .add("tls-san", "NAME", &listener.tls_sans,
-           "Additional DNS name or IP address for this node's API server certificate")
+  table.section(settings::help_group::node, settings::scope::cluster, {policies::cluster::component::apiserver});
+  table.add("tls-san", "NAME", &listener.tls_sans, "Additional DNS name or IP address for the API server's certificate")
       .check(tls_sans_error)
       .persist(settings::persistence::saved, "tlsSANs");
   table.section(settings::help_group::ports, settings::scope::host);
   table.add("api-port", "PORT", &table.config().api_port, "Port of the Kubernetes API; 0 picks a free port")
       .note_given(listener.port_given);
   table.add("api-address", "IP", &listener.address, "Address that the Kubernetes API listens on");
-  table.section(settings::help_group::ports, settings::scope::cluster);
+  table.section(settings::help_group::ports, settings::scope::cluster, {policies::cluster::component::apiserver});
   table.add("api-vip", "IP", &listener.vip, "Unused IP address on the LAN that one healthy API server announces")
       .normalize(normalize_unicast_address);
 
   auto& log = table.edit<audit_options>();
-  table.section(settings::help_group::audit, settings::scope::cluster);
-  table.add("audit-policy-file", "FILE", &log.policy_file,
-            "Audit policy (audit.k8s.io/v1) that selects the requests to log (default: no audit log)");
+  table.constrain([&log] {
+    return log.policy_file.empty() == log.log_path.empty()
+               ? ""
+               : "audit-policy-file and audit-log-path must be set together";
+  });
+  table.section(settings::help_group::audit, settings::scope::cluster, {policies::cluster::component::apiserver});
+  table
+      .add("audit-policy-file", "FILE", &log.policy_file,
+           "Audit policy (audit.k8s.io/v1) that selects the requests to log (default: no audit log)")
+      .file(audit_policy_format);
   table.add("audit-log-path", "FILE", &log.log_path, "File to write audit events to, or - for standard output");
   table
       .add("audit-log-maxsize", "MEGABYTES", &log.rotation.megabytes, "Size at which the log is rotated; 0 means never")
@@ -118,13 +154,14 @@ void declare_settings(settings::table& table) {
   table.add("audit-log-format", "FORMAT", &log.format, "Format of audit events").one_of({"json"});
 
   const auto plugins = admission_plugins_field(table.edit<server_context>().admission_plugins);
-  table.section(settings::help_group::admission, settings::scope::cluster);
+  table.section(settings::help_group::admission, settings::scope::cluster, {policies::cluster::component::apiserver});
   table.add("enable-admission-plugins", "NAMES", plugins,
             "Comma-separated admission plugins to enable; DenyServiceExternalIPs is the only optional one");
   table
       .add("kube-apiserver-arg", "enable-admission-plugins=NAMES", plugins,
            "The k3s spelling of --enable-admission-plugins")
-      .normalize(strip_k3s_prefix);
+      .normalize(strip_k3s_prefix)
+      .stored_for({});
   declare_access(table);
 }
 

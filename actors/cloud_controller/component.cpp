@@ -4,9 +4,10 @@
 #include "actors/cloud_controller/load_balancer/speaker.hpp"
 #include "actors/cloud_controller/remote_provider.hpp"
 #include "actors/framework/controller/child.hpp"
-#include "actors/framework/settings/table.hpp"
+#include "actors/framework/settings/stored.hpp"
 #include "policies/cloud_controller/instance.hpp"
 #include "policies/cloud_controller/load_balancer/withdrawal.hpp"
+#include "policies/text/strings.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cloud {
@@ -36,12 +37,20 @@ std::string provider_name_error(const std::string& name) {
   return url ? std::string() : url.error();
 }
 
+std::string bearer_token_error(const std::string& content) {
+  const auto token = text::trim(content);
+  return !token.empty() && token.find_first_of("\r\n") == token.npos ? "" : "the value must be one line with a token";
+}
+
+constexpr settings::file_format bearer_token_format{bearer_token_error};
+
 } // namespace
 
 void declare_settings(settings::table& table) {
   auto& options = table.edit<cloud_options>();
   auto& remote = table.edit<remote_config>();
-  table.section(settings::help_group::cloud, settings::scope::cluster);
+  table.section(settings::help_group::cloud, settings::scope::cluster,
+                {policies::cluster::component::cloud_controller});
   table
       .add("load-balancer-pool", "LIST", &options.pool,
            "Addresses for LoadBalancer Services, such as 192.168.1.240-192.168.1.250 (default: the node addresses)")
@@ -49,13 +58,18 @@ void declare_settings(settings::table& table) {
   table
       .add("cloud-provider", "PROVIDER", &options.provider,
            "Cloud provider: builtin, none, the URL of a provider, or external for a cloud controller manager")
-      .check(provider_name_error);
+      .check(provider_name_error)
+      .stored_for({policies::cluster::component::cloud_controller, policies::cluster::component::controller_manager,
+                   policies::cluster::component::kubelet});
   table
       .add("cloud-provider-ca-file", "FILE", &remote.ca_file,
            "CA bundle to verify the provider (default: the system CAs)")
-      .existing_file();
+      .existing_file()
+      .file(settings::ca_bundle_format);
   table.add("cloud-provider-token-file", "FILE", &remote.token_file, "File with a bearer token for the provider")
-      .existing_file();
+      .existing_file()
+      .file(bearer_token_format)
+      .credential();
 }
 
 child_list make_children(const process_config& host, const environment_ptr& env,

@@ -29,7 +29,8 @@ binding with_grace_period(binding deletion) {
 void declare_settings(settings::table& table) {
   // The names and defaults are those of kube-controller-manager.
   auto& [lifecycle, rates] = table.edit<node_control>();
-  table.section(settings::help_group::node_failures, settings::scope::cluster);
+  table.section(settings::help_group::node_failures, settings::scope::cluster,
+                {policies::cluster::component::controller_manager});
   table.add("node-monitor-grace-period", "DURATION", settings::duration_field(lifecycle.grace, false),
             "How long a node may be unresponsive before it is marked NotReady; use at least 20s");
   table.add("node-startup-grace-period", "DURATION", settings::duration_field(lifecycle.startup_grace, false),

@@ -1,12 +1,21 @@
 #include "actors/kubelet/settings.hpp"
+#include "actors/framework/settings/stored.hpp"
 #include "actors/kubelet/context.hpp"
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"
+#include "policies/runtime/interface/registry_login.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {
 
 namespace {
+
+std::string registry_auth_error(const std::string& content) {
+  const bool is_empty = policies::oci::parse_logins(content, policies::oci::login_file::config_json).empty();
+  return is_empty ? "the value must be a Docker config.json with credentials under \"auths\"" : "";
+}
+
+constexpr settings::file_format registry_auth_format{registry_auth_error};
 
 void declare_pod_settings(settings::table& table) {
   auto& options = table.edit<kubelet_options>();
@@ -58,6 +67,13 @@ void declare_pod_settings(settings::table& table) {
       .existing_file();
   table.add("image-credential-provider-bin-dir", "DIR", &config.pulls.registries.providers_dir,
             "Directory that contains the credential plugins");
+  table.section(settings::help_group::images, settings::scope::cluster, {policies::cluster::component::kubelet});
+  table
+      .add("registry-auth-file", "FILE", &config.pulls.registries.auth_file,
+           "Docker config.json with registry credentials for all pods")
+      .existing_file()
+      .file(registry_auth_format)
+      .credential();
 }
 
 } // namespace

@@ -113,9 +113,13 @@ supervisor::child_spec network_policies_of(const process_config& host, const env
 
 void declare_settings(settings::table& table) {
   auto& router = table.edit<ingress::router_config>();
-  table.section(settings::help_group::ports, settings::scope::cluster);
+  table.section(settings::help_group::ports, settings::scope::cluster, {component::ingress});
   table.add("ingress-http-port", "PORT", &router.http_port, "HTTP port for Ingresses; 0 disables it");
   table.add("ingress-https-port", "PORT", &router.https_port, "HTTPS port for Ingresses; 0 disables it");
+  table.constrain([&router] {
+    const bool collide = router.http_port != 0 && router.http_port == router.https_port;
+    return collide ? "ingress-http-port and ingress-https-port must differ" : "";
+  });
 }
 
 child_list make_children(const process_config& host, const environment_ptr& env,

@@ -1,4 +1,5 @@
 #include "actors/runtime/settings.hpp"
+#include "actors/runtime/images/hosts_directory.hpp"
 #include "actors/runtime/interface/embedded.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -51,6 +52,13 @@ void declare_settings(settings::table& table) {
            "Additional RuntimeClass handlers of the embedded runtime, such as sysbox=/usr/bin/sysbox-runc. Each "
            "program must accept the commands of runc")
       .accepted_by(policies::oci::parse_custom_handlers);
+  table.section(settings::help_group::images, settings::scope::cluster, {policies::cluster::component::kubelet});
+  table
+      .add("registry-hosts-dir", "DIR", &embedded.registry_hosts_dir,
+           "Directory with mirrors and certificates of registries, in the layout of containerd's certs.d")
+      .normalize(settings::make_absolute)
+      .file(hosts_directory_format)
+      .credential();
   table.section(settings::help_group::testing, settings::scope::host);
   table.add("hollow-delay-ms", "MILLISECONDS", &options.hollow_delay_ms, "How long a simulated pod takes to start")
       .show_default("");

@@ -28,6 +28,7 @@ json::object document_of(const node_record& r) {
           {"encryption", r.encryption},
           {"etcdURL", r.etcd_url}};
   if (r.leaving != 0) out["leaving"] = r.leaving;
+  if (r.settings_stamp != 0) out["settings"] = r.settings_stamp;
   if (r.placed) {
     out["components"] = to_text(r.placed->components);
     out["disabled"] = to_text(r.placed->disabled);
@@ -66,6 +67,7 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   r.encryption = api::bool_at(*o, {"encryption"});
   r.etcd_url = text("etcdURL");
   r.leaving = api::int_at(*o, {"leaving"});
+  r.settings_stamp = api::int_at(*o, {"settings"});
   if (o->contains("components"))
     r.placed = placement{known_components(text("components")), known_components(text("disabled")),
                          static_cast<std::uint64_t>(api::int_at(*o, {"generation"}))};

@@ -55,6 +55,8 @@ struct node_record {
   /// Unset while the node runs a release without placement. It then has the components of its roles.
   std::optional<placement> placed{};
   std::optional<key_status> keys{}; ///< Unset while the node runs a release without key rotation
+  /// An API server host changes its stamp to make all hosts request their settings.
+  std::int64_t settings_stamp = 0;
 
   [[nodiscard]] component_set components() const {
     return placed ? placed->components : components_of_roles(control_plane, worker);

@@ -17,14 +17,18 @@ placement_client::placement_client(const cluster_choice& choice)
     : client_(unwrap(open_cluster(choice, placement_request_timeout))), servers_{client_->to()} {}
 
 api::json::object placement_client::request(const std::string& body) {
-  const std::string path = "/troupe/v1/components";
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  return request("/troupe/v1/components", body, "component placement", std::chrono::seconds(30));
+}
+
+api::json::object placement_client::request(const std::string& path, const std::string& body, std::string_view feature,
+                                            std::chrono::seconds retry_for) {
+  const auto deadline = std::chrono::steady_clock::now() + retry_for;
   for (;;) {
     auto response = body.empty() ? client_->get(path) : client_->post(path, body);
     if (response) return std::move(*response);
     const auto& error = response.error();
     if (error.code == 404 && body.empty())
-      throw command_error("the API server runs a release without component placement; upgrade troupe there first");
+      throw command_error(fmt::format("the API server runs a release without {}; upgrade troupe there first", feature));
     if ((error.code != 0 && error.code != 503) || std::chrono::steady_clock::now() > deadline)
       throw command_error(error.message);
     std::this_thread::sleep_for(placement_poll_interval);

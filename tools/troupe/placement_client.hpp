@@ -16,9 +16,11 @@ public:
   std::int64_t change(const policies::joining::placement_change& change);
   /// Waits until the node has applied the generation, and reports progress on standard error.
   void wait_for(const std::string& node, std::int64_t generation, std::chrono::seconds timeout);
+  /// Sends a GET if `body` is empty, and otherwise a POST. `feature` names what a release without the path lacks.
+  [[nodiscard]] api::json::object request(const std::string& path, const std::string& body, std::string_view feature,
+                                          std::chrono::seconds retry_for);
 
 private:
-  /// Sends a GET if `body` is empty, and otherwise a POST.
   [[nodiscard]] api::json::object request(const std::string& body);
 
   std::unique_ptr<api_client> client_;

@@ -79,12 +79,22 @@ struct start_command {
 
 /// The help lists the commands in this order.
 std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
-  std::vector<command_runner> runners{
-      declare_node_members(node),   declare_down(app, node),     declare_token(app),
-      declare_user_kubeconfig(app), declare_component(app),      image::declare(app, default_data_dir()),
-      bench::declare(app),          chaos::declare(app),         inspect::declare(app),
-      declare_dashboard(app),       declare_rotate(app),         upgrade::declare(app),
-      doctor::declare(app),         local_cluster::declare(app), envtest::declare(app)};
+  std::vector<command_runner> runners{declare_node_members(node),
+                                      declare_down(app, node),
+                                      declare_token(app),
+                                      declare_user_kubeconfig(app),
+                                      declare_component(app),
+                                      declare_config(app),
+                                      image::declare(app, default_data_dir()),
+                                      bench::declare(app),
+                                      chaos::declare(app),
+                                      inspect::declare(app),
+                                      declare_dashboard(app),
+                                      declare_rotate(app),
+                                      upgrade::declare(app),
+                                      doctor::declare(app),
+                                      local_cluster::declare(app),
+                                      envtest::declare(app)};
   // These two parse their own arguments. They are declared for the help and the manual.
   app.add_subcommand("kubectl", "Manage cluster objects with the built-in kubectl")
       ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");

@@ -4,6 +4,7 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/process_control.hpp"
 #include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/start.hpp"
 #include "actors/cluster/process/actor_queries.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
@@ -154,6 +155,15 @@ struct process_owner {
     return process.restart(ready_fd);
   }
 
+  /// Requests a restart with the previous settings if a component has failed during the trial of new ones.
+  bool reverts_trial(cluster_process& cluster) const {
+    cluster.stop();
+    const auto& state = cluster.config().options.get<actors::cluster::host_settings_ptr>();
+    if (!state || !state->copy.trial || !revert_settings(cluster.config(), local_host(), "a component failed repeatedly")) return false;
+    control->request(process_exit::restart);
+    return true;
+  }
+
   void set_serving() const {
     if (!control->serving.exchange(true)) actors::notify(control->lifecycle.get(), actors::changed_atom::value);
   }
@@ -161,7 +171,7 @@ struct process_owner {
 
 int serve(cluster_process& cluster, const process_owner& owner, const sigset_t& signals) {
   for (;;) {
-    if (cluster.failed())
+    if (cluster.failed() && !owner.reverts_trial(cluster))
       return complain(cluster.failure_text("an essential component failed repeatedly; see the log above"));
     if (const auto status = owner.exit_if_requested(cluster, -1)) return *status;
     if (is_stop_signal(sigwaitinfo(&signals, nullptr))) return stop_on_signal(cluster);
@@ -177,8 +187,8 @@ public:
   bool update(const cluster_process& cluster, bool api_ready) {
     // Registration normally takes milliseconds, but a loaded machine must not produce a warning.
     constexpr auto registration_time = std::chrono::seconds(10);
-    if (!api_ready) {
-      missing = cluster.awaited();
+    if (!api_ready || withheld_components(cluster.config()).has(policies::cluster::component::apiserver)) {
+      missing = api_ready ? "the cluster's settings; 'troupe status' shows the cause" : cluster.awaited();
       waited = clock::now() - began_;
       return false;
     }
@@ -232,7 +242,7 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
       return tl::make_unexpected(stop_on_signal(cluster));
     }
     if (got == SIGINT || got == SIGTERM) return tl::make_unexpected(fail(s, stopped_early));
-    if (cluster.failed())
+    if (cluster.failed() && !owner.reverts_trial(cluster))
       return tl::make_unexpected(fail(s, cluster.failure_text("a component failed during startup; see the log")));
     if (const auto status = owner.exit_if_requested(cluster, s.ready_fd)) return tl::make_unexpected(*status);
     if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
@@ -346,6 +356,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   options.reserve = &reserve;
   options.discovery = *secret;
   auto cluster = cluster_process::start(*node, std::move(options));
+  if (!cluster && revert_settings(config, local_host(), cluster.error())) return owner.process.restart(s.ready_fd);
   if (!cluster) return fail(s, cluster.error());
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto warnings = wait_until_ready(**cluster, ready, signals, owner, s, manager);

@@ -23,12 +23,12 @@ const std::map<help_group, std::string_view>& group_headings() {
       {help_group::ports, "Ports and connections"},
       {help_group::pods, "Pods"},
       {help_group::images, "Images"},
-      {help_group::node_failures, "Node failures (use the same values on all control-plane nodes)"},
-      {help_group::cloud, "Load balancers and clouds (use the same values on all control-plane nodes)"},
+      {help_group::node_failures, "Node failures"},
+      {help_group::cloud, "Load balancers and clouds"},
       {help_group::testing, "Testing"},
       {help_group::backups, "Scheduled backups (on hosts with an API server)"},
       {help_group::audit, "Audit log"},
-      {help_group::admission, "Admission (use the same values on all control-plane nodes)"},
+      {help_group::admission, "Admission"},
       {help_group::oidc, "OpenID Connect"},
       {help_group::webhooks, "Authentication and authorization webhooks"},
   };
@@ -116,7 +116,8 @@ void declare_start_flags(CLI::App& app, start_settings& s, bool can_join) {
 }
 
 constexpr std::string_view precedence_help =
-    "A flag overrides its TROUPE_* environment variable, which overrides the --config file.";
+    "A flag overrides its TROUPE_* environment variable, which overrides the --config file.\n"
+    "All three seed and override the cluster's settings; see 'troupe config get --all'.";
 
 } // namespace
 

@@ -19,6 +19,7 @@ using command_runner = std::function<std::optional<int>()>;
 [[nodiscard]] command_runner declare_user_kubeconfig(CLI::App& app);
 [[nodiscard]] command_runner declare_rotate(CLI::App& app);
 [[nodiscard]] command_runner declare_component(CLI::App& app);
+[[nodiscard]] command_runner declare_config(CLI::App& app);
 [[nodiscard]] command_runner declare_dashboard(CLI::App& app);
 /// Adds `down` and `status` to the program, and `reset` to `troupe node`.
 [[nodiscard]] command_runner declare_down(CLI::App& program, CLI::App& node);

@@ -6,6 +6,7 @@
 #include "policies/apiserver/pipeline/write.hpp"
 #include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
+#include "policies/framework/settings_objects.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -181,6 +182,9 @@ std::vector<admitter> dynamic_admission::matching(const operation& op, const adm
   const auto types = env_.types();
   const auto of = subject_of(op, input);
   std::vector<admitter> out;
+  // A webhook must not lock or change the cluster's settings, or receive their credentials.
+  const auto& type = op.type->storage;
+  if (policies::stored_settings::is_settings_object(type.group, type.resource, of.ns, of.name)) return out;
   std::ranges::copy_if(all, std::back_inserter(out), [&](auto& one) { return one.wanted_version(of, *types); });
   return out;
 }

@@ -6,11 +6,34 @@
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/apiserver/pod_security/existing.hpp"
 #include "policies/apiserver/strategy/strategy.hpp"
+#include "policies/framework/settings_objects.hpp"
 #include <set>
 
 namespace troupe::actors::apiserver {
 
 namespace pipeline = policies::pipeline;
+
+namespace {
+
+bool writes_settings(const operation& op, std::string_view name) {
+  const auto& type = op.type->storage;
+  return policies::stored_settings::is_settings_object(type.group, type.resource, op.what->ns, name);
+}
+
+/// The settings define authentication, so a user who can change them can get every permission.
+api::result<void> require_administrator(const operation& op, std::string_view name, const policies::admission::permission& may) {
+  if (may("*", {"*", "*"}, "", "")) return {};
+  return api::failure(api::forbidden(op.type->storage, name, "only a cluster-admin can change the cluster's settings"));
+}
+
+api::result<void> check_settings(const write& x, const server_context& server, const policies::admission::permission& may) {
+  const auto name = api::string_at(*x.body, {"metadata", "name"});
+  auto allowed = require_administrator(*x.op, name, may);
+  if (!allowed || !server.validate_settings || name != policies::stored_settings::object_name) return allowed;
+  return server.validate_settings(*x.body, x.op->type->storage.resource == "secrets");
+}
+
+} // namespace
 
 // This is not a task, because a stage that does not wait must not pay for a coroutine frame.
 void write_pipeline::run(const write_ptr& x, stage from) {
@@ -46,6 +69,8 @@ void write_pipeline::run(const write_ptr& x, stage from) {
     const auto outcome = pipeline::check(x->context, body, x->old());
     if (!outcome) return op.fail(outcome.error());
     x->outcome = *outcome;
+    if (writes_settings(op, x->current ? x->current->name() : std::string_view(x->context.name)))
+      if (auto ok = check_settings(*x, env_.config(), permissions_of(op)); !ok) return op.fail(ok.error());
     if (auto ok = policies::admission::check_optional(env_.config().admission_plugins, *x->context.asked); !ok)
       return op.fail(ok.error());
     if (!admission_.admitters().validating.empty()) return resume_after(admission_.validate(*x), stage::finish);
@@ -98,6 +123,8 @@ task<api::json::object> write_pipeline::admit_posted(const operation_ptr& op, ap
 }
 
 api::result<void> write_pipeline::check_delete(const operation_ptr& op, const object_handle& current) {
+  if (writes_settings(*op, current->name()))
+    if (auto ok = require_administrator(*op, current->name(), permissions_of(*op)); !ok) return ok;
   const write x(op, current, {}, view_, env_, permissions_of(*op));
   return pipeline::check_delete(x.context, *current);
 }

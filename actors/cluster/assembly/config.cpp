@@ -3,12 +3,14 @@
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/controller_manager/component.hpp"
 #include "actors/dns/component.hpp"
+#include "actors/framework/settings/stored.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "actors/metrics/component.hpp"
 #include "actors/proxy/component.hpp"
 #include "actors/scheduler/component.hpp"
 #include "actors/store/component.hpp"
 #include "policies/apiserver/admission/node_restriction.hpp"
+#include "policies/cluster/interface/s3_settings.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
 #include "policies/text/formats.hpp"
@@ -97,9 +99,25 @@ void declare_identity(settings::table& table) {
       .persist(settings::persistence::fixed);
 }
 
+std::string s3_credentials_error(const std::string& content) {
+  const auto parsed = policies::cluster::parse_s3_credentials(content);
+  return parsed ? "" : parsed.error();
+}
+
+constexpr settings::file_format s3_credentials_format{s3_credentials_error};
+
+std::string s3_url_error(const std::string& url) {
+  const auto parsed = policies::cluster::parse_s3_url(url);
+  return parsed || url.empty() ? "" : parsed.error();
+}
+
 void declare_backups(settings::table& table) {
   auto& schedule = table.edit<backup::schedule_config>();
   auto& options = table.edit<backup_options>();
+  table.constrain([&options] {
+    const bool is_complete = options.s3_url.empty() == options.s3_credentials_file.empty();
+    return is_complete ? "" : "backup-s3-url and backup-s3-credentials-file must be set together";
+  });
   // Unlike other durations, this one can be given in days.
   auto interval = settings::duration_field(schedule.interval, true);
   interval.set = [&schedule](const std::string& input) {
@@ -107,7 +125,7 @@ void declare_backups(settings::table& table) {
     if (parsed) schedule.interval = std::chrono::seconds(*parsed);
     return parsed ? "" : input + " is not a duration such as 6h or 1d";
   };
-  table.section(settings::help_group::backups, settings::scope::cluster);
+  table.section(settings::help_group::backups, settings::scope::cluster, {component::apiserver});
   table.add("backup-interval", "DURATION", interval, "Time between backups; 0 disables them");
   table
       .add("backup-retention", "COUNT", &schedule.retention,
@@ -115,13 +133,17 @@ void declare_backups(settings::table& table) {
       .range(1, 500);
   table.add("backup-dir", "DIR", &options.directory, "Directory for backups (default: <data-dir>/scheduled-backups)")
       .normalize(settings::make_absolute);
-  table.add("backup-s3-url", "URL", &options.s3_url, "S3 bucket to copy backups to, as https://HOST/BUCKET/FOLDER");
+  table.add("backup-s3-url", "URL", &options.s3_url, "S3 bucket to copy backups to, as https://HOST/BUCKET/FOLDER")
+      .check(s3_url_error);
   table.add("backup-s3-credentials-file", "FILE", &options.s3_credentials_file, "AWS credentials file for the bucket")
-      .normalize(settings::make_absolute);
+      .normalize(settings::make_absolute)
+      .file(s3_credentials_format)
+      .credential();
   table.add("backup-s3-region", "REGION", &options.s3_region, "Region of the bucket");
   table
       .add("backup-s3-ca-file", "FILE", &options.s3_ca_file, "CA bundle to verify the server (default: the system CAs)")
-      .normalize(settings::make_absolute);
+      .normalize(settings::make_absolute)
+      .file(settings::ca_bundle_format);
 }
 
 } // namespace

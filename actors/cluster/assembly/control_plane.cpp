@@ -5,6 +5,7 @@
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/assembly/membership.hpp"
 #include "actors/cluster/assembly/role_label.hpp"
+#include "actors/cluster/settings/controller.hpp"
 #include "actors/controller_manager/component.hpp"
 #include "actors/runtime/component.hpp"
 #include "policies/text/strings.hpp"
@@ -75,6 +76,10 @@ child_list control_plane(const cluster_config& config, const host_parts& parts) 
   if (config.worker)
     out.push_back(child_of("role_label", role_label, directory, role_label_config{.node = config.node_name}));
   if (config.minimal_controllers) return out;
+  const auto spawn_controller = [env, directory, id = config.node_id, cipher = parts.api.context->cipher](auto* parent) {
+    return spawn_settings_controller(*parent, env, directory, id, cipher);
+  };
+  if (parts.api.make_registrar) out.push_back({.name = "settings_controller", .make = spawn_controller});
   const auto signers = signer_parts_of(config, parts.api);
   add_children(out, controller::make_signers(config, env, directory, parts.authority_pem, signers));
   return out;

@@ -1,6 +1,7 @@
 #include "actors/cluster/assembly/placement.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/interface/placement.hpp"
+#include "actors/cluster/settings/host_settings.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/dated.hpp"
@@ -24,6 +25,7 @@ struct placement_state {
 
   void nodes_changed(const node_list& nodes);
   void apply();
+  task<> await_settings();
   task<> report(response_promise<std::uint64_t, std::string> promise);
 
   self_pointer self;
@@ -32,6 +34,8 @@ struct placement_state {
   cluster_config wanted;
   caf::actor supervisor;
   bool restarting = false;
+  component_set withheld; ///< These wait for their settings.
+  bool awaits_settings = false;
   /// What the supervisor has started
   struct {
     std::uint64_t generation = 0;
@@ -60,14 +64,25 @@ void placement_state::nodes_changed(const node_list& nodes) {
 
 void placement_state::apply() {
   if (!supervisor) return;
-  auto children = config.children(wanted);
-  decltype(started) next{wanted.generation, wanted.running(), {}};
+  withheld = withheld_components(wanted);
+  if (!withheld.empty() && !std::exchange(awaits_settings, true)) start_task(await_settings());
+  auto children = config.children(with_current_settings(wanted, withheld));
+  decltype(started) next{withheld.empty() ? wanted.generation : 0, wanted.running() - withheld, {}};
   for (const auto& child : children)
     if (child.name.starts_with("informer/")) next.informers.push_back(child.name.substr(child.name.find('/') + 1));
   // If the supervisor fails, its successor gets the children again.
   self->request(supervisor, std::chrono::minutes(1), changed_atom::value, share(std::move(children)))
       .then([this, next] { started = next; },
             [](caf::error& error) { spdlog::warn("placement: not_confirmed why=\"{}\"", text_of(error)); });
+}
+
+task<> placement_state::await_settings() {
+  constexpr caf::timespan interval = std::chrono::milliseconds(100);
+  while (!withheld.empty()) {
+    co_await wait_for(self->core(), interval);
+    if (withheld_components(wanted) != withheld) apply();
+  }
+  awaits_settings = false;
 }
 
 task<> placement_state::report(response_promise<std::uint64_t, std::string> promise) {

@@ -1,6 +1,7 @@
 #include "actors/cluster/interface/placement.hpp"
 #include "actors/cluster/join/handover.hpp"
 #include "actors/cluster/join/services.hpp"
+#include "actors/cluster/settings/records.hpp"
 #include "policies/cluster/join/placement_change.hpp"
 #include <spdlog/spdlog.h>
 
@@ -111,6 +112,7 @@ task<answer> component_service::change(const question& request) const {
     or_reject(all.check_release(planned));
     const auto* current = all.node(planned.id);
     if (planned == current->value) break;
+    co_await actors::cluster::require_settings_support(context_, planned.name, wanted.add);
     if (!releases_store && current->value.has(component::store) != planned.has(component::store)) {
       releases_store = !planned.has(component::store);
       if (releases_store) continue;

@@ -3,6 +3,7 @@
 #include "actors/store/interface/stores.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
+#include "policies/framework/settings_objects.hpp"
 #include <spdlog/spdlog.h>
 
 // Encryption of the store: which types, with which key, and the values that are still as they were.
@@ -154,12 +155,24 @@ task<answer> encryption_service::rewrite_values(const question& request) const {
   std::int64_t stale = 0, written = 0;
   std::string error;
   std::vector<task<>> writes;
-  for (const auto& kv : page->kvs) {
-    const auto value = shards::renewed(context_.config.cipher, map, type, *kv);
-    if (!value) error = value.error();
-    if (!value || !*value) continue;
-    ++stale;
-    if (should_write) writes.push_back(rewrite_value(shard, *kv, *value, written));
+  const auto renew = [&](const store::client& owner, const mvcc::range_response& found) {
+    for (const auto& kv : found.kvs) {
+      const auto value = shards::renewed(context_.config.cipher, map, type, *kv);
+      if (!value) error = value.error();
+      if (!value || !*value) continue;
+      ++stale;
+      if (should_write) writes.push_back(rewrite_value(owner, *kv, *value, written));
+    }
+  };
+  renew(shard, *page);
+  // The cluster's settings are encrypted like Secrets.
+  const auto main_shard = context_.store_client();
+  shared<mvcc::range_response> settings_page;
+  if (type == "secrets" && after.empty()) {
+    mvcc::range_request range;
+    range.keys = mvcc::key_range::prefix(policies::stored_settings::store_prefix);
+    settings_page = co_await main_shard.range(std::move(range));
+    renew(main_shard, *settings_page);
   }
   co_await when_all(std::move(writes));
   if (!error.empty()) reject(api::internal_error(error));

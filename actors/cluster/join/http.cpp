@@ -1,18 +1,20 @@
 #include "actors/cluster/join/http.hpp"
 #include "actors/apiserver/interface/render.hpp"
 #include "net/http/target.hpp"
+#include <fmt/format.h>
 
 namespace troupe::actors::join {
 
 namespace {
 
-constexpr std::size_t body_max = 64 * 1024;
+constexpr std::size_t body_max = 64 * 1024, settings_body_max = std::size_t{2} << 20;
 
 } // namespace
 
 api::result<question> question_of(apiserver::http_exchange& x) {
-  if (x.request.body.size() > body_max)
-    return api::failure(api::request_entity_too_large("the request is larger than 64 KiB"));
+  const auto limit = x.request.path.starts_with("/troupe/v1/settings") ? settings_body_max : body_max;
+  if (x.request.body.size() > limit)
+    return api::failure(api::request_entity_too_large(fmt::format("the request is larger than {} KiB", limit >> 10)));
   auto path = net::http::percent_decode(x.request.path);
   if (!path || !path->starts_with(apiserver::extension_prefix))
     return api::failure(api::bad_request("invalid URL escape in path"));

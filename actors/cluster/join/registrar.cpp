@@ -1,5 +1,6 @@
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/join/http.hpp"
+#include "actors/cluster/settings/controller.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include <algorithm>
 
@@ -20,6 +21,10 @@ struct route {
   task<answer> (*start)(registrar_state&, const question&);
 };
 
+task<answer> pass_to_settings(registrar_state& state, const question& request) {
+  return actors::cluster::call_settings_controller(state.context, request);
+}
+
 /// The first match serves a request.
 const route routes[] = {
     {"GET", "ca", [](auto& s, auto&) { return s.joins.authority(); }},
@@ -36,6 +41,10 @@ const route routes[] = {
     {"GET", "keys", [](auto& s, auto&) { return s.keys.show(); }},
     {"POST", "keys", [](auto& s, auto& request) { return s.keys.rotate(request); }},
     {"POST", "keys/backup", [](auto& s, auto&) { return s.keys.take_backup(); }},
+    {"GET", "settings", pass_to_settings},
+    {"POST", "settings", pass_to_settings},
+    {"DELETE", "settings", pass_to_settings},
+    {"POST", "settings/sync", pass_to_settings},
     {"GET", "store", [](auto& s, auto&) { return s.store_members.show(); }},
     {"POST", "store/leader", [](auto& s, auto& request) { return s.store_members.transfer_leadership(request); }},
     {"POST", "store/voters", [](auto& s, auto& request) { return s.store_members.set_voters(request); }},
@@ -58,8 +67,8 @@ task<answer> dispatch(registrar_state& state, const question& request) {
   if (subject == "inspect" || subject == "chaos")
     reject(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node"));
   if (std::ranges::find(routes, subject, &route::path) == std::end(routes)) reject(api::unknown_resource());
-  // The CA is public, a join has a token, a catch-up has a node's key, and a renewal has a node certificate.
-  if (subject != "ca" && subject != "join" && subject != "renew" && subject != "catch-up") or_reject(request.allowed);
+  // The CA is public, a join has a token, a catch-up has a node's key, and a renewal or a sync has a node certificate.
+  if (subject != "ca" && subject != "join" && subject != "renew" && request.path != "settings/sync" && subject != "catch-up") or_reject(request.allowed);
   const auto path = item_of(request).empty() ? subject : std::string_view(request.path);
   for (const auto& each : routes)
     if (matches(each.method, request.method) && matches(each.path, path)) return each.start(state, request);

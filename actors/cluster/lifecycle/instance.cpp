@@ -126,6 +126,8 @@ json::object instance_document(const cluster_config& c) {
   if (auto options = encode_options(c); !options.empty()) out["options"] = std::move(options);
   out["components"] = policies::joining::component_names(c.components());
   out["generation"] = c.generation;
+  out["settingsSerial"] = c.settings_serial;
+  out["flagsOnly"] = policies::joining::component_names(c.flags_only);
   out["disabled"] = policies::joining::component_names(c.disabled);
   out["disabledInCluster"] = policies::joining::component_names(c.disabled_in_cluster);
   return out;
@@ -155,6 +157,9 @@ void read_ranges(const json::object& document, cluster_config& c) {
     }
   if (document.contains("components")) c.place(policies::joining::components_at(document, "components"));
   c.generation = static_cast<std::uint64_t>(api::int_at(document, {"generation"}));
+  c.settings_serial = api::int_at(document, {"settingsSerial"});
+  c.flags_only =
+      document.contains("flagsOnly") ? policies::joining::components_at(document, "flagsOnly") : c.components();
   c.disabled = policies::joining::components_at(document, "disabled");
   c.disabled_in_cluster = policies::joining::components_at(document, "disabledInCluster");
 }

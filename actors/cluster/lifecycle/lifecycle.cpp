@@ -5,6 +5,7 @@
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/late_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/settings_step.hpp"
 #include "actors/cluster/lifecycle/state_step.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -26,6 +27,7 @@ std::vector<named_step> lifecycle_steps(const running_node& node) {
   steps.push_back({"placement", placement_step()});
   steps.push_back({"key_update", key_step()});
   steps.push_back({"address", late_network_step()});
+  steps.push_back({"settings", settings_step()});
   return steps;
 }
 

@@ -3,6 +3,7 @@
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 
@@ -33,6 +34,7 @@ task<prepared_node> prepare_start(node_context context, cluster_config saved, cl
 
   prepared_node node;
   node.config = co_await adopt_placement(context, saved);
+  co_await adopt_settings(context, node.config, !in_cluster.id.empty());
   prepare_stores(node.config, host);
   node.keys = unwrap(open_pki(node.config, host));
   co_return node;

@@ -40,9 +40,19 @@ tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
 }
 
 bool is_membership_state(const std::string& name) {
-  constexpr std::string_view names[] = {
-      "store", "pki",        "roster.json",     "removed.json",     "clock", "restoring", "pods",
-      "logs",  "kubeconfig", "kubeconfig.path", initializing_marker};
+  constexpr std::string_view names[] = {"store",
+                                        "pki",
+                                        "roster.json",
+                                        "removed.json",
+                                        "clock",
+                                        "restoring",
+                                        "stored-settings",
+                                        "stored-settings.json",
+                                        "pods",
+                                        "logs",
+                                        "kubeconfig",
+                                        "kubeconfig.path",
+                                        initializing_marker};
   const bool has_suffixes = name.starts_with("store-") || name.starts_with(kubelet::offline_state_file);
   return (has_suffixes && is_troupe_entry(name)) || std::ranges::find(names, name) != std::end(names);
 }
@@ -67,10 +77,10 @@ bool is_troupe_entry(const std::string& name) {
   constexpr std::string_view directories[] = {
       "certs.d", "device-plugins",   "dra",  "images",    "layers",  "logs",  "pki",     scheduled_backups_name,
       "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes", "pod-resources"};
-  constexpr std::string_view files[] = {"cluster.json",    "config.json", "image-access.json", "image-imports.json",
-                                        "kubeconfig",      "lock",        "removed.json",      "clock",
-                                        reset_marker,      "roster.json", "troupe.log",        initializing_marker,
-                                        "external-network"};
+  constexpr std::string_view files[] = {"cluster.json",     "config.json",    "image-access.json", "image-imports.json",
+                                        "kubeconfig",       "lock",           "removed.json",      "clock",
+                                        reset_marker,       "roster.json",    "troupe.log",        initializing_marker,
+                                        "external-network", "stored-settings"};
   // Temporary and rotated files add a suffix, as in cluster.json.new and troupe.log.1.
   const auto is_version_of = [&](std::string_view file) { return (name + '.').starts_with(std::string(file) + '.'); };
   const auto is_numbered = [&](std::string_view prefix) {

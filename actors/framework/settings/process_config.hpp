@@ -33,8 +33,10 @@ struct saved_identity {
   std::string service_cidr = "10.96.0.0/16";
   std::string dns_address = "10.96.0.10";
   std::string domain = "cluster.local";
-  std::string network = "auto"; ///< How pod traffic crosses nodes: "auto", "vxlan" or "wireguard"
-  std::string node_subnet{};    ///< See `address_choice::subnet`.
+  std::string network = "auto";     ///< How pod traffic crosses nodes: "auto", "vxlan" or "wireguard"
+  std::string node_subnet{};        ///< See `address_choice::subnet`.
+  std::int64_t settings_serial = 0; ///< Of stored-settings.json, or 0 if the node has never had that file
+  component_set flags_only; ///< These ran here before the release had stored settings, so they ignore others' flags.
 
   [[nodiscard]] component_set components() const {
     return assigned.value_or(policies::cluster::components_of_roles(control_plane, worker));

@@ -1,4 +1,5 @@
 #include "actors/framework/settings/table.hpp"
+#include "actors/framework/settings/stored.hpp"
 #include "policies/text/address.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
@@ -77,24 +78,48 @@ setting& setting::save_empty() {
   return *this;
 }
 
+setting& setting::stored_for(policies::cluster::component_set components) {
+  needed_by = components;
+  return *this;
+}
+
+setting& setting::file(const file_format& content) {
+  format = &content;
+  return *this;
+}
+
+setting& setting::credential() {
+  is_credential = true;
+  return *this;
+}
+
 setting& setting::non_negative() { return range(0, std::numeric_limits<double>::infinity()); }
 
 std::string setting::value() const { return std::visit(field_formatter(), target); }
 
-void table::section(help_group group, scope applies_to) {
+void table::section(help_group group, scope applies_to, policies::cluster::component_set needed_by) {
+  needed_by_ = needed_by;
   group_ = group;
   scope_ = applies_to;
 }
 
 setting& table::add(std::string_view name, std::string_view value_name, field target, std::string_view help) {
   rows_.push_back({name, value_name, help, std::move(target), group_, scope_});
-  return rows_.back().show_default(rows_.back().value());
+  auto& row = rows_.back();
+  if (scope_ == scope::cluster) row.stored_for(needed_by_).note_given(edit<value_origins>().given[name]);
+  return row.show_default(row.value());
+}
+
+std::string table::conflict() const {
+  for (const auto& rule : rules_)
+    if (auto error = rule(); !error.empty()) return error;
+  return {};
 }
 
 api::json::object table::saved_values() const {
   api::json::object out;
   for (const auto& row : rows_) {
-    if (row.saved_key.empty()) continue;
+    if (row.saved_key.empty() || config_->options.get<value_origins>().stored.contains(row.name)) continue;
     if (std::holds_alternative<joined_list*>(row.target)) {
       const auto& list = *std::get<joined_list*>(row.target);
       if (list && (row.saves_empty || !list->empty())) out[row.saved_key] = *list;

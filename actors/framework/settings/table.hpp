@@ -11,7 +11,7 @@ namespace troupe::actors::settings {
 
 enum class scope : std::uint8_t {
   host,    ///< Each host may have its own value.
-  cluster, ///< All hosts that run the component should have the same value.
+  cluster, ///< The cluster stores the value. Unless it is fixed, a flag overrides it on one host.
 };
 
 enum class persistence : std::uint8_t {
@@ -59,6 +59,8 @@ using field = std::variant<bool*, std::string*, std::uint16_t*, std::uint32_t*, 
                            std::optional<std::uint16_t>*, std::optional<std::int64_t>*, joined_list*,
                            std::vector<std::string>*, parsed_field>;
 
+struct file_format;
+
 /// One row of the table. The name "api-port" is the flag --api-port, the variable TROUPE_API_PORT and a key of the
 /// configuration file. The string views must refer to literals.
 struct setting {
@@ -88,6 +90,14 @@ struct setting {
   setting& persist(persistence mode, std::string_view key = "");
   /// Saves an empty list too.
   setting& save_empty();
+  /// Replaces the section's list of the components that need a stored setting. If it is empty, the row is not stored.
+  setting& stored_for(policies::cluster::component_set components);
+  /// The value names a file, whose content the cluster stores.
+  setting& file(const file_format& content);
+  /// The value belongs in the Secret, and is never shown.
+  setting& credential();
+  /// Whether the value is a path that each host resolves itself, such as that of a log.
+  [[nodiscard]] bool is_host_path() const { return !format && (value_name == "FILE" || value_name == "DIR"); }
 
   /// Returns the current value in the syntax of the flag.
   [[nodiscard]] std::string value() const;
@@ -105,6 +115,9 @@ struct setting {
   std::vector<std::string> choices{};
   bool ignores_case = false, file_must_exist = false, saves_empty = false;
   bool* given = nullptr;
+  policies::cluster::component_set needed_by{};
+  const file_format* format = nullptr;
+  bool is_credential = false;
 };
 
 /// Settings that are bound to the fields of one configuration, which must outlive the table.
@@ -115,13 +128,18 @@ public:
   [[nodiscard]] process_config& config() const { return *config_; }
   template <class T> [[nodiscard]] T& edit() const { return config_->options.edit<T>(); }
 
-  /// Sets the group and the scope of the rows that follow.
-  void section(help_group group, scope applies_to);
+  /// Sets the group and the scope of the rows that follow. The cluster stores them for the components in `needed_by`.
+  void section(help_group group, scope applies_to, policies::cluster::component_set needed_by = {});
   /// `value_name` names the argument in the help, such as "FILE". It is empty for a `bool`.
   setting& add(std::string_view name, std::string_view value_name, field target, std::string_view help);
   [[nodiscard]] const std::deque<setting>& rows() const { return rows_; }
 
-  /// Returns the values of the rows that have a saved key.
+  /// Adds a rule for a combination of stored settings. It returns an error or an empty string, and reads no files.
+  void constrain(std::function<std::string()> rule) { rules_.push_back(std::move(rule)); }
+  /// Returns the first error of these rules.
+  [[nodiscard]] std::string conflict() const;
+
+  /// Returns the values of the rows that have a saved key, except those that come from the cluster.
   [[nodiscard]] api::json::object saved_values() const;
   /// Fills those of these rows that are unset.
   void restore(const api::json::object& saved) const;
@@ -131,6 +149,8 @@ private:
   std::deque<setting> rows_;
   help_group group_ = help_group::general;
   scope scope_ = scope::host;
+  policies::cluster::component_set needed_by_;
+  std::vector<std::function<std::string()>> rules_;
 };
 
 /// Accepts "0", and values such as "1m30s" of at most a week.

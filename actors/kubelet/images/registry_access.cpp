@@ -81,6 +81,7 @@ void registry_access_state::ask(const credential_provider& p, const std::string&
 std::vector<runtime::credentials> registry_access_state::logins(const std::string& image) {
   std::vector<oci::registry_login> all;
   for (auto& [path, form] : {std::pair{config.data_dir + "/config.json", oci::login_file::config_json},
+                             std::pair{config.auth_file, oci::login_file::config_json},
                              std::pair{std::string("/root/.docker/config.json"), oci::login_file::config_json},
                              std::pair{std::string("/root/.dockercfg"), oci::login_file::dockercfg}})
     if (auto text = files::read(path))

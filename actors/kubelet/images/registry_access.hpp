@@ -24,6 +24,7 @@ struct registry_access_config {
   std::string data_dir;
   /// A CredentialProviderConfig, and where its programs lie; empty: there are none.
   std::string providers_file, providers_dir;
+  std::string auth_file{}; ///< An additional config.json; may be empty
 };
 
 struct registry_access_state {

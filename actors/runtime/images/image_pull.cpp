@@ -206,7 +206,10 @@ tl::expected<stored_image, std::string> image_store::pull(const pull_request& re
   auto ref = oci::parse_reference(request.image);
   if (!ref) return tl::unexpected(fmt::format("couldn't parse image name \"{}\": {}", request.image, ref.error()));
   auto own = std::filesystem::path(directory_).parent_path() / "certs.d";
-  auto hosts = registry::hosts_of(ref->domain, {own.string(), "/etc/containerd/certs.d", "/etc/docker/certs.d"});
+  const auto configured =
+      hosts_directory_.empty() ? (own.parent_path() / "stored-settings/registry-hosts-dir").string() : hosts_directory_;
+  auto hosts =
+      registry::hosts_of(ref->domain, {own.string(), configured, "/etc/containerd/certs.d", "/etc/docker/certs.d"});
   if (!hosts) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, hosts.error()));
   auto state = std::make_shared<pull_state>();
   {

@@ -47,7 +47,8 @@ struct pull_state {
 class image_store {
 public:
   using names = std::vector<std::string>;
-  explicit image_store(std::string directory);
+  /// `hosts_directory` is an additional certs.d. It defaults to the node's copy of the cluster's.
+  explicit image_store(std::string directory, std::string hosts_directory = "");
 
   /// Loads an OCI layout (directory or tar archive) or docker's save archive. All digests are checked. Of images for
   /// several platforms the node's own is taken.
@@ -96,7 +97,7 @@ private:
   tl::expected<stored_image, std::string> record(const std::string& config, std::uint64_t size, names tags,
                                                  const names& digests);
 
-  std::string directory_;
+  std::string directory_, hosts_directory_;
   layer_store layers_;
   std::shared_ptr<std::atomic<bool>> given_up_ = std::make_shared<std::atomic<bool>>(false);
   mutable std::mutex mutex_; ///< for `pulls_`

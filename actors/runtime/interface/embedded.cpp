@@ -35,6 +35,7 @@ handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_
     remove_networked_pods(previous);
     finish_network_switch(config);
   }
+  const auto hosts_directory = config.registry_hosts_dir;
   auto m = std::make_shared<machine>(std::move(config), env, io);
   auto found = m->recover();
   m->monitor_network();
@@ -42,7 +43,7 @@ handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_
       m->where(), [m](const std::string& sandbox) { return m->where().network_namespace(sandbox); },
       [m, io](const session_request& r, weak_handle<> to) { return open_command(m->where(), *io, r, std::move(to)); },
       io, std::make_shared<change_notifier>(io->context()), env});
-  auto store = std::make_shared<image_store>(m->where().images());
+  auto store = std::make_shared<image_store>(m->where().images(), hosts_directory);
   if (store->has_lost_index())
     found.incidents.push_back({"ImageIndexLost", m->where().images(), "neither copy of the image index can be read",
                                "Load the images that came from archives again. Pods pull the others."});

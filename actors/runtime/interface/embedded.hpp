@@ -26,6 +26,7 @@ struct embedded_config {
   policies::oci::custom_handlers handlers{};
   policies::oci::resources all_pods{}; ///< The limits of the cgroup that contains all pods
   bool publishes_network = false; ///< Writes the built-in network to `cni_conf_dir`, so that add-ons can extend it.
+  std::string registry_hosts_dir{};
 };
 
 /// Returns why the external network cannot attach pods, or an empty string. Blocks.

@@ -66,6 +66,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
       known = true;
       own.pod_cidr = n.pod_cidr;
       own.joined = n.joined;
+      own.settings_stamp = n.settings_stamp;
       if (n.placed) generation = std::max(generation, n.placed->generation);
     } else if (n.control_plane || n.id == own.id || n.name == own.name) {
       n.removed = true;

@@ -1,0 +1,113 @@
+#include "actors/cluster/settings/catalog.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+settings::table bind_settings(process_config& config) {
+  settings::table table(config);
+  declare_settings(table);
+  return table;
+}
+
+const settings::setting* stored_row(const settings::table& table, std::string_view name) {
+  const auto found = std::ranges::find(table.rows(), name, &settings::setting::name);
+  return found == table.rows().end() || found->needed_by.empty() ? nullptr : &*found;
+}
+
+settings::text_or_error parse_setting(const std::string& name, const std::string& value) {
+  process_config scratch;
+  const auto table = bind_settings(scratch);
+  const auto& row = *stored_row(table, name);
+  if (row.format) {
+    if (auto error = value.empty() ? "" : row.format->validate(value); !error.empty())
+      return tl::unexpected(std::move(error));
+    return value;
+  }
+  const std::string word(text::trim(value, "\r\n")); // A YAML block or --from-file adds a line break.
+  if (row.is_host_path() && !word.empty() && !word.starts_with('/') && (word != "-" || row.value_name == "DIR"))
+    return tl::unexpected<std::string>("the path must be absolute");
+  if (auto error = settings::assign(row, word); !error.empty()) return tl::unexpected(std::move(error));
+  return row.value();
+}
+
+stored_settings::catalog make_settings_catalog() {
+  stored_settings::catalog out;
+  process_config defaults;
+  const auto table = bind_settings(defaults);
+  for (const auto& row : table.rows())
+    if (!row.needed_by.empty())
+      out.definitions[std::string(row.name)] = {row.needed_by, row.value(), row.format != nullptr, row.is_credential};
+  out.parse = parse_setting;
+  out.conflict = [](const stored_settings::value_map& values) {
+    process_config scratch;
+    return apply_settings(scratch, values);
+  };
+  return out;
+}
+
+} // namespace
+
+const stored_settings::catalog& settings_catalog() {
+  static const auto catalog = make_settings_catalog();
+  return catalog;
+}
+
+settings::text_or_error read_setting(const std::string& name, const std::string& argument) {
+  process_config scratch;
+  const auto table = bind_settings(scratch);
+  const auto* row = stored_row(table, name);
+  return row ? settings::stored_value(*row, argument) : settings::text_or_error(argument);
+}
+
+stored_settings::value_map overriding_flags(process_config config) {
+  const auto table = bind_settings(config);
+  const auto& stored = config.options.get<settings::value_origins>().stored;
+  stored_settings::value_map out;
+  for (const auto& row : table.rows())
+    if (!row.needed_by.empty() && !stored.contains(row.name) &&
+        (*row.given || row.value() != settings_catalog().of(row.name).default_value))
+      out.emplace(row.name, row.value());
+  return out;
+}
+
+stored_settings::value_map settings_files(const stored_settings::value_map& values) {
+  process_config scratch;
+  const auto table = bind_settings(scratch);
+  stored_settings::value_map out;
+  for (const auto& [name, value] : values) {
+    const auto* row = stored_row(table, name);
+    if (!row || !row->format) continue;
+    if (!row->format->is_directory)
+      out[name] = value;
+    else if (const auto files = settings::directory_files(value))
+      for (const auto& [path, content] : *files)
+        out[fmt::format("{}/{}", name, path)] = content;
+  }
+  return out;
+}
+
+std::string apply_settings(process_config& config, const stored_settings::value_map& values) {
+  auto& stored = config.options.edit<settings::value_origins>().stored;
+  if (values.empty() && stored.empty()) return {};
+  const auto table = bind_settings(config);
+  auto wanted = values;
+  for (const auto& name : stored)
+    wanted.emplace(name, settings_catalog().of(name).default_value);
+  for (const auto& [name, value] : wanted) {
+    const auto* row = stored_row(table, name);
+    if (!row) return fmt::format("this release does not support the setting {}", name);
+    const auto argument =
+        row->format && !value.empty() ? fmt::format("{}/{}", settings_directory(config.data_dir), name) : value;
+    stored.insert(name);
+    if (argument == row->value()) continue;
+    if (const auto error = settings::assign(*row, argument); !error.empty()) return fmt::format("{}: {}", name, error);
+  }
+  return table.conflict();
+}
+
+} // namespace troupe::actors::cluster

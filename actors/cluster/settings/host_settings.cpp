@@ -1,0 +1,32 @@
+#include "actors/cluster/settings/host_settings.hpp"
+#include "policies/framework/invariant.hpp"
+
+namespace troupe::actors::cluster {
+
+stored_settings::host_values host_settings::current() const {
+  const std::scoped_lock lock(mutex_);
+  return current_;
+}
+
+void host_settings::set_current(stored_settings::host_values values) {
+  const std::scoped_lock lock(mutex_);
+  current_ = std::move(values);
+}
+
+component_set withheld_components(const cluster_config& config) {
+  const auto& state = config.options.get<host_settings_ptr>();
+  if (!state) return {};
+  return (config.running() & settings_catalog().configurable()) - state->current().components -
+         component_set{component::kubelet};
+}
+
+cluster_config with_current_settings(cluster_config config, component_set withheld) {
+  const auto* state = config.options.get<host_settings_ptr>().get();
+  if (!state) return config;
+  const auto error = apply_settings(config, stored_settings::without(state->current().values, state->overrides));
+  invariant(error.empty(), "settings are checked before they become current");
+  if (!withheld.empty()) config.place(config.components() - (withheld - policies::cluster::process_components));
+  return config;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,49 @@
+#pragma once
+#include "policies/api/json.hpp"
+#include "policies/api/status.hpp"
+#include "policies/framework/components.hpp"
+#include "policies/framework/settings_objects.hpp"
+#include <functional>
+#include <tl/expected.hpp>
+
+namespace troupe::policies::stored_settings {
+
+using cluster::component;
+using cluster::component_set;
+
+struct definition {
+  component_set needed_by{};
+  std::string default_value{};
+  bool is_file = false, is_credential = false;
+};
+
+/// The settings that a cluster can store. It is derived from the components' table of settings.
+struct catalog {
+  std::map<std::string, definition, std::less<>> definitions{};
+  /// Validates the value of a known setting, and returns its canonical spelling.
+  std::function<tl::expected<std::string, std::string>(const std::string& name, const std::string& value)> parse{};
+  /// Returns why valid values cannot be used together, or an empty string.
+  std::function<std::string(const value_map&)> conflict{};
+
+  /// No component needs an unknown setting.
+  [[nodiscard]] const definition& of(std::string_view name) const;
+  /// Validates each value. An error starts with the name of the setting.
+  [[nodiscard]] tl::expected<value_map, std::string> canonical(value_map values) const;
+  /// Returns the components that need at least one setting.
+  [[nodiscard]] component_set configurable() const;
+};
+
+/// Returns the decoded data of the ConfigMap or the Secret.
+[[nodiscard]] value_map data_of(const api::json::object& object, bool is_secret);
+/// Validates one of the two objects. Combinations are not checked, because they can span both objects.
+[[nodiscard]] api::result<void> validate_object(const catalog& known, const api::json::object& object, bool is_secret);
+
+[[nodiscard]] std::string digest_of(std::string_view value);
+[[nodiscard]] std::string digest_of(const value_map& values);
+/// Returns `values` without the names in `removed`.
+[[nodiscard]] value_map without(value_map values, const value_map& removed);
+
+[[nodiscard]] api::json::object to_json(const value_map& values);
+[[nodiscard]] value_map values_at(const api::json::object& document, std::string_view member);
+
+} // namespace troupe::policies::stored_settings

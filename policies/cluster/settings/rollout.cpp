@@ -1,0 +1,223 @@
+#include "policies/cluster/settings/rollout.hpp"
+#include "policies/framework/invariant.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::stored_settings {
+
+namespace {
+
+/// A worker must not configure other hosts.
+bool may_seed(const member_host& host, const definition& setting) {
+  return host.components.has_any(cluster::trusted_components) ||
+         host.components.has_any(setting.needed_by - cluster::worker_components);
+}
+
+std::size_t bytes_in(const settings_version& version) {
+  std::size_t bytes = 0;
+  for (const auto& each : version.requested)
+    bytes += each.second.size();
+  for (const auto& each : version.seeds)
+    bytes += each.second.value.size();
+  return bytes;
+}
+
+} // namespace
+
+const member_host* rollout::find(std::uint64_t node) const {
+  const auto found = std::ranges::find(hosts, node, &member_host::id);
+  return found == hosts.end() ? nullptr : &*found;
+}
+
+value_map rollout::merged(const settings_version& version) const {
+  auto out = version.requested;
+  for (const auto& [name, seed] : version.seeds)
+    out.emplace(name, seed.value);
+  std::erase_if(out, [&](const auto& each) { return each.second == known_->of(each.first).default_value; });
+  return out;
+}
+
+bool rollout::takes_seed(const member_host& host, std::string_view name) const {
+  return host.report && (host.components - host.report->flags_only).has_any(known_->of(name).needed_by);
+}
+
+bool rollout::is_shared(std::string_view name, std::uint64_t owner) const {
+  return std::ranges::any_of(hosts, [&](const auto& host) { return host.id != owner && takes_seed(host, name); });
+}
+
+value_map rollout::values_for(const member_host& host, const settings_version& version) const {
+  auto out = merged(version);
+  std::erase_if(out, [&](const auto& each) {
+    const auto& name = each.first;
+    if (version.requested.contains(name)) return !host.components.has_any(known_->of(name).needed_by);
+    // A seed that only its owner uses must end with the flag, so the owner keeps no copy of it.
+    return !takes_seed(host, name) || (version.seeds.at(name).owner == host.id && !is_shared(name, host.id));
+  });
+  return out;
+}
+
+std::string rollout::expected_digest(const member_host& host, const settings_version& version) const {
+  return digest_of(without(values_for(host, version), host.report ? host.report->overrides : value_map()));
+}
+
+bool rollout::is_current(const member_host& host) const {
+  if (!host.report) return values_for(host, state.target()).empty();
+  return host.report->running == expected_digest(host, state.target());
+}
+
+value_map rollout::differences(const member_host& host) const {
+  value_map out;
+  if (!host.report) return out;
+  const auto& overrides = host.report->overrides;
+  const auto values = merged(state.target());
+  for (const auto& [name, setting] : known_->definitions) {
+    if (!host.components.has_any(setting.needed_by)) continue;
+    const auto& value = values.contains(name) ? values.at(name) : setting.default_value;
+    if (const auto flag = overrides.find(name); flag != overrides.end()) {
+      if (flag->second != digest_of(value))
+        out[name] = fmt::format("the flag --{} of {} differs from the cluster's setting", name, host.name);
+    } else if (values.contains(name) && !state.target().requested.contains(name) && !takes_seed(host, name)) {
+      out[name] = fmt::format("{} was upgraded without the flag --{}, so it uses the default", host.name, name);
+    }
+  }
+  return out;
+}
+
+std::string rollout::blockers(const member_host& host) const {
+  if (!host.components.has(component::store) || host.store_is_away) return {};
+  std::vector<std::string> names;
+  for (const auto& other : hosts)
+    if (other.store_is_away) names.push_back(other.name);
+  return text::join(names, ", ");
+}
+
+void rollout::begin() {
+  ++state.revision;
+  state.active = true;
+}
+
+tl::expected<void, std::string> rollout::propose(settings_version next) {
+  auto requested = known_->canonical(next.requested);
+  if (!requested) return tl::unexpected(requested.error());
+  next.requested = std::move(*requested);
+  if (next == state.desired) return {};
+  if (bytes_in(next) > value_bytes_max)
+    return tl::unexpected(fmt::format("the settings exceed {} KiB", value_bytes_max >> 10));
+  if (auto error = known_->conflict(merged(next)); !error.empty()) return tl::unexpected(std::move(error));
+  if (next.requested != state.desired.requested || merged(next) != merged(state.desired)) state.failure.clear();
+  state.desired = std::move(next);
+  if (state.failure.empty()) begin();
+  return {};
+}
+
+void rollout::import_objects(value_map requested) {
+  const auto accepted = propose({std::move(requested), state.desired.seeds});
+  state.invalid = accepted ? "" : accepted.error();
+}
+
+tl::expected<settings_version, std::string> rollout::edited(value_map requested, const value_map& set,
+                                                            const value_map& unset) const {
+  settings_version out{std::move(requested), state.desired.seeds};
+  for (const auto& [name, value] : set)
+    out.requested[name] = value;
+  for (const auto& each : unset) {
+    const auto& name = each.first;
+    const bool was_requested = out.requested.erase(name) > 0;
+    if (!was_requested && !known_->definitions.contains(name)) return tl::unexpected(known_->canonical({each}).error());
+    const auto seed = out.seeds.find(name);
+    const auto* owner = seed == out.seeds.end() ? nullptr : find(seed->second.owner);
+    if (!owner)
+      out.seeds.erase(name);
+    else if (!was_requested)
+      return tl::unexpected(
+          fmt::format("{0} comes from a flag of {1}; first restart {1} without --{0}", name, owner->name));
+  }
+  return out;
+}
+
+void rollout::retry() {
+  if (!std::exchange(state.failure, {}).empty()) begin();
+}
+
+void rollout::revert(std::string cause) {
+  state.failure = std::move(cause);
+  begin();
+}
+
+/// Returns why a flag was not stored, or an empty string.
+std::string rollout::update_seeds(const member_host& host, const sync_request& request) {
+  auto next = state.desired;
+  std::string error;
+  for (const auto& [name, setting] : known_->definitions) {
+    const auto flag = request.flags.find(name);
+    if (flag == request.flags.end() && request.report.overrides.contains(name)) continue; // Its file is unreadable.
+    const auto seed = next.seeds.find(name);
+    const bool exists = seed != next.seeds.end(), is_owner = exists && seed->second.owner == host.id;
+    if (flag == request.flags.end() || !may_seed(host, setting)) {
+      // A restart without a flag must not turn off a policy on other hosts.
+      if (is_owner && is_shared(name, host.id))
+        seed->second.owner = 0;
+      else if (is_owner)
+        next.seeds.erase(seed);
+    } else if (exists && !is_owner) {
+      if (!find(seed->second.owner) && seed->second.value == flag->second) seed->second.owner = host.id;
+    } else if (flag->second == setting.default_value) {
+      next.seeds.erase(name);
+    } else if (const auto valid = known_->canonical({*flag})) {
+      next.seeds[name] = {flag->second, host.id};
+    } else {
+      error = valid.error();
+    }
+  }
+  if (next == state.desired) return error;
+  const auto accepted = propose(std::move(next));
+  return accepted ? error : accepted.error();
+}
+
+sync_response rollout::sync(std::uint64_t node, const sync_request& request) {
+  const auto found = std::ranges::find(hosts, node, &member_host::id);
+  invariant(found != hosts.end(), "only a member requests its settings");
+  auto& host = *found;
+  host.report = request.report;
+  if (request.is_starting) {
+    // Its flags are unproven, so they seed nothing. It gets unproven values only in its turn.
+    const auto& version = is_current(host) ? state.target() : state.stable;
+    host.report.value().running = expected_digest(host, version);
+    return {state.revision, values_for(host, version), host.components};
+  }
+  const auto& failure = request.report.failure;
+  if (failure.digest == expected_digest(host, state.target()) && failure.digest != expected_digest(host, state.stable))
+    revert(fmt::format("{}: {}", host.name, failure.cause));
+  const auto seed_error = update_seeds(host, request);
+  const bool may_restart = request.wants_turn && (request.is_degraded || blockers(host).empty());
+  if (state.holder == node && !may_restart) state.holder = 0;
+  if (state.holder == 0 && may_restart) {
+    state.holder = node;
+    ++state.turns;
+  }
+  advance({});
+  sync_response out{state.revision, values_for(host, state.target()), host.components, state.holder == node,
+                    differences(host)};
+  if (!seed_error.empty()) out.differences["flags"] = "the cluster did not store this host's flags: " + seed_error;
+  return out;
+}
+
+void rollout::advance(std::chrono::nanoseconds idle) {
+  if (const auto* holder = find(state.holder)) {
+    if (idle < turn_timeout) return;
+    state.holder = 0;
+    if (expected_digest(*holder, state.target()) != expected_digest(*holder, state.stable))
+      revert(fmt::format("{} did not return within {} s of its restart", holder->name, turn_timeout.count()));
+    return;
+  }
+  state.holder = 0;
+  const auto is_awaited = [&](const member_host& host) {
+    return host.report && !is_current(host) && (idle < idle_timeout || !blockers(host).empty());
+  };
+  if (!state.active || std::ranges::any_of(hosts, is_awaited)) return;
+  state.active = false;
+  if (state.failure.empty()) state.stable = state.desired;
+}
+
+} // namespace troupe::policies::stored_settings

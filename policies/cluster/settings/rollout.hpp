@@ -1,0 +1,69 @@
+#pragma once
+#include "policies/cluster/settings/messages.hpp"
+#include <chrono>
+#include <optional>
+#include <vector>
+
+namespace troupe::policies::stored_settings {
+
+/// A holder that has not reported for this long has failed. A host gives up its own trial earlier.
+inline constexpr std::chrono::seconds turn_timeout{90};
+/// If no host takes a turn for this long, the remaining hosts are offline and the rollout ends without them.
+inline constexpr std::chrono::seconds idle_timeout{10};
+
+struct member_host {
+  std::uint64_t id = 0;
+  std::string name{};
+  component_set components{};
+  bool store_is_away = false;
+  std::optional<host_report> report{}; ///< Unset while the host runs a release without stored settings
+};
+
+/// The cluster's side of stored settings. The caller reads the state and the hosts from the store, calls a method,
+/// and writes back what has changed.
+///
+/// Hosts pull their values and request a turn before they restart, so an offline host never holds up the others.
+class rollout {
+public:
+  explicit rollout(const catalog& known) : known_(&known) {}
+
+  /// Handles a request of the member `node`.
+  [[nodiscard]] sync_response sync(std::uint64_t node, const sync_request& request);
+  /// Validates a version and makes it the desired one.
+  [[nodiscard]] tl::expected<void, std::string> propose(settings_version next);
+  /// Takes over the data of the API objects, or records why it is invalid.
+  void import_objects(value_map requested);
+  /// Returns the version that `troupe config set` or `unset` asks for.
+  [[nodiscard]] tl::expected<settings_version, std::string> edited(value_map requested, const value_map& set,
+                                                                   const value_map& unset) const;
+  /// Rolls out a reverted version again.
+  void retry();
+  /// Applies the timeouts and ends a finished rollout. The state has not changed for `idle`.
+  void advance(std::chrono::nanoseconds idle);
+
+  /// Returns the values that differ from the defaults.
+  [[nodiscard]] value_map merged(const settings_version& version) const;
+  /// Returns the values that a host receives, including those that it overrides.
+  [[nodiscard]] value_map values_for(const member_host& host, const settings_version& version) const;
+  [[nodiscard]] bool is_current(const member_host& host) const;
+  [[nodiscard]] value_map differences(const member_host& host) const;
+  /// Returns the unreachable members of the store that keep `host` from restarting, or an empty string.
+  [[nodiscard]] std::string blockers(const member_host& host) const;
+  [[nodiscard]] const member_host* find(std::uint64_t node) const;
+  [[nodiscard]] const catalog& known() const { return *known_; }
+
+  rollout_state state;
+  std::vector<member_host> hosts;
+
+private:
+  [[nodiscard]] bool takes_seed(const member_host& host, std::string_view name) const;
+  [[nodiscard]] bool is_shared(std::string_view name, std::uint64_t owner) const;
+  [[nodiscard]] std::string expected_digest(const member_host& host, const settings_version& version) const;
+  [[nodiscard]] std::string update_seeds(const member_host& host, const sync_request& request);
+  void revert(std::string cause);
+  void begin();
+
+  const catalog* known_;
+};
+
+} // namespace troupe::policies::stored_settings
