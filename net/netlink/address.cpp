@@ -44,7 +44,6 @@ tl::expected<std::vector<address>, std::string> addresses() {
     a.tentative = (info->ifa_flags & IFA_F_TENTATIVE) != 0;
     a.duplicate = (info->ifa_flags & IFA_F_DADFAILED) != 0;
     a.deprecated = (info->ifa_flags & IFA_F_DEPRECATED) != 0;
-    a.stable = !a.ip.v6 || !(a.temporary || a.tentative || a.deprecated);
     a.host_scope = info->ifa_scope == RT_SCOPE_HOST;
     if (!a.ip.unspecified()) out.push_back(a);
   });

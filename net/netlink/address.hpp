@@ -14,7 +14,6 @@ struct address {
   ip_address ip;
   int bits = 32;
   bool permanent = true; ///< false: it has a lifetime, as after DHCP
-  bool stable = true;
   bool temporary = false;  ///< An IPv6 privacy address
   bool tentative = false;  ///< Duplicate address detection has not succeeded.
   bool duplicate = false;  ///< That detection has failed.

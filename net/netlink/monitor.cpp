@@ -1,5 +1,6 @@
 #include "net/netlink/monitor.hpp"
 #include "net/asio/guard.hpp"
+#include "net/netlink/request.hpp"
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -13,22 +14,29 @@
 
 namespace troupe::net::netlink {
 
+tl::expected<process::fd, std::string> subscribe_to_changes() {
+  process::fd out(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
+  sockaddr_nl local{};
+  local.nl_family = AF_NETLINK;
+  local.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR | RTMGRP_IPV6_ROUTE;
+  if (!out || ::bind(out.number(), reinterpret_cast<sockaddr*>(&local), sizeof local) != 0)
+    return failure("watch the network", errno);
+  return out;
+}
+
+bool take_changes(int subscription) {
+  bool changed = false;
+  // Each call discards the rest of its message. ENOBUFS means that the kernel has dropped notifications.
+  for (char byte = 0; ::recv(subscription, &byte, 1, 0) >= 0 || errno == ENOBUFS;) changed = true;
+  return changed;
+}
+
 tl::expected<std::unique_ptr<monitor>, std::string> monitor::start(std::function<void()> changed) {
-  auto fail = [](int a, int b) {
-    auto error = std::string("watch the network: ") + std::strerror(errno);
-    if (a >= 0) ::close(a);
-    if (b >= 0) ::close(b);
-    return tl::unexpected(std::move(error));
-  };
-  int s = ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-  if (s < 0) return fail(-1, -1);
-  sockaddr_nl address{};
-  address.nl_family = AF_NETLINK;
-  address.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR | RTMGRP_IPV6_ROUTE;
-  if (::bind(s, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) return fail(s, -1);
-  int stop = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  if (stop < 0) return fail(s, -1);
-  return std::unique_ptr<monitor>(new monitor(s, stop, std::move(changed)));
+  auto subscription = subscribe_to_changes();
+  if (!subscription) return tl::unexpected(subscription.error());
+  const int stop = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  if (stop < 0) return failure("watch the network", errno);
+  return std::unique_ptr<monitor>(new monitor(subscription->release(), stop, std::move(changed)));
 }
 
 monitor::monitor(int socket, int stop, std::function<void()> changed)
@@ -43,14 +51,12 @@ monitor::~monitor() {
 }
 
 void monitor::run() {
-  std::array<char, 16384> buffer;
   while (true) {
     std::array<pollfd, 2> wait{pollfd{socket_, POLLIN, 0}, pollfd{stop_, POLLIN, 0}};
     if (::poll(wait.data(), wait.size(), -1) < 0 && errno != EINTR) return;
     if (wait[1].revents != 0) return;
     if (wait[0].revents == 0) continue;
-    // An overrun (ENOBUFS) is word of changes as well.
-    while (::recv(socket_, buffer.data(), buffer.size(), 0) > 0) {}
+    take_changes(socket_);
     guarded("netlink", changed_);
   }
 }

@@ -1,4 +1,5 @@
 #pragma once
+#include "net/process/fd.hpp"
 #include <functional>
 #include <memory>
 #include <string>
@@ -6,6 +7,11 @@
 #include <tl/expected.hpp>
 
 namespace troupe::net::netlink {
+
+/// Returns a socket that becomes readable when an interface, an address or a route changes.
+[[nodiscard]] tl::expected<process::fd, std::string> subscribe_to_changes();
+/// Empties that socket without blocking, and returns whether it had any notifications.
+bool take_changes(int subscription);
 
 /// Watches interfaces, addresses and routes of the network namespace of the thread that starts it, on a
 /// thread of its own.

@@ -117,6 +117,9 @@ def test_the_default_route_decides_until_the_node_has_peers(c):
 
         fleet.processes[second].stop()
         fleet.start(second, "node", "--node-ip", "198.51.100.77").says("has the --node-ip 198.51.100.77")
+        if os.environ.get("TROUPE_NIGHTLY"):
+            fleet.processes[second].says("NodeAddressMissing")
+            fleet.processes[first].says("NodeAddressUnreachable")
 
 
 def test_a_node_follows_a_new_lease_with_its_load_balancer_and_dns(c):

@@ -1,6 +1,8 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/runtime/cri/cri.hpp"
@@ -24,8 +26,7 @@
 
 namespace troupe::tools::doctor {
 
-using actors::cluster::host_address, actors::cluster::no_address, actors::cluster::port_is_free,
-    actors::cluster::running_in;
+using actors::cluster::no_address, actors::cluster::port_is_free, actors::cluster::running_in;
 
 namespace {
 
@@ -106,9 +107,12 @@ std::vector<rules::port_facts> read_ports(const cluster_config& node, bool is_me
 }
 
 rules::network_facts read_network(const cluster_config& node, bool is_member) {
-  const auto address = host_address(text::family_of(node.pod_cidr));
-  return {address == no_address || address == "::1" ? "" : address, actors::network::pod_mtu(node.instance, address),
-          cidr_overlaps(node), is_member};
+  auto request = address_request_of(node, {}, actors::cluster::saved_roster(node.data_dir));
+  // The node may have got its address from a flag, which this command does not know.
+  if (request.recorded != no_address && request.recorded != "::1") request.given = request.recorded;
+  const auto address = addresses_on(actors::cluster::local_host(), request).primary;
+  return {address == no_address || address == "::1" ? "" : address,
+          actors::network::pod_mtu(node.instance, address, node.network), cidr_overlaps(node), is_member};
 }
 
 /// Measures in the nearest directory that exists. The test file has no name, so it cannot be left behind.

@@ -31,8 +31,7 @@
 // or SIGTERM.
 namespace troupe::tools::envtest {
 
-using actors::cluster::cluster_process, actors::cluster::host_address, actors::cluster::local_host,
-    actors::cluster::raise_open_file_limit;
+using actors::cluster::cluster_process, actors::cluster::local_host, actors::cluster::raise_open_file_limit;
 
 namespace {
 
@@ -62,7 +61,7 @@ cluster_config test_cluster(const api_server_settings& settings) {
   // envtest deletes this directory when the suite ends.
   config.data_dir = std::filesystem::absolute(settings.cert_dir) / "troupe-state";
   config.node_name = "envtest";
-  config.node_ip = host_address();
+  config.node_ip = addresses_on(actors::cluster::local_host()).primary;
   config.link_address = "127.0.0.1";
   config.link_port = 0;
   config.place({component::store, component::apiserver, component::controller_manager});

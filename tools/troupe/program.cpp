@@ -1,6 +1,8 @@
 #include "actors/cluster/process/data_directory.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/version.hpp"
+#include "actors/dns/standby.hpp"
+#include "actors/kubelet/machine.hpp"
 #include "tools/bench/bench.hpp"
 #include "tools/chaos/command.hpp"
 #include "tools/options/command_error.hpp"
@@ -117,6 +119,8 @@ int run_troupe(int argc, char** argv) {
     std::fflush(nullptr);
     std::_Exit(*code); // The destructors of libraries that it has not used take as long as its requests.
   }
+  if (argc > 1 && arguments[1] == actors::dns::standby_command)
+    std::_Exit(actors::dns::run_standby(arguments, [] { return actors::kubelet::host_resolv_conf(); }));
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};

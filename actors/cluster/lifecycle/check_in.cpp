@@ -246,7 +246,7 @@ bool has_credentials_for(const cluster_config& c, node_disk& disk) {
 }
 
 bool is_recorded(const cluster_config& c, const policies::cluster::node_record& record) {
-  return record.placed && record.placed->disabled == c.disabled;
+  return record.placed && record.placed->disabled == c.disabled && (c.node_ip.empty() || record.address == c.node_ip);
 }
 
 tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& c, node_host& host) {

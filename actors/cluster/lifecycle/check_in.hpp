@@ -39,7 +39,7 @@ task<> fetch_credentials(node_context context, const cluster_config& config, std
 /// Records in the cluster that this node serves with that version of the keys.
 task<> report_key_version(node_context context, const cluster_config& config, policies::cluster::key_version version);
 
-/// Whether the record shows that the node supports placement, and has its --disable flag.
+/// Whether the record shows that the node supports placement, and has its address and its --disable flag.
 [[nodiscard]] bool is_recorded(const cluster_config& config, const policies::cluster::node_record& record);
 /// Asks the other API servers whether this node is still a member. `received` gets the records in the response.
 task<join::standing> ask_standing(node_context context, cluster_config config,

@@ -22,11 +22,13 @@ namespace network = policies::network;
 /// Where the instances of this machine leave word of the ranges that they use.
 const fs::path instance_registry = "/run/troupe";
 /// Version 3 is written only for a placement that older releases would mistake for roles. Version 4 is written
-/// only for WireGuard, because older releases would send the pod traffic unencrypted. Version 5 is for IPv6.
-constexpr int roles_version = 2, placement_version = 3, wireguard_version = 4, newest_version = 5;
+/// only for WireGuard, because older releases would send the pod traffic unencrypted. Version 5 is for IPv6, and
+/// version 6 for --network vxlan.
+constexpr int roles_version = 2, placement_version = 3, wireguard_version = 4, ipv6_version = 5, newest_version = 6;
 
 int format_version_of(const cluster_config& c) {
-  if (c.uses_ipv6()) return newest_version;
+  if (c.network == "vxlan") return newest_version;
+  if (c.uses_ipv6()) return ipv6_version;
   if (c.uses_wireguard()) return wireguard_version;
   return policies::joining::is_role_placement(c.components()) ? roles_version : placement_version;
 }
@@ -122,7 +124,8 @@ json::object instance_document(const cluster_config& c) {
                    {"serviceCIDR", c.service_cidr},
                    {"dnsAddress", c.dns_address},
                    {"domain", c.domain}};
-  if (c.uses_wireguard()) out["network"] = c.network;
+  if (c.network != "auto") out["network"] = c.network;
+  if (!c.node_subnet.empty()) out["nodeSubnet"] = c.node_subnet;
   if (auto options = encode_options(c); !options.empty()) out["options"] = std::move(options);
   out["components"] = policies::joining::component_names(c.components());
   out["generation"] = c.generation;
@@ -143,6 +146,7 @@ void read_ranges(const json::object& document, cluster_config& c) {
   c.dns_address = text("dnsAddress");
   c.domain = text("domain");
   if (document.contains("network")) c.network = text("network");
+  c.node_subnet = text("nodeSubnet");
   c.cluster_id = text("clusterID");
   c.node_id = static_cast<std::uint64_t>(api::int_at(document, {"nodeID"}));
   c.founder = api::bool_at(document, {"founder"}, c.node_id == 1);

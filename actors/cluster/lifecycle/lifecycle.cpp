@@ -1,9 +1,9 @@
 #include "actors/cluster/lifecycle/lifecycle.hpp"
 #include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/lifecycle/address_step.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/key_step.hpp"
-#include "actors/cluster/lifecycle/late_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/settings_step.hpp"
 #include "actors/cluster/lifecycle/state_step.hpp"
@@ -26,7 +26,8 @@ std::vector<named_step> lifecycle_steps(const running_node& node) {
   steps.push_back({"clock", clock_step()});
   steps.push_back({"placement", placement_step()});
   steps.push_back({"key_update", key_step()});
-  steps.push_back({"address", late_network_step()});
+  steps.push_back({"address", address_step()});
+  steps.push_back({"peer_addresses", peer_address_step()});
   steps.push_back({"settings", settings_step()});
   return steps;
 }
@@ -152,7 +153,11 @@ supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shar
     process->linked = linked;
     actors::notify(process->standing.get(), peer_atom::value, linked);
   };
-  return supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);
+  auto child = supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);
+  child.make = [make = child.make, process = node.process](caf::event_based_actor* parent) {
+    return process->links.set(make(parent).handle());
+  };
+  return child;
 }
 
 child_list lifecycle_children(const lifecycle_parts& parts) {

@@ -5,6 +5,7 @@
 #include "actors/framework/base/guarded_clock.hpp"
 #include "actors/framework/base/task.hpp"
 #include "net/certificates/disk.hpp"
+#include "policies/cluster/node_address.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
@@ -55,8 +56,12 @@ public:
   [[nodiscard]] virtual std::string version() = 0;
   [[nodiscard]] virtual bool is_root() = 0;
   [[nodiscard]] virtual bool has_ipv6() = 0;
-  /// Returns the host's address, or the loopback address. One on the same interface as `beside` takes precedence.
-  [[nodiscard]] virtual std::string address(text::ip_family family, const std::string& beside) = 0;
+  /// Returns the host's addresses, its default routes, and its routes to `peers`.
+  [[nodiscard]] virtual policies::cluster::host_network network(const std::vector<text::ip_address>& peers) = 0;
+  /// Whether the result of `network` may have changed since the previous call of this method.
+  [[nodiscard]] virtual bool network_changed() { return false; }
+  /// Returns why a TCP connection fails, or an empty string. It blocks for up to a second.
+  [[nodiscard]] virtual std::string probe(const std::string& /*address*/, std::uint16_t /*port*/) { return {}; }
   [[nodiscard]] virtual bool port_is_free(const std::string& listen_address, std::uint16_t port) = 0;
   /// Returns the networks that a cluster's CIDRs must avoid.
   [[nodiscard]] virtual std::vector<policies::network::used_network> networks() = 0;

@@ -188,10 +188,7 @@ task<cluster_config> join_cluster(node_context context, cluster_config c, join_o
   r.program = host.version();
   r.name = c.node_name;
   r.placed = policies::cluster::placement{o.components, c.disabled, 0};
-  // The token has addresses of the primary family, unless they are host names.
-  const auto family = text::family_of(token.addresses.empty() ? "" : token.addresses.front().host);
-  r.address = policies::services::item_for(family, c.node_ips());
-  if (r.address.empty()) r.address = c.node_ip.empty() ? host.address(family, {}) : c.node_ip;
+  r.address = address_for_joining(c, token.addresses, host);
   r.link_port = c.link_port;
   r.api_port = serves_api ? c.api_port : std::uint16_t{0};
   r.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));

@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
@@ -22,7 +23,7 @@ tl::expected<void, std::string> check_second_family(const policies::joining::clu
 void warn_of_missing_family(const cluster_config& config, node_host& host) {
   const bool ipv6 = config.node_ip == "::1";
   if (!ipv6 && config.node_ip != no_address) return;
-  const auto other = host.address(ipv6 ? text::ip_family::ipv4 : text::ip_family::ipv6, {});
+  const auto other = addresses_on(host, {.families = {ipv6 ? text::ip_family::ipv4 : text::ip_family::ipv6}}).primary;
   if (other != no_address && other != "::1")
     spdlog::warn(
         "troupe: other hosts cannot reach this node: the cluster uses {}, but the host has only the address {}",
@@ -30,6 +31,61 @@ void warn_of_missing_family(const cluster_config& config, node_host& host) {
 }
 
 } // namespace
+
+policies::cluster::address_request address_request_of(const cluster_config& config, const cluster_config& flags,
+                                                      const node_list& records) {
+  constexpr std::size_t peers_max = 16; // Each one needs a route lookup.
+  policies::cluster::address_request out{.families = policies::services::families_in(config.cluster_cidr),
+                                         .given = flags.node_ips(),
+                                         .interface = flags.options.get<address_options>().interface,
+                                         .subnet = config.node_subnet};
+  for (const bool control_plane : {true, false})
+    for (const auto& each : records) {
+      if (each.removed || each.control_plane != control_plane) continue;
+      if (each.id == config.node_id) out.recorded = each.address;
+      if (each.id == config.node_id || out.peers.size() == peers_max) continue;
+      if (const auto address = text::parse_strict_ip(each.address)) out.peers.push_back(*address);
+    }
+  return out;
+}
+
+policies::cluster::address_choice addresses_on(node_host& host, policies::cluster::address_request request) {
+  policies::cluster::host_network found;
+  try {
+    found = host.network(request.peers);
+  } catch (const command_error& error) {
+    fmt::print(stderr,
+               "troupe: warning: cannot read the host's network configuration: {}; the node's address may be "
+               "wrong\n",
+               error.what());
+    if (request.given.empty()) request.given = request.recorded;
+  }
+  return choose_addresses(found, request);
+}
+
+std::string address_for_joining(const cluster_config& flags, const std::vector<policies::joining::address>& servers,
+                                node_host& host) {
+  auto request = address_request_of(flags, flags, {});
+  // The token has addresses of the primary family, unless they are host names.
+  request.families = {text::family_of(servers.empty() ? "" : servers.front().host)};
+  if (!request.given.empty() && policies::services::item_for(request.families[0], request.given).empty())
+    return flags.node_ip;
+  for (const auto& server : servers)
+    if (const auto address = text::parse_strict_ip(server.host)) request.peers.push_back(*address);
+  return addresses_on(host, std::move(request)).primary;
+}
+
+std::vector<std::string> address_warnings(const cluster_config& config, const cluster_config& flags,
+                                          node_host& host) try {
+  auto request = address_request_of(config, flags, {});
+  if (request.given.empty() && request.interface.empty()) return {};
+  request.current = config.node_ips();
+  const auto problem = address_problem(host.network({}), request);
+  if (problem.empty()) return {};
+  return {problem + ", so pods and other nodes may not reach this node"};
+} catch (const command_error& error) {
+  return {fmt::format("cannot verify the node's address: {}", error.what())};
+}
 
 tl::expected<void, std::string> choose_node_addresses(cluster_config& config, const cluster_config& flags,
                                                       node_host& host) {
@@ -43,13 +99,10 @@ tl::expected<void, std::string> choose_node_addresses(cluster_config& config, co
   if (const auto only = services::families_in(given); only.size() == 1 && std::ranges::count(families, only[0]) == 0)
     return tl::unexpected(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
                                       text::name_of(only[0]), config.cluster_cidr));
-  const auto address_in = [&](text::ip_family family, std::string_view beside) {
-    const auto flag = services::item_for(family, given);
-    return flag.empty() ? host.address(family, std::string(beside)) : flag;
-  };
-  config.node_ip = address_in(families.at(0), given);
-  config.secondary_node_ip = families.size() > 1 ? address_in(families[1], config.node_ip) : "";
-  if (config.secondary_node_ip == no_address || config.secondary_node_ip == "::1") config.secondary_node_ip.clear();
+  auto choice = addresses_on(host, address_request_of(config, flags, saved_roster(config.data_dir, host.disk())));
+  config.node_ip = std::move(choice.primary);
+  config.secondary_node_ip = std::move(choice.secondary);
+  config.node_subnet = std::move(choice.subnet);
   for (auto* listener : {&config.options.edit<apiserver::listener_options>().address, &config.link_address})
     if (config.uses_ipv6() && *listener == "0.0.0.0") *listener = "::";
   return {};

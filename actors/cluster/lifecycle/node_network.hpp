@@ -1,9 +1,25 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/framework/directory/nodes.hpp"
 #include "policies/cluster/join/messages.hpp"
 
 /// Fits a node to the IP families of its cluster at each start. `flags` is the configuration from the command line.
 namespace troupe::actors::cluster {
+
+[[nodiscard]] policies::cluster::address_request
+address_request_of(const cluster_config& config, const cluster_config& flags, const node_list& records);
+
+/// If the host's network cannot be read, this logs a warning and uses the flags or the recorded address.
+[[nodiscard]] policies::cluster::address_choice addresses_on(node_host& host,
+                                                             policies::cluster::address_request request = {});
+
+/// Returns the address with which a node joins through `servers`.
+[[nodiscard]] std::string address_for_joining(const cluster_config& flags,
+                                              const std::vector<policies::joining::address>& servers, node_host& host);
+
+/// Returns a message if the flags name an address or an interface that the host lacks. It may appear later.
+[[nodiscard]] std::vector<std::string> address_warnings(const cluster_config& config, const cluster_config& flags,
+                                                        node_host& host);
 
 /// Sets the node's address in each family from --node-ip or from the host, and the addresses that it listens on.
 [[nodiscard]] tl::expected<void, std::string> choose_node_addresses(cluster_config& config, const cluster_config& flags,

@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/kubelet/settings.hpp"
 #include "actors/runtime/component.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/api/trust_anchors.hpp"
@@ -43,6 +44,8 @@ std::vector<std::string> server_addresses(const cluster_config& c) {
   std::vector<std::string> out{"127.0.0.1", c.node_ip};
   if (c.uses_ipv6()) out.emplace_back("::1");
   if (!c.secondary_node_ip.empty()) out.push_back(c.secondary_node_ip);
+  if (const auto external = text::parse_ip(c.options.get<kubelet::kubelet_options>().external_ip.value_or("")))
+    out.push_back(external->to_string());
   for (const auto& cidr : policies::network::parse_subnets(c.service_cidr))
     out.push_back(cidr.first_host().to_string());
   if (!c.api_listener().vip.empty()) out.push_back(c.api_listener().vip);

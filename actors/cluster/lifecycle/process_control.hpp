@@ -43,7 +43,7 @@ struct process_control {
   std::atomic<bool> serving{false}; ///< Set by the owner when the start is over
   std::atomic<bool> placement_needs_restart{false};
   std::atomic<bool> linked{false}; ///< The links show that the node is a member.
-  actor_slot lifecycle, standing;
+  actor_slot lifecycle, links, standing;
 };
 
 } // namespace troupe::actors::cluster

@@ -300,7 +300,11 @@ std::vector<link_view> links_state::views() const {
   for (auto& r : *nodes) {
     if (r.id == config.self.id || r.removed) continue;
     link_view v{r.id, r.name, text::join_host_port(r.address, r.link_port), false, {}};
-    for (auto& [number, l] : links) v.up = v.up || (l.peer.id == r.id && l.other);
+    for (auto& [number, l] : links) {
+      if (l.peer.id != r.id || !l.other) continue;
+      v.up = true;
+      v.remote = l.connection->address();
+    }
     if (auto d = dials.find(r.id); d != dials.end()) v.error = d->second.error;
     out.push_back(std::move(v));
   }

@@ -2,10 +2,12 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/host_network.hpp"
 #include "actors/cluster/process/https_client.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/saved_store.hpp"
 #include "actors/cluster/process/version.hpp"
+#include "actors/dns/standby.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/kubelet/standard_directory.hpp"
@@ -14,6 +16,7 @@
 #include "actors/proxy/network_policy/kernel.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/runtime/component.hpp"
+#include "net/dns/handover.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/owned/directory.hpp"
 #include "net/tls/context.hpp"
@@ -44,9 +47,11 @@ struct this_machine final : node_host {
   std::string version() override { return program_version(); }
   bool is_root() override { return ::geteuid() == 0; }
   bool has_ipv6() override { return net::netlink::has_ipv6(); }
-  std::string address(text::ip_family family, const std::string& beside) override {
-    return host_address(family, beside);
+  policies::cluster::host_network network(const std::vector<text::ip_address>& peers) override {
+    return read_host_network(peers);
   }
+  bool network_changed() override { return host_network_changed(); }
+  std::string probe(const std::string& address, std::uint16_t port) override { return probe_host(address, port); }
   bool port_is_free(const std::string& listen_address, std::uint16_t port) override {
     return cluster::port_is_free(listen_address, port);
   }
@@ -103,6 +108,8 @@ bool touches_kernel(const cluster_config& config) {
 std::vector<std::string> clear_machine(const cluster_config& config, bool purge) {
   if (!touches_kernel(config)) return {};
   auto left = actors::ingress::purge(config.run_dir);
+  if (const auto ended = net::dns::end_handover(dns::standby_socket(config.run_dir), true); !ended)
+    left.push_back("the process troupe-dns: " + ended.error());
   for (auto& more : actors::runtime::purge_runtime(config, purge))
     left.push_back(std::move(more));
   if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());

@@ -10,7 +10,6 @@
 #include <fmt/format.h>
 #include <map>
 #include <netinet/in.h>
-#include <set>
 #include <string_view>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -23,27 +22,6 @@ std::string host_name() {
   gethostname(buffer, sizeof buffer - 1);
   const auto out = text::lower(buffer);
   return out.empty() ? "node" : out;
-}
-
-std::string host_address(text::ip_family family, const std::string& beside) {
-  namespace netlink = net::netlink;
-  // Networks inside this machine have their addresses before the way out has one.
-  constexpr std::string_view inner[] = {"cni",   "tr-",    "docker", "veth",  "br-",
-                                        "virbr", "podman", "lxcbr",  "lxdbr", "flannel"};
-  std::set<std::uint32_t> outer;
-  for (const auto& link : listing_or_warn(netlink::links()))
-    if (link.up && !link.loopback &&
-        std::ranges::none_of(inner, [&](auto start) { return link.name.starts_with(start); }))
-      outer.insert(link.index);
-  auto all = listing_or_warn(netlink::addresses());
-  const auto known = std::ranges::find_if(all, [&](const auto& each) { return each.ip.to_string() == beside; });
-  const auto preferred = known == all.end() ? 0 : known->index;
-  std::erase_if(all, [&](const netlink::address& each) {
-    return each.ip.family() != family || !outer.contains(each.index) || !each.stable ||
-           (each.ip.v6 && each.ip.link_local());
-  });
-  std::ranges::stable_partition(all, [&](const auto& each) { return each.index == preferred; });
-  return !all.empty() ? all.front().ip.to_string() : family == text::ip_family::ipv6 ? "::1" : no_address;
 }
 
 bool port_is_free(const std::string& address, std::uint16_t port) {

@@ -11,9 +11,6 @@ namespace troupe::actors::cluster {
 
 /// Its host name in small letters; "node" if it has none.
 [[nodiscard]] std::string host_name();
-/// Returns the address of the first interface that is up and leads somewhere. Without one, it returns the loopback
-/// address. An address on the same interface as `beside` takes precedence.
-[[nodiscard]] std::string host_address(text::ip_family family = text::ip_family::ipv4, const std::string& beside = {});
 
 /// Whether a program could listen on this TCP port now.
 [[nodiscard]] bool port_is_free(const std::string& address, std::uint16_t port);

@@ -15,8 +15,8 @@ template <class Item> std::vector<Item> listing_or_warn(tl::expected<std::vector
   if (listing) return std::move(*listing);
   if (!warned)
     fmt::print(stderr,
-               "troupe: warning: cannot read the host's network configuration: {}; the node's address may be wrong, "
-               "and address conflicts are not detected\n",
+               "troupe: warning: cannot read the host's network configuration: {}; "
+               "address conflicts are not detected\n",
                listing.error());
   return {};
 }
