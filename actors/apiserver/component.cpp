@@ -90,7 +90,10 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   add_children(out, parts.extensions);
   const std::size_t workers = host.options.get<listener_options>().workers;
   out.push_back(child_of("apiserver", pool, parts.context, directory, workers, parts.entry));
-  if (parts.stock_nodes) out.push_back(child_of("stock_nodes", outbound::stock_nodes, directory, *parts.stock_nodes));
+  if (parts.stock_nodes) {
+    out.push_back(child_of("stock_nodes", outbound::stock_nodes, directory, *parts.stock_nodes));
+    out.back().restart_on = parts.stock_nodes->authority_pem.changes();
+  }
   return out;
 }
 

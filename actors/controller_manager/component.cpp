@@ -52,7 +52,7 @@ void declare_settings(settings::table& table) {
 }
 
 child_list make_children(const process_config& host, const environment_ptr& env,
-                         const directory::directory_actor& directory, const std::string& authority_pem) {
+                         const directory::directory_actor& directory, const reloadable<std::string>& authority_pem) {
   child_list out;
   const auto add = [&](std::function<binding()> make) {
     out.push_back(controller_child(env, directory, std::move(make)));
@@ -93,8 +93,10 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   add([env] { return policy_status(env); });
   add([config = host.options.get<node_control>()] { return node_lifecycle(config); });
   add([config = host.options.get<node_control>()] { return taint_eviction(config.lifecycle); });
-  add([pem = authority_pem] { return root_certificate(pem); });
-  add([pem = authority_pem] { return cluster_info(pem); });
+  add([authority_pem] { return root_certificate(authority_pem.get()); });
+  out.back().restart_on = authority_pem.changes();
+  add([authority_pem] { return cluster_info(authority_pem.get()); });
+  out.back().restart_on = authority_pem.changes();
   add([cidr = host.cluster_cidr] { return pod_cidrs(cidr); });
   for (auto make : {persistent_volumes, local_class})
     add([make, enabled = !host.disables_for_cluster(policies::cluster::component::local_storage)] {
@@ -106,11 +108,13 @@ child_list make_children(const process_config& host, const environment_ptr& env,
 }
 
 child_list make_signers(const process_config& host, const environment_ptr& env,
-                        const directory::directory_actor& directory, const std::string& authority_pem,
+                        const directory::directory_actor& directory, const reloadable<std::string>& authority_pem,
                         const signer_parts& parts) {
   child_list out;
-  if (parts.tokens)
-    out.push_back(controller_child(env, directory, [=] { return account_tokens(authority_pem, parts.tokens); }));
+  if (parts.tokens) {
+    out.push_back(controller_child(env, directory, [=] { return account_tokens(authority_pem.get(), parts.tokens); }));
+    out.back().restart_on = authority_pem.changes();
+  }
   if (!parts.certificates.sign) return out;
   const controllers::reserved_names reserved{host.service_cidr, parts.server_names};
   out.push_back(controller_child(env, directory, [=] { return signing_requests(parts.certificates); }));

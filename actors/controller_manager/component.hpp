@@ -7,7 +7,8 @@ namespace troupe::actors::controller {
 void declare_settings(settings::table& table);
 
 [[nodiscard]] child_list make_children(const process_config& host, const environment_ptr& env,
-                                       const directory::directory_actor& directory, const std::string& authority_pem);
+                                       const directory::directory_actor& directory,
+                                       const reloadable<std::string>& authority_pem);
 
 struct signer_parts {
   token_maker tokens;                          ///< If null, token Secrets are not filled.
@@ -17,7 +18,7 @@ struct signer_parts {
 
 /// Returns the controllers that need the cluster's keys. Every API server runs them, and the first write wins.
 [[nodiscard]] child_list make_signers(const process_config& host, const environment_ptr& env,
-                                      const directory::directory_actor& directory, const std::string& authority_pem,
-                                      const signer_parts& parts);
+                                      const directory::directory_actor& directory,
+                                      const reloadable<std::string>& authority_pem, const signer_parts& parts);
 
 } // namespace troupe::actors::controller

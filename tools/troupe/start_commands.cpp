@@ -1,3 +1,4 @@
+#include "actors/cluster/lifecycle/catch_up.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
@@ -168,6 +169,12 @@ bool is_joined_node(const start_settings& s) {
   return known ? !known->founder : s.joins();
 }
 
+bool needs_new_token(const start_settings& s, const actors::cluster::cluster_config& known) {
+  if (must_join_again(known, local_host())) return true;
+  // After an error, the node starts as a member, which checks this again and reports the result.
+  return run_blocking(actors::cluster::rejoins_after_revocation({local_host()}, known, s.join)).value_or(false);
+}
+
 } // namespace
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
@@ -176,7 +183,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   bool member = std::filesystem::exists(std::filesystem::path(s.cluster.data_dir) / "cluster.json");
   // Joining comes before the program goes to the background, so that what is wrong is said here.
   if (member && s.joins())
-    if (auto known = load_instance(s.cluster.data_dir); known && must_join_again(*known, local_host()))
+    if (auto known = load_instance(s.cluster.data_dir); known && needs_new_token(s, *known))
       member = false;
   auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
   forget_variable("TROUPE_JOIN");

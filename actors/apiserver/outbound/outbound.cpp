@@ -123,6 +123,11 @@ void outbound_state::start(std::uint64_t id) {
   auto& j = jobs.at(id);
   auto& to = j.what.to;
   auto& target = j.what.request.target;
+  if (to.as_front_proxy) {
+    auto own = config.front_proxy.get();
+    to.certificate = std::move(own.certificate);
+    to.key = std::move(own.key);
+  }
   if (!to.url.empty()) return send_to_url(j);
   if (!std::exchange(following, true))
     for (auto& type : {services_type, slices_type})
@@ -142,8 +147,8 @@ tl::expected<net::tls::context, std::string> outbound_state::tls_for(const routi
     return found->second.context;
   }
   net::tls::client_options options{.ca_pem = to.authorities, .verify = !to.unverified};
-  options.certificate_pem = to.as_front_proxy ? config.front_proxy_certificate : to.certificate;
-  options.key_pem = to.as_front_proxy ? config.front_proxy_key : to.key;
+  options.certificate_pem = to.certificate;
+  options.key_pem = to.key;
   auto made = net::tls::context::client(options);
   if (contexts.size() >= contexts_max) contexts.clear();
   if (made) contexts.emplace(std::move(key), cached_context{*made, self->clock().now()});

@@ -2,6 +2,7 @@
 #include "actors/apiserver/outbound/messages.hpp"
 #include "actors/apiserver/outbound/tunnel.hpp"
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
@@ -11,9 +12,13 @@
 
 namespace troupe::actors::outbound {
 
+/// The PEM credentials by which extension API servers recognize this server, which tells them who a user is.
+struct front_proxy_credential {
+  std::string authority{}, certificate{}, key{};
+};
+
 struct outbound_config {
-  /// What the API server shows to servers that take its word on who a user is.
-  std::string front_proxy_certificate, front_proxy_key;
+  reloadable<front_proxy_credential> front_proxy{};
   /// A host that runs no containers has no routes to pods: its requests go by way of their kubelets.
   bool reaches_pods = true;
 };

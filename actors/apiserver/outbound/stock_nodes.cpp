@@ -27,7 +27,7 @@ tl::expected<stock_nodes_state::tls_contexts, std::string> issue_kubelet_client(
   const auto certificate = config.sign(*request, kubelet_client_life);
   if (!certificate) return tl::make_unexpected(certificate.error());
   const auto context = [&](bool verify) {
-    return net::tls::context::client({config.authority_pem, *certificate, key->private_pem(), verify});
+    return net::tls::context::client({config.authority_pem.get(), *certificate, key->private_pem(), verify});
   };
   const auto verifying = context(true), insecure = context(false);
   if (!verifying) return tl::make_unexpected(verifying.error());

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/outbound/kubelet_client.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
@@ -10,7 +11,7 @@
 namespace troupe::actors::outbound {
 
 struct stock_nodes_config {
-  std::string authority_pem; ///< The cluster's CA
+  reloadable<std::string> authority_pem; ///< The cluster's CA
   /// Returns a client certificate for a signing request. Both are PEM.
   std::function<tl::expected<std::string, std::string>(const std::string& request, api::duration lifetime)> sign;
 };

@@ -21,7 +21,7 @@ apiserver::server_parts server_parts_of(const cluster_config& config, const host
   apiserver::server_parts out{
       server.context,
       server.entry,
-      {server.front_proxy.certificate, server.front_proxy.key, runtime::runs_containers(config)}};
+      {server.front_proxy, runtime::runs_containers(config)}};
   if (server.make_registrar) out.extensions.push_back({.name = "registrar", .make = server.make_registrar});
   const auto sign = [maker = server.certificates](const std::string& request, api::duration lifetime) {
     return maker.sign(request, {"digitalSignature", "clientAuth"}, lifetime);
@@ -41,6 +41,18 @@ controller::signer_parts signer_parts_of(const cluster_config& config, const api
   return out;
 }
 
+/// It runs again after the CAs have changed, because some default objects contain them.
+supervisor::child_spec bootstrap_child(const cluster_config& config, const host_parts& parts) {
+  const auto spawn = [config, parts](caf::event_based_actor* parent) {
+    return parent->spawn(bootstrap, config, parts.node.directory, parts.ready, parts.node.env, parts.api.context->cipher,
+                         trusted_authorities{parts.authority_pem.get(), parts.api.front_proxy.get().authority});
+  };
+  return {.name = "bootstrap",
+          .make = spawn,
+          .restart = {.rule = policies::supervision::restart_rule::on_failure},
+          .restart_on = parts.authority_pem.changes()};
+}
+
 policies::cluster::node_record record_of(const cluster_config& c) {
   return {.id = c.node_id,
           .name = c.node_name,
@@ -54,7 +66,7 @@ policies::cluster::node_record record_of(const cluster_config& c) {
           .encryption = true,
           .etcd_url = c.etcd_url,
           .placed = {{c.components(), c.disabled, std::max<std::uint64_t>(c.generation, 1)}},
-          .keys = policies::cluster::key_status{}};
+          .keys = policies::cluster::key_status{.reloads = true}};
 }
 
 } // namespace
@@ -68,9 +80,7 @@ child_list control_plane(const cluster_config& config, const host_parts& parts) 
   if (!config.runs(component::apiserver)) return out;
 
   add_children(out, apiserver::make_children(config, env, directory, server_parts_of(config, parts)));
-  out.push_back(child_of("bootstrap", bootstrap, config, directory, parts.ready, env, parts.api.context->cipher,
-                         trusted_authorities{parts.authority_pem, parts.api.front_proxy.authority}));
-  out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
+  out.push_back(bootstrap_child(config, parts));
   out.push_back(child_of("access_defaults", access_defaults, directory));
   out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
   if (config.worker)

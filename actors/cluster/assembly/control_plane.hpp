@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/apiserver/outbound/outbound.hpp"
 #include "actors/apiserver/pool.hpp"
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/framework/directory/interface.hpp"
@@ -16,10 +17,7 @@ struct api_server_parts {
   std::shared_ptr<apiserver::entrance> entry;
   policies::controllers::certificate_maker certificates; ///< If empty, signing requests are not signed.
   std::function<any_actor(caf::event_based_actor*)> make_registrar; ///< If null, no node can join.
-  /// The PEM credentials by which extension API servers recognize this server. May be empty.
-  struct {
-    std::string authority, certificate, key;
-  } front_proxy{};
+  reloadable<outbound::front_proxy_credential> front_proxy{}; ///< May be empty
 };
 
 struct host_parts;

@@ -16,7 +16,7 @@ using supervisor::child_of;
 using supervisor::child_spec;
 
 child_list controllers(const cluster_config& config, const environment_ptr& env,
-                       const directory::directory_actor& directory, const std::string& authority_pem) {
+                       const directory::directory_actor& directory, const reloadable<std::string>& authority_pem) {
   auto out = controller::make_children(config, env, directory, authority_pem);
   const api_endpoints_config endpoints{.node_id = config.node_id, .service = kubernetes_service(config)};
   out.push_back(child_of("api_endpoints", api_endpoints, directory, endpoints));

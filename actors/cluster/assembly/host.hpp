@@ -13,9 +13,9 @@ namespace troupe::actors::cluster {
 /// What a process is assembled from. `troupe` and the simulation differ only in these parts.
 struct host_parts {
   node_parts node; ///< With the environment and the directory. `assemble` creates the recorder if it is null.
-  std::string authority_pem{}; ///< The certificate of the cluster's CA
-  store::store_parts store{};  ///< Used only if the host runs the store
-  api_server_parts api{};      ///< Used only if the host runs the API server
+  reloadable<std::string> authority_pem{}; ///< The certificates of the cluster's CAs
+  store::store_parts store{};              ///< Used only if the host runs the store
+  api_server_parts api{};                  ///< Used only if the host runs the API server
   /// Returns the proxy, DNS and ingress for a configuration. It is called again whenever the placement changes.
   /// Children whose name is no longer listed are stopped, and then those with a new name are started. May be null.
   std::function<std::vector<supervisor::child_spec>(const cluster_config&)> traffic = nullptr;

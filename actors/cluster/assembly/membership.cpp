@@ -31,6 +31,7 @@ node_record announced(node_record record, const node_record& self) {
   record.etcd_url = self.etcd_url;
   record.encryption = self.encryption;
   if (!record.keys) record.keys = self.keys;
+  if (record.keys && self.keys) record.keys->reloads = self.keys->reloads;
   return record;
 }
 

@@ -30,6 +30,7 @@ outcome attempt(const renewal_config& config) {
   if (!holder) return failure(holder.error().message);
   auto request = certificates::make_signing_request(*holder, config.common_name);
   if (!request) return failure(request.error().message);
+  const auto lock = config.lock ? config.lock() : nullptr;
   auto got = config.ask(*request);
   if (!got) return tl::make_unexpected(got.error());
   certificates::credential fresh{std::move(got->certificate_pem), *holder};

@@ -33,6 +33,8 @@ struct renewal_config {
   std::chrono::seconds retry{std::chrono::minutes(5)};
   /// A certificate without these IP addresses is renewed at the start. The cluster may still leave them out.
   std::vector<std::string> addresses{};
+  /// Returns a lock that is held from `ask` to `keep`. It may block, and may be null.
+  std::function<std::shared_ptr<void>()> lock{};
 };
 
 struct renewal_state {

@@ -32,10 +32,6 @@ constexpr auto check_in_timeout = std::chrono::milliseconds(1500), renewal_timeo
 constexpr std::string_view join_again = "run 'troupe token create' on a control-plane node, and then 'troupe node "
                                         "--join TOKEN' on this node";
 
-bool says_removed(const cluster_response& a) {
-  return a.code == 401 && a.message().find("removed") != std::string::npos;
-}
-
 /// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
 auto credential_saver(const cluster_config& config, const std::string& name, node_disk& disk) {
   const auto directory = fs::path(config.data_dir) / "pki";
@@ -87,6 +83,10 @@ task<> check_former_address(node_context context, const cluster_config& c, const
 
 } // namespace
 
+bool says_removed(const cluster_response& a) {
+  return a.code == 401 && a.message().find("removed") != std::string::npos;
+}
+
 std::vector<joining::address> api_servers(const cluster_config& c, bool own, node_disk& disk) {
   std::vector<joining::address> out;
   if (own && c.components().has(component::apiserver))
@@ -108,6 +108,7 @@ tl::expected<trust, std::string> trust_of(const cluster_config& c, node_disk& di
 joining::renew_request renew_request_of(const cluster_config& c, node_host& host) {
   joining::renew_request r;
   r.program = host.version();
+  r.reloads_keys = true;
   r.address = c.node_ip;
   r.pod_cidr = c.pod_cidr;
   r.link_port = c.link_port;

@@ -13,6 +13,8 @@ struct node_removed : command_error {
   using command_error::command_error;
 };
 
+[[nodiscard]] bool says_removed(const cluster_response& response);
+
 /// Returns the other API servers in the roster. With `own`, that of this process comes first.
 [[nodiscard]] std::vector<policies::joining::address> api_servers(const cluster_config& config, bool own,
                                                                   node_disk& disk);

@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
+#include "net/certificates/succession.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
@@ -30,11 +31,30 @@ void complete_key_journal(const std::filesystem::path& directory, const key_file
   unwrap(disk.remove(directory / key_journal));
 }
 
+void record_succession(joining::keyring& ring, const certificates::credential& old,
+                       const certificates::credential& next, const certificates::validity& when) {
+  if (ring.canceled) {
+    const auto abandoned = unwrap(certificates::public_key_hash(old.certificate_pem));
+    for (auto* list : {&ring.cross_certificates, &ring.successions})
+      std::erase_if(*list, [&](const std::string& pem) { return certificates::public_key_hash(pem) == abandoned; });
+    return;
+  }
+  const auto signature = unwrap(certificates::cross_sign(old, next, when, certificates::system_random()));
+  const auto prepend = [&](std::vector<std::string>& list, std::size_t limit) {
+    list.insert(list.begin(), signature);
+    list.resize(std::min(list.size(), limit));
+  };
+  // Some TLS libraries reject longer chains.
+  constexpr std::size_t cross_certificates_max = 4;
+  if (ring.successions.empty()) ring.successions = ring.cross_certificates; // An older release keeps only those.
+  prepend(ring.successions, certificates::successions_max);
+  if (unwrap(certificates::inspect(old.certificate_pem)).signs_authorities)
+    prepend(ring.cross_certificates, cross_certificates_max);
+}
+
 /// `signer` is the CA that issues certificates, before and after the step.
 void rotate_authority(key_action action, certificates::credential& signer, std::string& trusted, joining::keyring& ring,
                       const certificates::validity& when) {
-  // Some TLS libraries reject longer chains.
-  constexpr std::size_t cross_certificates_max = 4;
   const auto random = certificates::system_random();
   if (action == key_action::add) {
     const auto name = fmt::format("troupe-ca@{}", ring.version.number);
@@ -47,10 +67,7 @@ void rotate_authority(key_action action, certificates::credential& signer, std::
     trusted = signer.certificate_pem + old.certificate_pem;
     ring.other_authority_key = old.key.private_pem();
     ring.former_encryption_roots.push_back(storage::encryption::root_of(old.key.secret_number()));
-    auto& chain = ring.cross_certificates;
-    if (unwrap(certificates::inspect(old.certificate_pem)).signs_authorities)
-      chain.insert(chain.begin(), unwrap(certificates::cross_sign(old, signer, when, random)));
-    chain.resize(std::min(chain.size(), cross_certificates_max));
+    record_succession(ring, old, signer, when);
   } else {
     trusted = signer.certificate_pem;
     ring.other_authority_key.clear();
@@ -114,9 +131,11 @@ key_files rotated(key_files files, const policies::cluster::key_version& version
   auto ring = keyring_in(files);
   const auto* step = joining::find_step(version.step);
   const auto* due = joining::step_after(ring.version.step);
-  if (step == nullptr || (due != nullptr ? step != due : step->action != key_action::add))
+  const bool undoes = !ring.canceled && step == joining::step_undoing(ring.version.step);
+  if (step == nullptr || (due != nullptr ? step != due && !undoes : step->action != key_action::add))
     throw command_error(fmt::format("the step \"{}\" cannot follow \"{}\"", version.step, ring.version.step));
   ring.version = version;
+  ring.canceled = undoes || (ring.canceled && step->action == key_action::drop);
   certificates::credential signer{policies::trust::certificates_in(files.authority).at(0),
                                   unwrap(certificates::key::from_pem(files.authority_key))};
   if (step->key == joining::key_kind::authority)

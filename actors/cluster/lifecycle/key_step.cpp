@@ -1,6 +1,9 @@
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/node_keys.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/lifecycle.hpp"
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
 
@@ -22,14 +25,33 @@ struct key_follower final : lifecycle_step {
     if (record == nullptr || !record->keys) co_return;
     const auto recorded = record->keys.value();
     const auto due = policies::cluster::plan_keys(node.keys, recorded, node.serving);
-    if (due == key_task::report) co_await report_key_version(node.context, node.config, node.keys);
-    if (due == key_task::fetch) co_await fetch_credentials(node.context, node.config, recorded.wanted.number);
-    if (due == key_task::create) create_keys(node, recorded.wanted);
-    if (due == key_task::fetch || due == key_task::create) node.restart("the cluster's keys changed");
+    const bool updates = due == key_task::fetch || due == key_task::create;
+    if (updates) {
+      const auto lock = node.loaded->try_lock();
+      if (!lock) co_return;
+      if (due == key_task::fetch)
+        co_await fetch_credentials(node.context, node.config, recorded.wanted.number);
+      else
+        create_keys(node, recorded.wanted);
+      reload_keys(node);
+    }
+    // An older API server does not record that this node reloads keys. Older hosts also remove that from the records
+    // that they relay, but then from all of them.
+    const bool unrecorded =
+        !recorded.reloads && node.process->linked && policies::joining::servers_reload_keys(node.records);
+    if (due == key_task::report || (node.serving && (updates || unrecorded)))
+      co_await report_key_version(node.context, node.config, node.keys);
   }
 };
 
 } // namespace
+
+void reload_keys(running_node& node) {
+  const auto saved = unwrap(open_pki(node.config, node.context.host));
+  node.loaded->reload(saved);
+  node.keys = saved.version;
+  spdlog::info("troupe: keys_loaded version={} step={}", saved.version.number, saved.version.step);
+}
 
 step_ptr key_step() { return std::make_unique<key_follower>(); }
 

@@ -1,9 +1,11 @@
 #include "actors/cluster/lifecycle/lifecycle.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/lifecycle/address_step.hpp"
+#include "actors/cluster/lifecycle/catch_up.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/key_step.hpp"
+#include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/settings_step.hpp"
 #include "actors/cluster/lifecycle/state_step.hpp"
@@ -25,6 +27,7 @@ std::vector<named_step> lifecycle_steps(const running_node& node) {
   steps.push_back({"state_check", state_step(node)});
   steps.push_back({"clock", clock_step()});
   steps.push_back({"placement", placement_step()});
+  steps.push_back({"key_catch_up", catch_up_step()});
   steps.push_back({"key_update", key_step()});
   steps.push_back({"address", address_step()});
   steps.push_back({"peer_addresses", peer_address_step()});
@@ -170,7 +173,9 @@ child_list lifecycle_children(const lifecycle_parts& parts) {
     if (process->linked) actors::notify(instance, peer_atom::value, true);
     return instance;
   };
-  return {{.name = "lifecycle", .make = lifecycle}, {.name = "standing", .make = standing}};
+  return {{.name = "lifecycle", .make = lifecycle},
+          {.name = "standing", .make = standing},
+          parts.node->loaded->marker_child(parts.node->directory)};
 }
 
 } // namespace troupe::actors::cluster

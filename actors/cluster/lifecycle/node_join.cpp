@@ -183,6 +183,7 @@ task<cluster_config> join_cluster(node_context context, cluster_config c, join_o
   if (serves_api) c.api_port = settle_port(c, c.api_listener().address, c.api_port, "--api-port", host);
   const auto key = own_key(fs::path(c.data_dir) / "pki/node.key", host);
   joining::join_request r;
+  r.reloads_keys = true;
   r.token_id = token.id;
   r.secret = token.secret;
   r.program = host.version();

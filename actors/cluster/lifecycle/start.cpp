@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/start.hpp"
+#include "actors/cluster/lifecycle/catch_up.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
@@ -29,7 +30,13 @@ task<prepared_node> prepare_start(node_context context, cluster_config saved, cl
   unwrap(choose_node_addresses(saved, flags, host));
   // During the change to dual-stack, only some API servers know the CIDRs that the flags must match.
   const bool converts = policies::joining::adds_family(settings_of(saved), requested_settings(flags));
-  const auto in_cluster = co_await check_in(context, saved, converts);
+  // A server rejects a dropped CA at once, so an unreachable control plane does not delay the start twice.
+  const auto catch_up_deadline = context.steady_now() + std::chrono::seconds(1);
+  auto in_cluster = co_await check_in(context, saved, converts);
+  if (in_cluster.id.empty()) {
+    const bool caught_up = co_await catch_up_at_start(context, saved, catch_up_deadline);
+    if (caught_up) in_cluster = co_await check_in(context, saved, converts);
+  }
   unwrap(adopt_network(saved, in_cluster, flags, host));
 
   prepared_node node;

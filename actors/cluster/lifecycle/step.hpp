@@ -8,6 +8,8 @@
 
 namespace troupe::actors::cluster {
 
+class node_keys;
+
 /// What the steps of the lifecycle actor share. Only they change it, so references stay valid across `co_await`.
 struct running_node {
   node_context context;
@@ -20,6 +22,7 @@ struct running_node {
   node_list records{};     ///< The newest ones at the start of this pass. Empty until the first have arrived.
   bool serving = false;    ///< The start is over.
   bool is_damaged = false; ///< The node could not start again, so the remaining steps of this pass are skipped.
+  std::shared_ptr<node_keys> loaded{}; ///< The keys that the components use
 
   /// Returns null if the node has no record yet.
   [[nodiscard]] const policies::cluster::node_record* own_record() const;

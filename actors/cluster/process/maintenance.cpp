@@ -21,22 +21,29 @@ bool holds_static_pods(const std::string& directory, const std::string& pod_mani
 
 } // namespace
 
-maintenance_maker prepare_maintenance(const cluster_config& config, const pki& keys) {
-  const backup::backup_config on_demand{identity_of(config, keys), {}};
+maintenance_maker prepare_maintenance(const cluster_config& config, const std::shared_ptr<const node_keys>& keys) {
+  const auto identity = [config, keys] { return identity_of(config, *keys->get()); };
   std::optional<backup::schedule_config> backups;
   if (config.options.get<backup::schedule_config>().interval.count() > 0)
-    backups = unwrap(backup_schedule_of(config, keys));
+    backups = unwrap(backup_schedule_of(config, *keys->get()));
   applier_config manifests{config.node_name, nullptr};
   const auto& static_pods = config.options.get<kubelet::kubelet_options>().pod_manifest_path;
   if (const auto path = config.data_dir + "/manifests"; !holds_static_pods(path, static_pods))
     manifests.source = manifest_directory(path);
 
   return [=](const environment_ptr& env, const directory::directory_actor& directory) {
-    std::vector out{supervisor::child_of("backup", backup::backup, env, directory, on_demand)};
-    if (backups)
-      out.push_back({.name = "backup_schedule", .make = [=, schedule = *backups](caf::event_based_actor* parent) {
-                       return backup::spawn_schedule(*parent, env, directory, schedule);
-                     }});
+    const auto on_demand = [=](caf::event_based_actor* parent) {
+      return parent->spawn(backup::backup, env, directory, backup::backup_config{identity(), {}});
+    };
+    const auto scheduled = [=](caf::event_based_actor* parent) {
+      auto schedule = backups.value();
+      schedule.session.about = policies::joining::encode(identity());
+      return backup::spawn_schedule(*parent, env, directory, schedule);
+    };
+    // New keys abort a running backup, whose keys might not decrypt all of its values.
+    std::vector<supervisor::child_spec> out;
+    out.push_back({.name = "backup", .make = on_demand, .restart_on = keys->reloads()});
+    if (backups) out.push_back({.name = "backup_schedule", .make = scheduled, .restart_on = keys->reloads()});
     if (manifests.source)
       out.push_back({.name = "manifest_applier", .make = [=](caf::event_based_actor* parent) {
                        return spawn_manifest_applier(*parent, env, directory, manifests);

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 
@@ -11,6 +11,7 @@ using maintenance_maker =
 
 /// Prepares the actors of an API server host that serve and schedule backups and apply manifests. Throws a
 /// `command_error` if their settings are invalid, so call it before the actor system starts.
-[[nodiscard]] maintenance_maker prepare_maintenance(const cluster_config& config, const pki& keys);
+[[nodiscard]] maintenance_maker prepare_maintenance(const cluster_config& config,
+                                                    const std::shared_ptr<const node_keys>& keys);
 
 } // namespace troupe::actors::cluster

@@ -1,12 +1,13 @@
 #include "actors/cluster/process/process.hpp"
-#include "actors/apiserver/auth/service_tokens.hpp"
 #include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/backup/round.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/join/renewal.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/lifecycle.hpp"
+#include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/links.hpp"
@@ -23,7 +24,6 @@
 #include "actors/cluster/process/servers.hpp"
 #include "actors/cluster/process/upgrade_agent.hpp"
 #include "actors/cluster/process/version.hpp"
-#include "actors/controller_manager/certificates.hpp"
 #include "actors/diagnostics/chaos/chaos.hpp"
 #include "actors/diagnostics/chaos/means.hpp"
 #include "actors/diagnostics/component.hpp"
@@ -56,6 +56,8 @@ namespace {
 
 using policies::inspection::sync_metrics;
 
+using renewal_maker = std::function<join::renewal_config()>;
+
 struct system_config : caf::actor_system_config {
   system_config() {
     use_handover_scheduler(*this, std::max(2U, std::thread::hardware_concurrency()));
@@ -70,6 +72,13 @@ void check_etcd_listener(cluster_config& config) {
   if (config.generation > 1 && !can_serve && !std::exchange(address, {}).empty())
     spdlog::warn("troupe: --etcd-listen is ignored, because it needs both store and apiserver on this host");
   if (const auto error = etcd_refusal(config); !error.empty()) throw command_error(error);
+}
+
+bool drops_token_key(const pki& before, const pki& next) {
+  const auto is_dropped = [&](const std::string& pem) {
+    return !pem.empty() && pem != next.files.service_account_key && pem != next.ring.other_service_account_key;
+  };
+  return is_dropped(before.files.service_account_key) || is_dropped(before.ring.other_service_account_key);
 }
 
 } // namespace
@@ -107,28 +116,27 @@ struct cluster_process::impl {
   directory::directory_actor directory;
   caf::actor root;
   actor_slot expiry_monitor, vip_speaker;
-  std::mutex certificates_mutex;
-  std::map<std::string, net::certificates::credential> current_certificates; ///< For actors that restart
-  maintenance_maker maintenance;                                             ///< null without the API server
+  std::shared_ptr<node_keys> loaded;
+  maintenance_maker maintenance; ///< null without the API server
   std::atomic<bool> root_ended{false}, started_offline{false};
 
   void open_store();
   [[nodiscard]] store::store_config store_settings() const;
   void open_link_port(const pki& keys);
   [[nodiscard]] policies::cluster::node_identity identity() const;
-  std::function<any_actor(caf::event_based_actor*)> registrar(const pki& keys);
-  void note_certificate(const std::string& name, const net::certificates::credential& current);
+  std::function<any_actor(caf::event_based_actor*)> registrar();
+  void note_certificates(const pki& keys) const;
+  void update_listeners(const pki& before, const pki& next) const;
   supervisor::child_spec expiry_child();
-  supervisor::child_spec renewal_child(const std::string& name, join::renewal_config renewal);
-  join::renewal_config node_renewal(const pki& keys);
-  join::renewal_config server_renewal(const pki& keys);
-  join::renewal_config admin_renewal(const pki& keys);
+  supervisor::child_spec renewal_child(const std::string& name, net::certificates::credential pki::* which,
+                                       const renewal_maker& make);
+  void add_renewals(child_list& children);
   [[nodiscard]] tl::expected<merged_context, std::string>
   publish_admin_access(const std::string& authority_pem, const net::certificates::credential& admin) const;
   void add_lifecycle(child_list& children, const pki& keys);
   void listen(const pki& keys);
-  apiserver::context_ptr make_context(const pki& keys);
-  api_server_parts api_parts(const pki& keys);
+  apiserver::context_ptr make_context();
+  api_server_parts api_parts();
   void spawn(const pki& keys);
 };
 
@@ -158,17 +166,15 @@ void cluster_process::impl::listen(const pki& keys) {
     etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
 }
 
-apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
+apiserver::context_ptr cluster_process::impl::make_context() {
   constexpr std::uint32_t seats_of_a_server = 600; // As many as kube-apiserver has.
-  auto issuer = "https://kubernetes.default.svc." + config.domain;
   const auto& listener = config.api_listener();
   auto context = std::make_shared<apiserver::server_context>(config.options.get<apiserver::server_context>());
   context->env = env;
   context->description = std::make_shared<policies::schema::description>(
       text::join_host_port(listener.vip.empty() ? config.node_ip : listener.vip, config.api_port));
   if (auto network = policies::strategy::service_network::parse(config.service_cidr)) context->services = *network;
-  context->tokens = std::make_shared<apiserver::service_tokens>(
-      issuer, keys.service_account, keys.other_service_account_keys, net::certificates::system_random());
+  loaded->provide_to(*context);
   context->version_document = version_document();
   context->metrics = [this] {
     return build_info() + metrics_text(*server) + sync_metrics(syncs->all()) + metrics_of(audit) +
@@ -176,7 +182,6 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
   };
   context->removed = removed;
   context->audit = audit.journal;
-  context->cipher = keys.cipher;
   context->seats = static_cast<int>(seats_of_a_server / std::clamp(listener.workers, 1U, seats_of_a_server));
   context->providers = providers;
   context->workers = static_cast<int>(std::max(listener.workers, 1U));
@@ -204,82 +209,99 @@ void cluster_process::impl::open_link_port(const pki& keys) {
   config.link_port = outside->port();
 }
 
-std::function<any_actor(caf::event_based_actor*)> cluster_process::impl::registrar(const pki& keys) {
+std::function<any_actor(caf::event_based_actor*)> cluster_process::impl::registrar() {
   join::registrar_config c;
   c.node_id = config.node_id;
-  c.authority = keys.authority;
-  c.trusted_authorities = keys.authority_pem;
-  c.authority_key_pem = keys.files.authority_key;
-  c.service_account_key_pem = keys.files.service_account_key;
-  c.key_version = keys.version;
+  loaded->provide_to(c);
+  c.takes_backups = config.options.get<backup::schedule_config>().interval.count() > 0;
   c.settings = settings_of(config);
   c.api_addresses = server_request(config).ip_addresses;
   c.program = program_version();
-  c.cipher = keys.cipher;
   c.removed = removed;
   return [this, c](caf::event_based_actor* parent) {
     return parent->spawn(join::registrar, env, directory, c, net::certificates::system_random());
   };
 }
 
-void cluster_process::impl::note_certificate(const std::string& name, const net::certificates::credential& current) {
-  const std::scoped_lock lock(certificates_mutex);
-  current_certificates[name] = current;
-  actors::notify(expiry_monitor.get(), changed_atom::value, name, current.certificate_pem);
+void cluster_process::impl::note_certificates(const pki& keys) const {
+  const auto note = [this](const std::string& name, const std::string& pem) {
+    if (!pem.empty()) actors::notify(expiry_monitor.get(), changed_atom::value, name, pem);
+  };
+  note("ca", keys.authority_pem);
+  note("node", keys.node.certificate_pem);
+  note("apiserver", keys.server.certificate_pem);
+  if (options.reserve != nullptr) note("admin", keys.admin.certificate_pem);
+}
+
+void cluster_process::impl::update_listeners(const pki& before, const pki& next) const {
+  const auto& ca = next.authority_pem;
+  const auto has_changed = [&](net::certificates::credential pki::* which) {
+    return ca != before.authority_pem || (next.*which).certificate_pem != (before.*which).certificate_pem;
+  };
+  if (server && has_changed(&pki::admin)) unwrap(publish_admin_access(ca, next.admin));
+  if (server && has_changed(&pki::server)) {
+    const auto serving = next.with_chain(next.server);
+    server->use(unwrap(api_context(serving, ca)));
+    if (etcd) unwrap(etcd->use({serving.certificate_pem, serving.key.private_pem(), ca}));
+  }
+  if (server && drops_token_key(before, next)) server->disconnect_token_clients(std::chrono::seconds(1));
+  if (has_changed(&pki::node)) {
+    if (kubelet_server) kubelet_server->use(unwrap(api_context(next.node, ca)));
+    unwrap(outside->renew({next.node.certificate_pem, next.node.key.private_pem(), ca}));
+    record_node_certificate(next.node);
+  }
+  note_certificates(next);
 }
 
 supervisor::child_spec cluster_process::impl::expiry_child() {
   return {.name = "expiry_monitor", .make = [this](caf::event_based_actor* parent) {
-            const std::scoped_lock lock(certificates_mutex);
             auto monitor =
                 expiry_monitor.set(join::spawn_expiry_monitor(parent->system(), env, directory, config.node_name));
-            for (const auto& [name, current] : current_certificates)
-              actors::notify(monitor, changed_atom::value, name, current.certificate_pem);
+            note_certificates(*loaded->get());
             return monitor;
           }};
 }
 
-supervisor::child_spec cluster_process::impl::renewal_child(const std::string& name, join::renewal_config renewal) {
-  note_certificate(name, renewal.current);
-  renewal.use = [this, name, use = renewal.use](const net::certificates::credential& fresh) {
-    note_certificate(name, fresh);
-    if (use) use(fresh);
+supervisor::child_spec cluster_process::impl::renewal_child(const std::string& name,
+                                                            net::certificates::credential pki::* which,
+                                                            const renewal_maker& make) {
+  auto renewal = make();
+  renewal.lock = [this] {
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(50)))
+      if (auto lock = loaded->try_lock()) return lock;
   };
-  return {.name = "renewal/" + name, .make = [this, name, renewal](caf::event_based_actor* parent) mutable {
-            const std::scoped_lock lock(certificates_mutex);
-            renewal.current = current_certificates.at(name);
-            return parent->spawn(join::renewal, env, renewal);
-          }};
+  // The CA may have changed while the attempt waited for the lock.
+  renewal.ask = [make](const std::string& request) { return make().ask(request); };
+  renewal.keep = [this, which,
+                  save = renewal.keep](const net::certificates::credential& fresh) -> tl::expected<void, std::string> {
+    try {
+      unwrap(save(fresh));
+      loaded->replace_certificate(which, fresh);
+      return {};
+    } catch (const command_error& error) {
+      return tl::make_unexpected(error.what());
+    }
+  };
+  renewal.use = [](const net::certificates::credential&) {}; // `keep` does this under the lock.
+  renewal.removed = [this] { options.control->request(process_exit::removed); };
+  const auto start = [this, which, renewal](caf::event_based_actor* parent) {
+    auto settings = renewal;
+    settings.current = (*loaded->get()).*which;
+    return parent->spawn(join::renewal, env, settings);
+  };
+  return {.name = "renewal/" + name, .make = start, .restart_on = loaded->reloads()};
 }
 
-join::renewal_config cluster_process::impl::node_renewal(const pki& keys) {
-  auto c = unwrap(renewal_of(config, local_host()));
-  c.use = [this, ca = keys.authority_pem](const net::certificates::credential& fresh) {
-    record_node_certificate(fresh);
-    auto context = api_context(fresh, ca);
-    if (!context)
-      problems.raise({"CertificateNotUsed", "kubelet", context.error(), "Restart this node."});
-    else if (kubelet_server)
-      kubelet_server->use(std::move(*context));
-    actors::notify(outside->minder(), link::renew_atom::value,
-                   net::link::credential{fresh.certificate_pem, fresh.key.private_pem(), ca});
+void cluster_process::impl::add_renewals(child_list& children) {
+  const auto signed_here = [this](local_certificate which) {
+    return [this, which] { return local_renewal(config, *loaded->get(), which, local_host()); };
   };
-  c.removed = [this] { options.control->request(process_exit::removed); };
-  return c;
-}
-
-join::renewal_config cluster_process::impl::server_renewal(const pki& keys) {
-  auto c = local_renewal(config, keys, local_certificate::server, local_host());
-  c.use = [this, keys, ca = keys.authority_pem](const net::certificates::credential& leaf) {
-    const auto fresh = keys.with_chain(leaf);
-    auto context = api_context(fresh, ca);
-    if (!context) return problems.raise({"CertificateNotUsed", "apiserver", context.error(), "Restart this node."});
-    server->use(std::move(*context));
-    if (!etcd) return;
-    if (auto ok = etcd->use({fresh.certificate_pem, fresh.key.private_pem(), ca}); !ok)
-      problems.raise({"CertificateNotUsed", "etcd", ok.error(), "Restart this node."});
-  };
-  return c;
+  children.push_back(expiry_child());
+  children.push_back(
+      renewal_child("node", &pki::node, [node = unwrap(renewal_of(config, local_host()))] { return node; }));
+  if (server) children.push_back(renewal_child("apiserver", &pki::server, signed_here(local_certificate::server)));
+  if (server && options.reserve != nullptr)
+    children.push_back(renewal_child("admin", &pki::admin, signed_here(local_certificate::admin)));
 }
 
 tl::expected<merged_context, std::string>
@@ -292,25 +314,14 @@ cluster_process::impl::publish_admin_access(const std::string& authority_pem,
                             vip.empty() ? "" : "https://" + text::join_host_port(vip, config.api_port)});
 }
 
-join::renewal_config cluster_process::impl::admin_renewal(const pki& keys) {
-  auto c = local_renewal(config, keys, local_certificate::admin, local_host());
-  c.keep = [this, save = c.keep, ca = keys.authority_pem](const net::certificates::credential& fresh) {
-    return save(fresh).and_then([&] { return publish_admin_access(ca, fresh).map([](const merged_context&) {}); });
-  };
-  return c;
-}
-
 void cluster_process::impl::add_lifecycle(child_list& children, const pki& keys) {
   const running_node node{{local_host()}, options.control, config, options.flags, keys.version, directory};
   const lifecycle_parts parts{env, std::make_shared<running_node>(node),
                               [this](std::vector<named_step>& steps) { add_process_steps(steps, *options.reserve); }};
   children.insert(children.begin(), links_child(parts, outside, channels));
-  note_certificate("ca", {keys.authority_pem, {}});
-  children.push_back(expiry_child());
-  children.push_back(renewal_child("node", node_renewal(keys)));
-  if (server) children.push_back(renewal_child("apiserver", server_renewal(keys)));
+  parts.node->loaded = loaded;
+  add_renewals(children);
   if (options.reserve == nullptr) return;
-  if (server) children.push_back(renewal_child("admin", admin_renewal(keys)));
   add_children(children, lifecycle_children(parts));
   const auto speaker = [this](caf::event_based_actor* parent) {
     return vip_speaker.set(announce_api_vip(parent->system(), env, directory, config));
@@ -320,19 +331,16 @@ void cluster_process::impl::add_lifecycle(child_list& children, const pki& keys)
     children.push_back({"vip_speaker", speaker, {.rule = policies::supervision::restart_rule::on_failure}});
 }
 
-api_server_parts cluster_process::impl::api_parts(const pki& keys) {
-  api_server_parts parts{make_context(keys), entry, controller::certificates_of(keys.authority, env), registrar(keys)};
-  if (auto proxy = front_proxy_of(keys, local_host().now()))
-    parts.front_proxy = {proxy->authority_pem, proxy->client.certificate_pem, proxy->client.key.private_pem()};
-  else
-    problems.raise({"CertificateNotUsed", "front-proxy", proxy.error(), "Restart this node."});
+api_server_parts cluster_process::impl::api_parts() {
+  api_server_parts parts{make_context(), entry, {}, registrar()};
+  loaded->provide_to(parts);
   return parts;
 }
 
 void cluster_process::impl::spawn(const pki& keys) {
   const auto recorder = std::make_shared<events::recorder_actor>();
-  host_parts parts{{env, directory, recorder}, keys.authority_pem, {replicas, store_settings()}};
-  if (server) parts.api = api_parts(keys);
+  host_parts parts{{env, directory, recorder}, loaded->authority_pem(), {replicas, store_settings()}};
+  if (server) parts.api = api_parts();
   parts.traffic = [env = env, directory = directory](const cluster_config& now) {
     return traffic_children(now, env, directory);
   };
@@ -353,7 +361,7 @@ void cluster_process::impl::spawn(const pki& keys) {
   if (maintenance) std::ranges::move(maintenance(env, directory), std::back_inserter(top.children));
   if (etcd) top.children.push_back(etcd_pool(config, env, directory, etcd_entrance));
   if (server && options.discovery)
-    top.children.push_back(beacon_of(config, env, directory, options.discovery.value(), keys.authority_pem));
+    top.children.push_back(beacon_of(config, env, directory, options.discovery.value(), loaded->authority_pem()));
   add_lifecycle(top.children, keys);
   root = system->spawn(supervisor::supervisor, std::move(top));
   root->attach_functor([this](const caf::error&) {
@@ -374,13 +382,17 @@ tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::sta
   i->config.version = program_version();
   i->env = environment::production();
   if (i->seams) i->env = chaos::with_wrong_clock(i->env, i->seams);
+  i->loaded =
+      std::make_shared<node_keys>(keys, i->config, i->env, [owner = i.get()](const pki& before, const pki& next) {
+        owner->update_listeners(before, next);
+      });
   const bool has_api_server = i->config.runs(component::apiserver);
   if (has_api_server) {
     i->audit = unwrap(open_audit_log(i->config.options.get<apiserver::audit_options>(), i->env));
     i->providers =
         unwrap(read_access_providers(i->config.options.get<apiserver::access_options>(), i->options.read_webhook));
     if (auto error = api_vip_error(i->config); !error.empty()) return tl::make_unexpected(error);
-    i->maintenance = prepare_maintenance(i->config, keys);
+    i->maintenance = prepare_maintenance(i->config, i->loaded);
   }
   if (i->config.runs(component::store)) i->open_store();
   end_initialization(i->config.data_dir, local_host());

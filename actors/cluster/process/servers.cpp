@@ -224,7 +224,7 @@ supervisor::child_spec etcd_pool(const cluster_config& config, const environment
 
 supervisor::child_spec beacon_of(const cluster_config& config, const environment_ptr& env,
                                  const directory::directory_actor& directory, const net::discovery::keys& keys,
-                                 const std::string& authority_pem) {
+                                 const reloadable<std::string>& authority_pem) {
   join::beacon_config c;
   c.node_id = config.node_id;
   c.token_id = keys.token_id;
@@ -233,7 +233,7 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
       policies::services::has_ipv6(config.node_ip) ? net::discovery::ipv6_group() : net::discovery::group{};
   join::beacon_starter start = [keys, authority_pem, where,
                                 name = config.cluster_id]() -> tl::expected<join::address_publisher, std::string> {
-    auto ca = net::certificates::public_key_hash(authority_pem);
+    auto ca = net::certificates::public_key_hash(authority_pem.get());
     if (!ca) return tl::make_unexpected("the cluster's CA: " + ca.error().message);
     auto made = join::answering::start(keys, *ca, name, where);
     if (!made) return tl::make_unexpected(made.error());
@@ -241,10 +241,13 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
       s->publish(std::move(addresses));
     };
   };
-  return {.name = "beacon", .make = [=](caf::event_based_actor* parent) {
-            return caf::actor(
-                parent->spawn(join::beacon, env, directory, c, net::certificates::system_random(), start));
-          }};
+  return {.name = "beacon",
+          .make =
+              [=](caf::event_based_actor* parent) {
+                return caf::actor(
+                    parent->spawn(join::beacon, env, directory, c, net::certificates::system_random(), start));
+              },
+          .restart_on = authority_pem.changes()};
 }
 
 } // namespace troupe::actors::cluster

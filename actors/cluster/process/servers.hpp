@@ -61,6 +61,7 @@ serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<et
 /// The actor that responds to `troupe node --discover`.
 [[nodiscard]] supervisor::child_spec beacon_of(const cluster_config& config, const environment_ptr& env,
                                                const directory::directory_actor& directory,
-                                               const net::discovery::keys& keys, const std::string& authority_pem);
+                                               const net::discovery::keys& keys,
+                                               const reloadable<std::string>& authority_pem);
 
 } // namespace troupe::actors::cluster

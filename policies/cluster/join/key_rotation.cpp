@@ -58,8 +58,7 @@ std::vector<node_record> deferrals(const std::vector<node_record>& nodes, const 
                                    const rollout_options& options) {
   const auto& step = *find_step(rollout.version.step);
   const bool locks_out = step.key == key_kind::authority && step.action != key_action::drop;
-  const bool servers_support_catch_up = std::ranges::all_of(
-      nodes, [](const node_record& node) { return !node.has(component::apiserver) || key_status_of(node).reloads; });
+  const bool servers_support_catch_up = servers_reload_keys(nodes);
   std::vector<node_record> out;
   for (const auto& node : rollout.pending) {
     auto keys = key_status_of(node);
@@ -182,6 +181,11 @@ std::vector<node_record> revoke_deferred(const std::vector<node_record>& nodes) 
     if (is_behind(node) && !node.control_plane) out.emplace_back(node).keys = keys;
   }
   return out;
+}
+
+bool servers_reload_keys(const std::vector<node_record>& nodes) {
+  return std::ranges::all_of(
+      nodes, [](const node_record& node) { return !node.has(component::apiserver) || key_status_of(node).reloads; });
 }
 
 bool is_behind(const node_record& node) { return !node.removed && key_status_of(node).deferred; }

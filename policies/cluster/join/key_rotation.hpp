@@ -77,6 +77,8 @@ next_updates(const std::vector<cluster::node_record>& nodes, const rollout_optio
 /// Returns the changed records of the workers that have missed the current step, which may then not catch up.
 [[nodiscard]] std::vector<cluster::node_record> revoke_deferred(const std::vector<cluster::node_record>& nodes);
 
+/// Whether all API server hosts have reported `key_status::reloads`.
+[[nodiscard]] bool servers_reload_keys(const std::vector<cluster::node_record>& nodes);
 /// Whether a rotation has continued without this member, and it has not caught up.
 [[nodiscard]] bool is_behind(const cluster::node_record& node);
 [[nodiscard]] bool is_revoked(const cluster::node_record& node);

@@ -1,5 +1,6 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "net/certificates/files.hpp"
+#include "net/certificates/succession.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/framework/command_error.hpp"
 #include "tests/storage/engine/scratch.hpp"
@@ -48,9 +49,41 @@ TEST(key_files, earlier_files_cannot_decrypt_values_of_a_new_secret) {
   }
 }
 
+TEST(key_files, a_cancellation_restores_the_old_key_after_either_step) {
+  const auto before = after_steps(files_without_keyring(), {"add-ca", "use-ca", "drop-ca"});
+  for (const auto& after :
+       {after_steps(before, {"add-ca", "drop-ca"}), after_steps(before, {"add-ca", "use-ca", "use-ca", "drop-ca"})}) {
+    EXPECT_EQ(after.authority, before.authority);
+    EXPECT_EQ(keyring_in(after).cross_certificates, keyring_in(before).cross_certificates);
+    EXPECT_EQ(keyring_in(after).other_authority_key, "");
+    EXPECT_TRUE(keyring_in(after).canceled);
+    EXPECT_FALSE(keyring_in(after_steps(after, {"add-ca"})).canceled);
+  }
+}
+
+TEST(key_files, the_current_ca_descends_from_the_first_up_to_the_limit) {
+  const auto first = files_without_keyring();
+  auto files = first;
+  for (std::size_t i = 0; i <= net::certificates::successions_max; ++i) {
+    files = after_steps(files, {"add-ca", "use-ca", "drop-ca"});
+    EXPECT_EQ(net::certificates::is_successor(files.authority, {first.authority}, keyring_in(files).successions),
+              i < net::certificates::successions_max);
+  }
+}
+
+TEST(key_files, a_reloaded_cipher_forgets_the_keys_that_it_derived_without_the_new_secret) {
+  const auto next = cipher_of(after_steps(files_without_keyring(), {"add-encryption-secret"}));
+  const auto sealed = next->seal(next->new_key_id(1), "place", "text");
+  storage::encryption::cipher running("secret");
+  EXPECT_FALSE(running.open("place", sealed).has_value());
+  running.reload(*next);
+  EXPECT_EQ(running.open("place", sealed), "text");
+}
+
 TEST(key_files, a_step_out_of_order_is_rejected) {
   EXPECT_THROW((void)after_steps(files_without_keyring(), {"use-ca"}), command_error);
-  EXPECT_THROW((void)after_steps(files_without_keyring(), {"add-ca", "drop-ca"}), command_error);
+  EXPECT_THROW((void)after_steps(files_without_keyring(), {"add-ca", "drop-service-account-key"}), command_error);
+  EXPECT_THROW((void)after_steps(files_without_keyring(), {"add-ca", "use-ca", "use-ca", "use-ca"}), command_error);
 }
 
 TEST(key_files, an_interrupted_replacement_is_completed) {
