@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/pki_check.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
@@ -11,6 +12,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/trust_anchors.hpp"
+#include "policies/cluster/file_repair.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/framework/node_record.hpp"
 #include "tools/backup/backup_file.hpp"
@@ -45,13 +47,14 @@ constexpr std::int64_t usual_revisions_ahead = 1'000'000'000;
 /// With --replace, the backup also replaces a damaged cluster.json.
 bool keeps_node(const snapshot_settings& s) {
   if (!fs::exists(fs::path(s.data_dir) / "cluster.json")) return false;
-  return !s.replace || load_instance(s.data_dir) || is_from_newer_release(s.data_dir);
+  if (!s.replace || is_from_newer_release(s.data_dir)) return true;
+  return load_instance(s.data_dir) && policies::cluster::passes_checksum(certificates::load(s.data_dir + "/cluster.json").value_or(""));
 }
 
 bool has_usable_keys(const fs::path& directory) try {
   const auto found = load_key_files(directory);
-  return cipher_of(found) && certificates::inspect(found.authority) &&
-         certificates::key::from_pem(found.service_account_key);
+  const actors::cluster::pki_check check({directory.parent_path(), certificates::local_disk()}, local_host().now());
+  return cipher_of(found) && check.is_authority_intact() && check.damaged_shared_keys().empty();
 } catch (const command_error&) {
   return false;
 }

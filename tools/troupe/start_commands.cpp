@@ -56,6 +56,8 @@ tl::expected<component_set, std::string> requested_components(const start_settin
 std::string settle_components(start_settings& s, bool joins) {
   auto& c = s.cluster;
   if (s.components && s.components->empty()) return "--components: give at least one component";
+  const bool joins_without_store = s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
+  if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact) return intact.error();
   if (const auto saved = load_instance(c.data_dir)) {
     c.place(saved->components());
     c.disabled = saved->disabled;
@@ -78,10 +80,7 @@ std::string settle_components(start_settings& s, bool joins) {
   c.disabled = s.disabled.value_or(c.disabled);
   if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
     return "--disable network cannot be combined with --network wireguard; remove network from --disable";
-  if (auto error = start_error(s); !error.empty()) return error;
-  const bool joins_without_store = s.joins() && !c.components().has(joining::component::store);
-  const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host(), c.options.get<actors::cluster::backup_options>());
-  return intact ? "" : intact.error();
+  return start_error(s);
 }
 
 /// Returns the join token from the flags, or else searches the LAN for the cluster.

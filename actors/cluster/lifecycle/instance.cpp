@@ -4,6 +4,7 @@
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/json.hpp"
+#include "policies/cluster/file_repair.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/text/strings.hpp"
@@ -187,8 +188,9 @@ tl::expected<void, std::string> make_data_dir(cluster_config& c, node_host& host
 
 } // namespace
 
-tl::expected<cluster_config, std::string> load_instance(const std::string& data_dir, node_disk& disk) {
-  auto document = read_json(fs::path(data_dir) / "cluster.json", disk);
+tl::expected<cluster_config, std::string> load_instance(const std::string& data_dir, node_disk& disk,
+                                                        const char* file) {
+  auto document = read_json(fs::path(data_dir) / file, disk);
   if (!document) return tl::make_unexpected(document.error());
   auto version = api::int_at(*document, {"version"});
   if (version > newest_version)
@@ -216,7 +218,7 @@ bool is_from_newer_release(const std::string& data_dir, node_disk& disk) {
 
 tl::expected<void, std::string> save_instance(const cluster_config& c, node_host& host) {
   auto file = fs::path(c.data_dir) / "cluster.json";
-  auto document = instance_document(c);
+  const auto document = policies::cluster::with_checksum(instance_document(c)).as_object();
   auto& disk = host.disk();
   const auto content = json::serialize(document) + "\n";
   if (read_json(file, disk) != document && !disk.save_public(file, content)) {

@@ -27,8 +27,8 @@ namespace troupe::actors::cluster {
 [[nodiscard]] tl::expected<void, std::string> save_instance(const cluster_config& config, node_host& host);
 
 /// What is kept of a directory that was used before; the error says why it can't be read.
-[[nodiscard]] tl::expected<cluster_config, std::string> load_instance(const std::string& data_dir,
-                                                                      node_disk& disk = local_disk());
+[[nodiscard]] tl::expected<cluster_config, std::string>
+load_instance(const std::string& data_dir, node_disk& disk = local_disk(), const char* file = "cluster.json");
 
 [[nodiscard]] bool is_from_newer_release(const std::string& data_dir, node_disk& disk = local_disk());
 

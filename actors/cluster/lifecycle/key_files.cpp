@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
+#include "actors/cluster/lifecycle/saved_files.hpp"
 #include "net/certificates/succession.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/trust_anchors.hpp"
@@ -98,6 +99,7 @@ key_files load_key_files(const std::filesystem::path& directory, certificates::d
 }
 
 void save_key_files(const std::filesystem::path& directory, const key_files& files, certificates::disk& disk) {
+  unwrap(disk.remove(directory.parent_path() / recovery_file::keys));
   if (files.authority_key.empty()) return unwrap(disk.save_public(directory / "ca.crt", files.authority));
   const api::json::object journal{
       {"ca.crt", files.authority}, {"ca.key", files.authority_key}, {"sa.key", files.service_account_key}};

@@ -1,6 +1,7 @@
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/node_keys.hpp"
+#include "actors/cluster/lifecycle/pki_check.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/lifecycle.hpp"
 #include <spdlog/spdlog.h>
@@ -51,6 +52,7 @@ void reload_keys(running_node& node) {
   node.loaded->reload(saved);
   node.keys = saved.version;
   spdlog::info("troupe: keys_loaded version={} step={}", saved.version.number, saved.version.step);
+  save_recovery_copies({node.config.data_dir, node.context.host.disk()}); // Saving keys has deleted their digests.
 }
 
 step_ptr key_step() { return std::make_unique<key_follower>(); }

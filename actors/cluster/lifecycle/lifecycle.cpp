@@ -4,11 +4,11 @@
 #include "actors/cluster/lifecycle/catch_up.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/clock_step.hpp"
+#include "actors/cluster/lifecycle/file_repair.hpp"
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/settings_step.hpp"
-#include "actors/cluster/lifecycle/state_step.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include <spdlog/spdlog.h>
@@ -22,13 +22,14 @@ constexpr std::chrono::milliseconds pass_interval{1'000}, step_backoff{1'500};
 constexpr std::chrono::milliseconds reaction_delay{200};
 
 /// Returns the steps in the order in which they run.
-std::vector<named_step> lifecycle_steps(const running_node& node) {
+std::vector<named_step> lifecycle_steps() {
   std::vector<named_step> steps;
-  steps.push_back({"state_check", state_step(node)});
+  steps.push_back({"file_repair", file_repair_step()});
   steps.push_back({"clock", clock_step()});
   steps.push_back({"placement", placement_step()});
   steps.push_back({"key_catch_up", catch_up_step()});
   steps.push_back({"key_update", key_step()});
+  steps.push_back({"recovery_copy", recovery_copy_step()});
   steps.push_back({"address", address_step()});
   steps.push_back({"peer_addresses", peer_address_step()});
   steps.push_back({"settings", settings_step()});
@@ -88,7 +89,7 @@ caf::behavior lifecycle_actor(stateful<lifecycle_state>* self, const lifecycle_p
   s.node = parts.node;
   s.node->context.actor = &self->core();
   s.node->problems = health::reporter(*self);
-  s.steps = lifecycle_steps(*s.node);
+  s.steps = lifecycle_steps();
   if (parts.add_steps) parts.add_steps(s.steps);
   dependencies(self, s.node->directory).subscribe(roles::saved_roster);
   tell_state(self, [&s] {

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/lifecycle/cluster_client.hpp"
+#include "actors/cluster/lifecycle/guarded_disk.hpp"
 #include "actors/framework/base/actor_core.hpp"
 #include "actors/framework/base/guarded_clock.hpp"
 #include "actors/framework/base/task.hpp"
@@ -42,7 +43,9 @@ class node_host {
 public:
   virtual ~node_host() = default;
 
-  [[nodiscard]] virtual node_disk& disk() = 0;
+  [[nodiscard]] virtual guarded_disk& guarded_files() = 0;
+  /// A running node must write its files through this disk, because it reverts other changes.
+  [[nodiscard]] node_disk& disk() { return guarded_files(); }
   [[nodiscard]] virtual node_stores& stores() = 0;
   /// Returns the wall clock.
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() = 0;

@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/lifecycle/file_repair.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/link/transport.hpp"
@@ -20,45 +21,6 @@ using policies::cluster::component;
 
 bool is_initializing(const fs::path& data_dir, node_disk& disk) { return disk.exists(data_dir / initializing_marker); }
 
-/// Describes why a file is unusable, or returns an empty string.
-template <class Parser> std::string saved_file_problem(const fs::path& file, const Parser& parse, node_disk& disk) {
-  if (!disk.exists(file)) return file.string() + " is missing";
-  const auto content = disk.load(file);
-  if (!content) return "cannot " + content.error().message;
-  if (content->empty()) return file.string() + " is empty";
-  return parse(*content) ? "" : file.string() + " is damaged";
-}
-
-/// Certificates that the node issues to itself are not state: `open_pki` replaces them, with a warning.
-std::vector<std::string> required_pki_files(const cluster_config& config) {
-  if (config.components().has(component::apiserver)) return {"ca.crt", "ca.key", "sa.key"};
-  return {"ca.crt", "node.crt", "node.key"};
-}
-
-std::string pki_problem(const cluster_config& config, node_disk& disk) {
-  const auto directory = fs::path(config.data_dir) / "pki";
-  for (const auto& name : required_pki_files(config)) {
-    auto problem = name.ends_with(".crt") ? saved_file_problem(directory / name, certificates::inspect, disk)
-                                          : saved_file_problem(directory / name, certificates::key::from_pem, disk);
-    if (problem.empty()) continue;
-    return name.starts_with("node.") ? problem : problem + " (you can copy it from another API server host)";
-  }
-  return {};
-}
-
-std::string roster_problem(const cluster_config& config, node_disk& disk) {
-  const auto file = config.data_dir + "/roster.json";
-  const auto nodes = link::load_nodes(file, disk);
-  // Only the first node has an empty roster, until it has registered itself.
-  if (nodes && (!nodes->empty() || (config.founder && disk.exists(file)))) return {};
-  const auto problem =
-      nodes ? file + (disk.exists(file) ? " is empty" : " is missing") : "cannot read " + nodes.error();
-  if (!config.components().has(component::store)) return problem + " (you can copy it from another node)";
-  return fmt::format("{} (you can copy it from another node; if this is the cluster's only node, 'troupe store recover "
-                     "--yes --data-dir {}' rebuilds it)",
-                     problem, text::shell_word(config.data_dir));
-}
-
 std::string first_lost_part(const cluster_config& config, node_host& host) {
   auto& disk = host.disk();
   const bool initializing = is_initializing(config.data_dir, disk);
@@ -67,10 +29,7 @@ std::string first_lost_part(const cluster_config& config, node_host& host) {
     const auto action = policies::cluster::action_for({.created_before = !initializing, .present = missing.empty()});
     if (action == policies::cluster::replica_action::reject) return missing;
   }
-  if (initializing && config.founder) return {}; // Other nodes receive their keys and roster when they join.
-  if (auto problem = pki_problem(config, disk); !problem.empty()) return problem;
-  return config.cluster_id.empty() ? ""
-                                   : roster_problem(config, disk); // Version 1 of cluster.json came without a roster.
+  return {};
 }
 
 } // namespace
@@ -102,6 +61,8 @@ tl::expected<void, std::string> check_saved_state(const std::string& data_dir, b
   auto& disk = host.disk();
   // The start reports these two cases when it creates or locks the directory.
   if (host.is_unavailable(data_dir)) return {};
+  host.guarded_files().release();
+  if (has_node_files(data_dir, disk) && !is_initializing(data_dir, disk)) repair_instance_file(data_dir, host);
   const auto file = data_dir + "/cluster.json";
   if (!disk.exists(file)) {
     const bool was_member = has_node_files(data_dir, disk) && !is_initializing(data_dir, disk) && !joins_without_store;
@@ -111,6 +72,8 @@ tl::expected<void, std::string> check_saved_state(const std::string& data_dir, b
   const auto config = load_instance(data_dir, disk);
   if (!config && is_from_newer_release(data_dir, disk)) return tl::make_unexpected(config.error());
   if (!config) return tl::make_unexpected(lost_state(remains_of_node(data_dir, disk), config.error()));
+  // Other nodes receive their keys and roster when they join.
+  if (!is_initializing(data_dir, disk) || !config->founder) repair_identity_files(*config, host);
   if (const auto lost = first_lost_part(*config, host); !lost.empty())
     return tl::make_unexpected(lost_state(*config, lost));
   return {};
@@ -118,27 +81,9 @@ tl::expected<void, std::string> check_saved_state(const std::string& data_dir, b
   return tl::make_unexpected(error.what());
 }
 
-state_monitor::state_monitor(cluster_config config, node_host& host)
-    : config_(std::move(config)), disk_(&host.disk()) {}
-
-std::string state_monitor::lost_part() try {
-  auto& disk = *disk_;
-  const auto instance = config_.data_dir + "/cluster.json";
-  std::vector modified{disk.stamp(instance)};
-  for (const auto& name : required_pki_files(config_))
-    modified.push_back(disk.stamp(config_.data_dir + "/pki/" + name));
-  if (modified == intact_at_) return {};
-  auto problem = saved_file_problem(instance, [&](const auto&) { return load_instance(config_.data_dir, disk); }, disk);
-  if (problem.empty()) problem = pki_problem(config_, disk);
-  if (problem.empty()) intact_at_ = std::move(modified);
-  return problem;
-} catch (const std::runtime_error& error) {
-  return error.what();
-}
-
 std::set<std::uint64_t> store_peers(const cluster_config& config, node_disk& disk) {
   std::set<std::uint64_t> out;
-  for (const auto& node : link::load_nodes(config.data_dir + "/roster.json", disk).value_or(node_list{}))
+  for (const auto& node : saved_roster(config.data_dir, disk))
     if (node.id != config.node_id && node.has(component::store)) out.insert(node.id);
   return out;
 }
@@ -174,7 +119,8 @@ std::string lost_state_text(const cluster_config& config, const std::string& pro
   auto out = fmt::format("this node cannot start, because it has lost part of its state: {}\n"
                          "- If the current data was moved or its disk is not mounted, put it back and start again.",
                          problem);
-  if (!backup.empty() && roster_problem(config, host.disk()).empty() && store_peers(config, host.disk()).empty())
+  if (!backup.empty() && !saved_roster(config.data_dir, host.disk()).empty() &&
+      store_peers(config, host.disk()).empty())
     return out + fmt::format("\n- Otherwise, run '{}' to return to the newest intact backup.", restore);
   out += fmt::format("\n- If the cluster is running on other nodes, run 'troupe node remove {}' there. Then run "
                      "'troupe node reset --data-dir {}' here, and join again.",

@@ -30,7 +30,7 @@ inline constexpr const char* initializing_marker = "initializing";
 /// Call it when all state exists, and before the node votes or serves. Throws a `command_error`.
 void end_initialization(const std::string& data_dir, node_host& host);
 
-/// Checks a data directory before a start writes to it. A join without the store may replace a lost cluster.json,
+/// Checks and repairs a data directory before a start. A join without the store may replace a lost cluster.json,
 /// because the cluster recognizes the node by its key.
 [[nodiscard]] tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
                                                                 node_host& host, const backup_options& backups = {});
@@ -39,20 +39,6 @@ void end_initialization(const std::string& data_dir, node_host& host);
 [[nodiscard]] std::string lost_state_text(const cluster_config& config, const std::string& problem, node_host& host);
 /// Returns the other nodes that have the store according to the roster. They can repair this node's replicas.
 [[nodiscard]] std::set<std::uint64_t> store_peers(const cluster_config& config, node_disk& disk);
-
-/// Detects the loss of state while the node runs. Its open files keep working, so nothing else fails until a restart.
-class state_monitor {
-public:
-  state_monitor(cluster_config config, node_host& host);
-
-  /// Describes the first lost part, or returns an empty string. Intact files are parsed again only after a change.
-  [[nodiscard]] std::string lost_part();
-
-private:
-  cluster_config config_;
-  node_disk* disk_;
-  std::vector<std::optional<std::int64_t>> intact_at_;
-};
 
 [[nodiscard]] store::store_config store_settings_of(const cluster_config& config, node_disk& disk = local_disk());
 

@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/catch_up.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/clock_step.hpp"
+#include "actors/cluster/lifecycle/file_repair.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_settings.hpp"
@@ -28,6 +29,7 @@ task<prepared_node> prepare_start(node_context context, cluster_config saved, cl
   start_clock(saved.data_dir, host);
   saved.version = host.version();
   unwrap(choose_node_addresses(saved, flags, host));
+  co_await repair_shared_keys(context, saved);
   // During the change to dual-stack, only some API servers know the CIDRs that the flags must match.
   const bool converts = policies::joining::adds_family(settings_of(saved), requested_settings(flags));
   // A server rejects a dropped CA at once, so an unreachable control plane does not delay the start twice.

@@ -1,5 +1,6 @@
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/cluster/file_repair.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::link {
@@ -56,8 +57,8 @@ tl::expected<node_list, std::string> load_nodes(const std::string& file, net::ce
 
 tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes,
                                            net::certificates::disk& disk) {
-  // The file is synced, because a node does not start with a roster that a power cut has left empty.
-  if (const auto saved = disk.save_private(file, policies::cluster::encode(nodes) + "\n"); !saved)
+  const auto document = policies::cluster::with_checksum(api::parse_or_null(policies::cluster::encode(nodes)));
+  if (const auto saved = disk.save_private(file, api::json::serialize(document) + "\n"); !saved)
     return tl::make_unexpected(saved.error().message);
   return {};
 }

@@ -6,6 +6,7 @@
 #include "policies/api/documents/yaml_writer.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
+#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
@@ -129,18 +130,23 @@ std::optional<struct stat> owner_to_keep(const fs::path& file) {
 }
 
 tl::expected<void, std::string> replace_kubeconfig_file(const std::string& file, const json::object& content) {
-  const auto owner = owner_to_keep(file);
-  const auto temporary = file + ".troupe";
-  const auto saved = net::certificates::save_private(temporary, policies::documents::write_yaml(content));
-  if (!saved) return tl::make_unexpected(saved.error().message);
-  const net::process::fd written(::open(temporary.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if ((owner && ::fchown(written.number(), owner->st_uid, owner->st_gid) != 0) ||
-      ::rename(temporary.c_str(), file.c_str()) != 0) {
-    const auto error = fmt::format("cannot replace {}: {}", file, std::strerror(errno));
-    ::unlink(temporary.c_str());
-    return tl::make_unexpected(error);
-  }
-  return {};
+  storage::files::options options{.concurrent_writers = true};
+  if (const auto owner = owner_to_keep(file)) options.owner = storage::files::ownership{owner->st_uid, owner->st_gid};
+  return storage::files::with_message(storage::files::replace(file, policies::documents::write_yaml(content),
+                                                              storage::files::durability::power_failure, options));
+}
+
+/// Whether the file parses, and its current context names a cluster and a user that exist. A missing file passes.
+bool is_valid_kubeconfig(const std::string& file) {
+  auto content = read_kubeconfig_file(file);
+  if (!content) return false;
+  const std::string current(api::string_at(*content, {"current-context"}));
+  if (current.empty()) return true;
+  const auto* context = find_entry(*content, "contexts", current);
+  const auto resolves = [&](std::string_view field, std::string_view section) {
+    return find_entry(*content, section, std::string(api::string_at(*context, {"context", field}))) != nullptr;
+  };
+  return context != nullptr && resolves("cluster", "clusters") && resolves("user", "users");
 }
 
 /// A new ~/.kube belongs to the user who ran sudo.
@@ -211,7 +217,11 @@ tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& d
   const auto own_file = data_dir + "/kubeconfig";
   std::error_code error;
   // The node owns this file, so a damaged copy must not prevent a start.
-  if (!read_kubeconfig_file(own_file)) fs::rename(own_file, own_file + ".invalid", error);
+  if (!is_valid_kubeconfig(own_file)) {
+    const auto moved = storage::files::move(own_file, own_file + ".invalid", storage::files::durability::power_failure);
+    if (!moved) return tl::make_unexpected(moved.error().message);
+    fmt::print(stderr, "troupe: warning: {0} is invalid, and was moved to {0}.invalid\n", own_file);
+  }
   if (auto written = edit_kubeconfig_file(own_file, merge); !written) return tl::make_unexpected(written.error());
   if (extra_file.empty()) return context;
   const auto path = fs::absolute(extra_file, error).string();

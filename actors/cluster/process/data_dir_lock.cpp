@@ -22,6 +22,14 @@ std::optional<pid_t> pid_in_lock(int lock) {
   return pid > 0 ? pid : std::nullopt;
 }
 
+tl::expected<void, std::string> write_own_pid(int lock, const std::string& file) {
+  const auto line = std::to_string(getpid()) + "\n";
+  // Overwriting keeps the file's block, which a full disk would not give back.
+  if (pwrite(lock, line.data(), line.size(), 0) < 0 || ftruncate(lock, static_cast<off_t>(line.size())) != 0)
+    return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
+  return {};
+}
+
 } // namespace
 
 tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& data_dir) {
@@ -39,11 +47,21 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
                     "SIGTERM and wait for the process to exit; to also stop the pods, run 'troupe down --data-dir {}'",
                     data_dir, pid ? std::to_string(*pid) : "unknown", text::shell_word(data_dir)));
   }
-  auto text = std::to_string(getpid()) + "\n";
-  // Overwriting keeps the file's block, which a full disk would not give back.
-  if (pwrite(fd, text.data(), text.size(), 0) < 0 || ftruncate(fd, static_cast<off_t>(text.size())) != 0)
-    return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
-  return data_dir_lock(std::move(lock));
+  return write_own_pid(fd, file).map([&] { return data_dir_lock(std::move(lock)); });
+}
+
+tl::expected<bool, std::string> data_dir_lock::repair(const std::string& data_dir) {
+  const auto file = data_dir + "/lock";
+  struct stat named{}, held{};
+  if (::stat(file.c_str(), &named) == 0 && ::fstat(file_.number(), &held) == 0 && named.st_ino == held.st_ino &&
+      named.st_dev == held.st_dev) {
+    if (pid_in_lock(file_.number()) == getpid()) return false;
+    return write_own_pid(file_.number(), file).map([] { return true; });
+  }
+  auto taken = take(data_dir);
+  if (!taken) return tl::make_unexpected(taken.error());
+  *this = std::move(*taken);
+  return true;
 }
 
 std::optional<pid_t> running_in(const std::string& data_dir) {

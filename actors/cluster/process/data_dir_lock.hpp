@@ -11,6 +11,8 @@ namespace troupe::actors::cluster {
 class data_dir_lock {
 public:
   [[nodiscard]] static tl::expected<data_dir_lock, std::string> take(const std::string& data_dir);
+  /// Restores a lock file that was deleted, replaced or overwritten. Returns whether it was.
+  [[nodiscard]] tl::expected<bool, std::string> repair(const std::string& data_dir);
 
 private:
   explicit data_dir_lock(net::process::fd file) : file_(std::move(file)) {}

@@ -1,4 +1,5 @@
 #include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/lifecycle/saved_files.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/certificates/files.hpp"
@@ -53,7 +54,9 @@ bool is_membership_state(const std::string& name) {
                                         "kubeconfig",
                                         "kubeconfig.path",
                                         initializing_marker};
-  const bool has_suffixes = name.starts_with("store-") || name.starts_with(kubelet::offline_state_file);
+  const bool has_suffixes = name.starts_with("store-") || name.starts_with("recovery-") ||
+                            name.find(".damaged-") != std::string::npos ||
+                            name.starts_with(kubelet::offline_state_file);
   return (has_suffixes && is_troupe_entry(name)) || std::ranges::find(names, name) != std::end(names);
 }
 
@@ -87,7 +90,8 @@ bool is_troupe_entry(const std::string& name) {
     return name.starts_with(prefix) && name.find_first_of("0123456789") == prefix.size();
   };
   return std::ranges::find(directories, name) != std::end(directories) || std::ranges::any_of(files, is_version_of) ||
-         is_version_of(kubelet::offline_state_file) || is_numbered("store-") || is_numbered("replaced-");
+         std::ranges::any_of(recovery_file::all, is_version_of) || is_version_of(kubelet::offline_state_file) ||
+         is_numbered("store-") || is_numbered("replaced-");
 }
 
 bool is_data_dir(const std::string& data_dir) {
@@ -139,7 +143,8 @@ tl::expected<void, std::string> delete_admin_files(const std::string& data_dir) 
   std::error_code error;
   if (fs::exists(fs::path(data_dir) / "pki/admin.key", error)) {
     const auto is_own = [](const std::string& name) {
-      return name == "kubeconfig" || name == "kubeconfig.path" || name == scheduled_backups_name;
+      return name == "kubeconfig" || name == "kubeconfig.path" || name == "kubeconfig.invalid" ||
+             name.starts_with("kubeconfig.damaged-") || name == scheduled_backups_name;
     };
     if (auto deleted = delete_data_entries(data_dir, is_own); !deleted) return deleted;
   }

@@ -35,7 +35,9 @@ struct this_machine final : node_host {
         [] { return std::chrono::system_clock::to_time_t(guarded_clock::of_process().now()); });
   }
 
-  node_disk& disk() override { return local_disk(); }
+  guarded_disk guarded{local_disk()};
+
+  guarded_disk& guarded_files() override { return guarded; }
   node_stores& stores() override { return local_stores(); }
   std::chrono::system_clock::time_point now() override { return env->now(); }
   guarded_clock* clock() override { return &guarded_clock::of_process(); }

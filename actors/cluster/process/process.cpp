@@ -13,6 +13,7 @@
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/middleman.hpp"
 #include "actors/cluster/process/access_providers.hpp"
+#include "actors/cluster/process/access_repair.hpp"
 #include "actors/cluster/process/actor_queries.hpp"
 #include "actors/cluster/process/api_vip.hpp"
 #include "actors/cluster/process/audit_log.hpp"
@@ -307,17 +308,16 @@ void cluster_process::impl::add_renewals(child_list& children) {
 tl::expected<merged_context, std::string>
 cluster_process::impl::publish_admin_access(const std::string& authority_pem,
                                             const net::certificates::credential& admin) const {
-  const auto& vip = config.api_listener().vip;
-  return write_kubeconfigs(config.data_dir, options.kubeconfig,
-                           {config.cluster_id, local_api_url(config), authority_pem, admin.certificate_pem,
-                            admin.key.private_pem(),
-                            vip.empty() ? "" : "https://" + text::join_host_port(vip, config.api_port)});
+  return write_kubeconfigs(config.data_dir, options.kubeconfig, admin_access_of(config, authority_pem, admin));
 }
 
 void cluster_process::impl::add_lifecycle(child_list& children, const pki& keys) {
   const running_node node{{local_host()}, options.control, config, options.flags, keys.version, directory};
-  const lifecycle_parts parts{env, std::make_shared<running_node>(node),
-                              [this](std::vector<named_step>& steps) { add_process_steps(steps, *options.reserve); }};
+  const lifecycle_parts parts{env, std::make_shared<running_node>(node), [this](std::vector<named_step>& steps) {
+                                add_process_steps(steps, *options.reserve);
+                                if (options.lock != nullptr)
+                                  steps.push_back({"access_repair", access_repair_step(*options.lock)});
+                              }};
   children.insert(children.begin(), links_child(parts, outside, channels));
   parts.node->loaded = loaded;
   add_renewals(children);

@@ -4,6 +4,7 @@
 #include "actors/cluster/process/access_providers.hpp"
 #include "actors/cluster/process/actor_queries.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/servers.hpp"
 #include "storage/engine/disk_reserve.hpp"
 
@@ -18,6 +19,7 @@ struct process_options {
   std::shared_ptr<process_control> control = std::make_shared<process_control>();
   /// If null, the process is not a node: it has no cluster.json, no kubeconfig and no lifecycle actor.
   storage::engine::disk_reserve* reserve = nullptr;
+  data_dir_lock* lock = nullptr;
   cluster_config flags{};
   std::string kubeconfig{};                        ///< The value of --kubeconfig
   std::optional<net::discovery::keys> discovery{}; ///< If set, an API server host responds to LAN discovery.

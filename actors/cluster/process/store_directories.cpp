@@ -2,6 +2,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/framework/command_error.hpp"
 #include "storage/engine/directory.hpp"
+#include "storage/files/replace.hpp"
 #include <algorithm>
 #include <ctime>
 #include <fcntl.h>
@@ -31,9 +32,7 @@ void copy_durably(const fs::path& from, const fs::path& to) {
   } else {
     fs::copy_file(from, to);
   }
-  const net::process::fd file(::open(to.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file || ::fsync(file.number()) != 0)
-    throw std::system_error(errno, std::generic_category(), "cannot sync " + to.string());
+  unwrap(storage::files::sync(to));
 }
 
 /// A node does not start with a replica that lacks a valid FORMAT file. That file is copied last and deleted first,
@@ -55,16 +54,12 @@ void move_replica_content(const fs::path& from, const fs::path& to) {
 }
 
 void move_replica(const fs::path& from, const fs::path& to) try {
-  if (fs::create_directories(to.parent_path())) unwrap(storage::engine::sync_directory(to.parent_path() / ".."));
+  unwrap(storage::files::create_directories(to.parent_path(), 0700, storage::files::durability::power_failure));
   // An existing target is empty, and may be a mount point or a link to another disk.
   if (fs::exists(to)) return move_replica_content(from, to);
-  std::error_code error;
-  fs::rename(from, to, error);
-  if (error == std::errc::device_or_resource_busy || error == std::errc::cross_device_link)
-    return move_replica_content(from, to);
-  if (error) throw std::system_error(error);
-  for (const auto& directory : {to.parent_path(), from.parent_path()})
-    unwrap(storage::engine::sync_directory(directory));
+  const auto moved = storage::files::move(from, to, storage::files::durability::power_failure);
+  if (!moved && (moved.error().number == EBUSY || moved.error().number == EXDEV)) return move_replica_content(from, to);
+  unwrap(moved);
 } catch (const std::runtime_error& error) {
   throw command_error(fmt::format("cannot move {} to {}: {}", from.string(), to.string(), error.what()));
 }

@@ -25,6 +25,10 @@ constexpr health::problem_kind offline_state_not_removed{
 constexpr health::problem_kind offline_state_not_saved{"OfflineStateNotSaved",
                                                        "Check the node's disk for errors and free space."};
 
+constexpr health::problem_kind offline_state_repaired{
+    "FileRepaired", "Check the disk for errors, and for other processes that change the data directory."};
+
+constexpr caf::timespan damage_check_interval = std::chrono::seconds(20);
 /// Collects the checkpoints of pods that start together.
 constexpr caf::timespan republish_delay = std::chrono::milliseconds(50);
 
@@ -56,6 +60,7 @@ public:
   /// Makes the next `save` rewrite the file.
   void request_rewrite() { appendable_ = false; }
 
+  [[nodiscard]] bool is_damaged() const { return appendable_ && disk_->is_damaged(); }
   [[nodiscard]] bool has_obsolete_secret() const { return obsolete_secret_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
@@ -151,6 +156,7 @@ void offline_state_state::start(const directory::directory_actor& directory) {
   known.try_emplace(offline::checkpoints_type);
   if (known.size() > 1) self->delayed_send(self, config.restore_delay, load_atom::value);
   schedule_erase();
+  self->delayed_send(self, damage_check_interval, tick_atom::value);
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, api_server);
   for (const auto& type : config.types)
@@ -221,6 +227,11 @@ void offline_state_state::schedule_write() {
 
 void offline_state_state::write() {
   if (!std::exchange(dirty, false)) return;
+  if (log.is_damaged()) {
+    offline_state_repaired.record(*self, offline_state_file,
+                                  "the file was changed or deleted, so the node rewrites it");
+    log.request_rewrite();
+  }
   auto state = offline::objects_to_save(known);
   known[offline::checkpoints_type] = state[offline::checkpoints_type];
   const auto done = log.save(std::move(state));
@@ -290,6 +301,10 @@ caf::behavior offline_state_actor(offline_state_state::self_pointer self, const 
       [&s](write_atom) {
         s.write_scheduled = false;
         s.write();
+      },
+      [&s](tick_atom) {
+        s.self->delayed_send(s.self, damage_check_interval, tick_atom::value);
+        if (s.log.is_damaged()) s.schedule_write();
       },
       [&s](remove_atom) {
         s.erase_scheduled = false;

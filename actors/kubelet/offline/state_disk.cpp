@@ -2,8 +2,10 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "storage/files/replace.hpp"
+#include <array>
 #include <fcntl.h>
 #include <limits>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::actors::kubelet {
@@ -18,15 +20,19 @@ public:
       : directory_(data_dir), path_(data_dir + "/" + std::string(offline_state_file)) {}
 
   tl::expected<std::string, std::string> read() override {
+    known_ = stamp();
     if (!files::exists(path_)) return std::string();
     auto bytes = files::read(path_, std::numeric_limits<std::size_t>::max());
     if (!bytes) return files::failure("read " + path_);
     return std::move(*bytes);
   }
 
+  bool is_damaged() override { return stamp() != known_; }
+
   outcome replace(std::string_view bytes) override {
-    return storage::files::with_message(
-        storage::files::replace(path_, bytes, storage::files::durability::power_failure));
+    const auto replaced = storage::files::replace(path_, bytes, storage::files::durability::power_failure);
+    known_ = stamp();
+    return storage::files::with_message(replaced);
   }
 
   outcome append(std::string_view bytes) override {
@@ -38,6 +44,7 @@ public:
       bytes.remove_prefix(static_cast<std::size_t>(written));
     }
     if (::fdatasync(file.number()) != 0) return files::failure("sync " + path_);
+    known_ = stamp();
     return {};
   }
 
@@ -54,7 +61,15 @@ public:
   }
 
 private:
+  using file_stamp = std::array<std::int64_t, 4>;
+  [[nodiscard]] file_stamp stamp() const {
+    struct stat status{};
+    if (::stat(path_.c_str(), &status) != 0) return {};
+    return {static_cast<std::int64_t>(status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec};
+  }
+
   std::string directory_, path_;
+  file_stamp known_{};
 };
 
 } // namespace

@@ -22,6 +22,8 @@ public:
   /// After a crash, any part of `bytes` may be stored.
   [[nodiscard]] virtual outcome append(std::string_view bytes) = 0;
   [[nodiscard]] virtual outcome remove() = 0;
+  /// Whether another process has changed or deleted the file since this object last read or wrote it.
+  [[nodiscard]] virtual bool is_damaged() = 0;
 };
 
 /// Returns the file in `data_dir`. Only its owner can read it.
@@ -33,10 +35,13 @@ struct memory_state_disk final : state_disk {
   std::size_t writes = 0;
   bool full = false;      ///< Makes writes fail.
   bool read_only = false; ///< Makes `remove` fail.
+  bool damaged = false;
 
+  bool is_damaged() override { return damaged; }
   tl::expected<std::string, std::string> read() override { return content; }
   outcome replace(std::string_view bytes) override {
     if (!full) content.clear();
+    damaged = damaged && full;
     return append(bytes);
   }
   outcome append(std::string_view bytes) override {

@@ -107,6 +107,15 @@ struct offline_state_test : actor_fixture {
   int restores = 0;
 };
 
+TEST_F(offline_state_test, an_idle_host_rewrites_a_damaged_file) {
+  run_online();
+  disk->content = "damaged";
+  disk->damaged = true;
+  pass(22s);
+  EXPECT_EQ(saved_pods(), 1U);
+  EXPECT_EQ(health::problems_of(sys).size(), 1U);
+}
+
 TEST_F(offline_state_test, a_host_uses_its_saved_pods_until_it_can_list) {
   run_online();
   put(pods_type, "a", "late", own_pod); // The host stops before the write delay ends.

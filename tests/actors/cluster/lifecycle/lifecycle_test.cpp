@@ -41,17 +41,39 @@ struct lifecycle_test : actor_fixture {
   std::shared_ptr<running_node> node;
 };
 
-TEST_F(lifecycle_test, a_lost_or_damaged_roster_is_reported_until_it_is_restored) {
+TEST_F(lifecycle_test, a_running_node_rewrites_and_reports_lost_files) {
+  for (const auto* name : {"roster.json", "cluster.json", "pki/ca.key", "pki/node.crt", recovery_file::keys}) {
+    const auto intact = host.file(name);
+    ASSERT_NE(intact, "") << name;
+    unwrap(local_disk().remove(std::filesystem::path(host.config.data_dir) / name));
+    pass(2s);
+    EXPECT_EQ(host.file(name), intact) << name;
+  }
+  EXPECT_EQ(health::problems_of(sys).size(), 5U);
+}
+
+TEST_F(lifecycle_test, silent_corruption_is_never_read_and_is_set_aside) {
+  pass(2s);
+  const auto file = host.config.data_dir + "/pki/sa.key", intact = host.file("pki/sa.key");
+  const auto modified = std::filesystem::last_write_time(file);
+  unwrap(local_disk().save_private(file, "corrupt"));
+  std::filesystem::last_write_time(file, modified);
+  EXPECT_EQ(local_host().disk().load(file).value(), intact);
+  pass(35s);
+  EXPECT_EQ(host.file("pki/sa.key"), intact);
+  EXPECT_EQ(host.file("pki/sa.key.damaged-1"), "corrupt");
+}
+
+TEST_F(lifecycle_test, a_file_that_cannot_be_rewritten_is_reported_until_it_is_restored) {
   unwrap(local_disk().remove(roster));
+  std::filesystem::create_directory(roster + ".new");
   pass(2s);
-  EXPECT_TRUE(lists_problem(sys, "RosterUnreadable"));
-  unwrap(link::save_nodes(roster, {}));
-  std::filesystem::last_write_time(roster, std::filesystem::last_write_time(roster) - 1h);
+  EXPECT_TRUE(lists_problem(sys, "FileNotRepaired"));
+  EXPECT_TRUE(node->is_damaged);
+  std::filesystem::remove(roster + ".new");
   pass(2s);
-  EXPECT_FALSE(lists_problem(sys, "RosterUnreadable"));
-  unwrap(local_disk().save_private(roster, "{"));
-  pass(2s);
-  EXPECT_TRUE(lists_problem(sys, "RosterUnreadable"));
+  EXPECT_FALSE(lists_problem(sys, "FileNotRepaired"));
+  EXPECT_EQ(host.file("roster.json"), "[]\n");
 }
 
 TEST_F(lifecycle_test, a_full_disk_is_reported_until_it_has_room) {

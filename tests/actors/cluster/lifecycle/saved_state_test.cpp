@@ -1,5 +1,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/pki_check.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/data_directory.hpp"
@@ -72,16 +73,60 @@ TEST_F(saved_state_test, the_first_node_needs_every_part_after_its_first_start) 
     expect_required(name);
 }
 
-TEST_F(saved_state_test, a_running_node_notices_the_loss_of_each_part) {
+TEST_F(saved_state_test, a_sole_node_rejects_keys_that_are_valid_but_not_its_own) {
   first_start();
-  state_monitor monitor(config, local_host());
-  for (const auto* name : {"cluster.json", "pki/ca.key"}) {
-    const auto path = config.data_dir + "/" + name, aside = config.data_dir + "/aside";
-    EXPECT_EQ(monitor.lost_part(), "");
-    fs::rename(path, aside);
-    EXPECT_THAT(monitor.lost_part(), HasSubstr(path + " is missing"));
-    fs::rename(aside, path);
+  const saved_files files{config.data_dir, local_disk()};
+  save_recovery_copies(files);
+  const auto other = ca.key.private_pem();
+  files.restore("pki/sa.key", other);
+  EXPECT_THAT(error(), HasSubstr("pki/sa.key is damaged or outdated"));
+  EXPECT_EQ(host.file("pki/sa.key"), other);
+  fs::remove(files.directory / recovery_file::keys);
+  EXPECT_EQ(error(), "");
+  files.restore("pki/ca.key", other);
+  EXPECT_THAT(error(), HasSubstr("pki/ca.key is damaged or outdated"));
+}
+
+TEST_F(saved_state_test, keys_that_an_older_release_has_rotated_are_not_damage) {
+  first_start();
+  const saved_files files{config.data_dir, local_disk()};
+  save_recovery_copies(files);
+  const auto next = rotated(load_key_files(files.directory / "pki"), {1, "add-ca"}, now_on().now);
+  files.restore("pki/ca.crt", next.authority);
+  files.restore("pki/ca.key", next.authority_key);
+  EXPECT_EQ(error(), "");
+  EXPECT_EQ(host.file("pki/ca.crt"), next.authority);
+}
+
+TEST_F(saved_state_test, a_worker_repairs_each_file_from_its_recovery_copy) {
+  fake_control_plane cluster{ca, ca};
+  config = host.join(cluster.string_for(ca)).value();
+  end_initialization(config.data_dir, local_host());
+  const saved_files files{config.data_dir, local_disk()};
+  save_recovery_copies(files);
+  for (const std::string name : {"cluster.json", "roster.json", "pki/ca.crt", "pki/node.crt", "pki/node.key"}) {
+    const auto intact = host.file(name);
+    for (const auto& damaged : {intact.substr(0, 90), std::string(), ca.key.private_pem(), make_ca().certificate_pem}) {
+      ASSERT_TRUE(certificates::save_private(files.directory / name, damaged));
+      EXPECT_EQ(error(), "");
+      EXPECT_EQ(host.file(name), intact);
+      EXPECT_EQ(files.take_noted_repairs().at(0).name, name);
+    }
+    EXPECT_EQ(host.file(name + ".damaged-1"), intact.substr(0, 90));
   }
+  const auto key = host.file("pki/node.key");
+  fs::remove_all(files.directory / "pki");
+  EXPECT_EQ(error(), "");
+  EXPECT_EQ(host.file("pki/node.key"), key);
+}
+
+TEST_F(saved_state_test, the_number_of_damaged_versions_is_bounded) {
+  const saved_files files{config.data_dir, local_disk()};
+  for (int version = 1; version <= 9; ++version)
+    files.restore("roster.json", std::to_string(version));
+  EXPECT_EQ(host.file("roster.json.damaged-1"), "1");
+  EXPECT_EQ(host.file("roster.json.damaged-5"), "8");
+  EXPECT_FALSE(fs::exists(files.directory / "roster.json.damaged-6"));
 }
 
 TEST_F(saved_state_test, an_api_server_host_reissues_its_own_certificates) {
