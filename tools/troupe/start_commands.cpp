@@ -171,7 +171,7 @@ bool is_joined_node(const start_settings& s) {
 bool needs_new_token(const start_settings& s, const actors::cluster::cluster_config& known) {
   if (must_join_again(known, local_host())) return true;
   // After an error, the node starts as a member, which checks this again and reports the result.
-  return run_blocking(actors::cluster::rejoins_after_revocation({local_host()}, known, s.join)).value_or(false);
+  return actors::cluster::run_blocking(actors::cluster::rejoins_after_revocation({local_host()}, known, s.join)).value_or(false);
 }
 
 } // namespace

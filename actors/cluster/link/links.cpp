@@ -362,11 +362,6 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
           [=](peer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.peer_offered(link, role, player);
           },
-          [=](renew_atom, const net::link::credential& own) {
-            const auto used = self->state.outside->renew(own);
-            if (used) return health::reporter(*self).clear("CertificateNotUsed", "link");
-            health::reporter(*self).raise({"CertificateNotUsed", "link", used.error(), "Restart this node."});
-          },
           [=](status_atom) { return self->state.views(); },
           [=](open_atom, const net::link::channel_ptr& c, std::uint64_t dialed) { self->state.opened(c, dialed); },
           [=](open_atom, const std::string& why, std::uint64_t node) { self->state.dial_failed(why, node); },

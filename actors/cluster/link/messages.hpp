@@ -15,7 +15,6 @@ namespace troupe::actors::link {
 
 using hello_atom = caf::atom_constant<caf::atom("hello")>;
 using met_atom = caf::atom_constant<caf::atom("met")>;
-using renew_atom = caf::atom_constant<caf::atom("renew")>;
 
 /// Holds the links of a process to other nodes: who is there, whom to dial, and what each may see. Directory: it offers
 /// "node/<own id>" to others, so that everybody can watch the life of this process, and puts what they offer into the
@@ -31,8 +30,6 @@ using links_actor = caf::typed_actor<
     caf::reacts_to<offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
     /// From a gateway: the peer offers a role that counts only while it is assigned the component.
     caf::reacts_to<peer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
-    /// The own certificate was renewed: later handshakes use it.
-    caf::reacts_to<renew_atom, net::link::credential>,
     /// For each node that is known and not this one.
     caf::replies_to<status_atom>::with<std::vector<link_view>>,
     /// From the endpoint: a connection, and the node that was dialed (0: it came from outside).

@@ -1,5 +1,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/lifecycle.hpp"
+#include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/process/process_steps.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
@@ -22,6 +23,7 @@ struct lifecycle_test : actor_fixture {
     record.id = host.config.node_id;
     record.place(host.config.components());
     node = std::make_shared<running_node>(running_as(host.config));
+    node->loaded = std::make_shared<node_keys>(unwrap(open_pki(host.config, local_host())), host.config, env);
     node->flags = host.config;
     node->directory = own(sys.spawn(directory::directory));
     node->process->serving = true;
