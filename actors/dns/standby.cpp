@@ -51,7 +51,7 @@ tl::expected<void, std::string> start_standby(const std::string& run_dir, const 
   write_snapshot(file, records);
   if (!file.flush()) return tl::unexpected(fmt::format("cannot save the records: {}", std::strerror(errno)));
   (void)net::owned::make_directories(run_dir, 0700); // If this fails, so does the next call.
-  const auto listener = net::dns::listen_for_handover(standby_socket(run_dir));
+  auto listener = net::dns::listen_for_handover(standby_socket(run_dir));
   if (!listener) return tl::unexpected(listener.error());
 
   net::process::launch standby{
@@ -70,6 +70,7 @@ tl::expected<void, std::string> start_standby(const std::string& run_dir, const 
       standby.files.push_back({source, next++});
   const auto child = net::process::start(standby);
   if (!child) return tl::unexpected(child.error());
+  listener->reset();
   pollfd exited{child->handle.number(), POLLIN, 0};
   if (::poll(&exited, 1, standby_load_timeout_ms) == 0) net::owned::signal_child(*child, SIGKILL);
   if (const int status = net::process::reap(*child); status != 0)
@@ -77,6 +78,7 @@ tl::expected<void, std::string> start_standby(const std::string& run_dir, const 
   // The standby responds only after its server has started.
   const auto confirmed = net::dns::request_sockets(standby_socket(run_dir));
   if (!confirmed) return tl::unexpected(confirmed.error());
+  if (confirmed->pairs.empty()) return tl::unexpected(std::string("the standby process could not start its server"));
   return {};
 }
 

@@ -366,7 +366,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   owner.set_serving();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   auto text = ready_text((*cluster)->config(), kubeconfig, (*cluster)->admin_context(), took.count());
-  for (const auto& list : {import_errors, *warnings, address_warnings(running, s.cluster, local_host())})
+  for (const auto& list : {import_errors, *warnings, address_warnings(config, s.cluster, local_host())})
     for (const auto& warning : list) text += "\nWarning: " + warning;
   if (starter to(s.ready_fd); to.listens()) {
     to.ready(text);

@@ -9,7 +9,7 @@ namespace troupe::actors::cluster {
 [[nodiscard]] policies::cluster::address_request
 address_request_of(const cluster_config& config, const cluster_config& flags, const node_list& records);
 
-/// If the host's network cannot be read, this logs a warning and uses the flags or the recorded address.
+/// If the host's network cannot be read, this prints a warning and uses the flags or the recorded address.
 [[nodiscard]] policies::cluster::address_choice addresses_on(node_host& host,
                                                              policies::cluster::address_request request = {});
 

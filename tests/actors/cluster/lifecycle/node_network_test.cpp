@@ -20,7 +20,7 @@ TEST(node_network, the_route_to_the_control_plane_counts_first_and_removed_nodes
 TEST(node_network, older_releases_can_neither_open_nor_join_a_vxlan_cluster) {
   cluster_config config;
   config.network = "vxlan";
-  EXPECT_GT(api::int_at(describe(config), {"version"}), 5);
+  EXPECT_GT(api::int_at(instance_document(config), {"version"}), 5);
   const policies::joining::cluster_settings settings{.cluster_cidr = config.cluster_cidr, .network = "vxlan"};
   EXPECT_EQ(policies::joining::join_network_conflict({}, settings), "");
   EXPECT_NE(policies::joining::join_network_conflict({.vxlan = false}, settings), "");
