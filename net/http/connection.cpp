@@ -321,7 +321,9 @@ void connection::set_deadline(clock::time_point when) {
   refresh_deadline();
 }
 
-void connection::refresh_deadline() { io_.expire_at(*this, std::min({driver_deadline_, write_deadline_, final_deadline_})); }
+void connection::refresh_deadline() {
+  io_.expire_at(*this, std::min({driver_deadline_, write_deadline_, final_deadline_}));
+}
 
 void connection::expired() {
   if (phase_ == phase::over) return;

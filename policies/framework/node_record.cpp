@@ -36,7 +36,9 @@ json::object document_of(const node_record& r) {
   }
   if (const auto& keys = r.keys)
     out["keys"] = {{"running", keys->running.number}, {"runningStep", keys->running.step},
-                   {"wanted", keys->wanted.number}, {"wantedStep", keys->wanted.step}, {"creates", keys->creates}, {"reloads", keys->reloads}, {"deferred", keys->deferred}, {"revoked", keys->revoked}};
+                   {"wanted", keys->wanted.number},   {"wantedStep", keys->wanted.step},
+                   {"creates", keys->creates},        {"reloads", keys->reloads},
+                   {"deferred", keys->deferred},      {"revoked", keys->revoked}};
   return out;
 }
 
@@ -74,7 +76,10 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   if (const auto* keys = api::object_at(*o, {"keys"}))
     r.keys = {{api::int_at(*keys, {"running"}), std::string(api::string_at(*keys, {"runningStep"}))},
               {api::int_at(*keys, {"wanted"}), std::string(api::string_at(*keys, {"wantedStep"}))},
-              api::bool_at(*keys, {"creates"}), api::bool_at(*keys, {"reloads"}), api::bool_at(*keys, {"deferred"}), api::bool_at(*keys, {"revoked"})};
+              api::bool_at(*keys, {"creates"}),
+              api::bool_at(*keys, {"reloads"}),
+              api::bool_at(*keys, {"deferred"}),
+              api::bool_at(*keys, {"revoked"})};
   return r;
 }
 

@@ -13,6 +13,12 @@ from register_load import Writers
 
 RUNS = "hosts"
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+TOKEN_SECRET = {
+    "apiVersion": "v1",
+    "kind": "Secret",
+    "metadata": {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}},
+    "type": "kubernetes.io/service-account-token",
+}
 DEFAULT_USER = "system:serviceaccount:default:default"
 
 
@@ -129,9 +135,7 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         fleet.load_image(host)
         fleet.up(host)
         k, ca = fleet.kubectl(host), f"{host.data}/pki/ca.crt"
-        metadata = {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}}
-        kind = "kubernetes.io/service-account-token"
-        k.apply(pod("client"), {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind})
+        k.apply(pod("client"), TOKEN_SECRET)
         k.ready("client")
         statuses = k.json("get", "pod", "client")["status"]["containerStatuses"]
 
@@ -204,7 +208,8 @@ def test_a_rotation_is_canceled_and_ends_with_a_backup(c):
         fleet.up(server)
         fleet.join(worker, roles="worker")
         k, before, ca = fleet.kubectl(server), trusted(server), f"{server.data}/pki/ca.crt"
-        old_token = k.run("create", "token", "default").strip()
+        k.apply(TOKEN_SECRET)
+        old_token = wait_for("the token", lambda: secret_text(k, "legacy", "token"))
         rotated(fleet, server, "service-account-key", "--keep-old")
         new_token = k.run("create", "token", "default").strip()
         rotated(fleet, server, "cancel", "--grace=1s")

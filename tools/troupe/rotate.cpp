@@ -1,7 +1,9 @@
 #include "net/certificates/certificate.hpp"
+#include "net/certificates/jwt.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/join/token.hpp"
+#include "policies/text/base64.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/store_encryption.hpp"
@@ -106,11 +108,19 @@ json::object roll_out(const rotate_settings& s, const rotation_step& step, json:
                                       : " To keep the old key instead, run 'troupe rotate cancel'."));
 }
 
+bool has_token_from(const json::object& secret, std::string_view key_id) {
+  const auto token = text::decode_base64(api::string_at(secret, {"data", "token"})).value_or("");
+  const auto parts = certificates::split_token(token);
+  return parts && certificates::string_member(parts->header, "kid") == key_id;
+}
+
 /// Removes a key from the data of all ServiceAccount token Secrets. Their controller then fills it in again.
-void refill_token_secrets(api_client& cluster, std::string_view key) {
+/// Secrets with a token from the key `signer_id` are skipped, because copies of a replaced token stop working.
+void refill_token_secrets(api_client& cluster, std::string_view key, std::string_view signer_id = {}) {
   const auto patch = json::serialize(json::object{{"data", {{key, nullptr}}}});
   const auto secrets = cluster.get("/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Fservice-account-token");
   for (const auto& secret : objects_at(unwrap(secrets), "items")) {
+    if (!signer_id.empty() && has_token_from(secret, signer_id)) continue;
     const auto ns = api::string_at(secret, {"metadata", "namespace"}),
                name = api::string_at(secret, {"metadata", "name"});
     const auto response = unwrap(cluster.send("PATCH", fmt::format("/api/v1/namespaces/{}/secrets/{}", ns, name), patch,
@@ -159,7 +169,9 @@ void check_step(const rotate_settings& s, const rotation_step& step, const json:
 
 void let_pods_reload_tokens(const rotate_settings& s) {
   const auto grace = duration_flag("--grace", s.grace);
-  refill_token_secrets(*connect_cluster(s), "token");
+  const auto cluster = connect_cluster(s);
+  const auto published = objects_at(unwrap(cluster->get("/openid/v1/jwks")), "keys"); // The first one signs.
+  refill_token_secrets(*cluster, "token", published.empty() ? "" : cell(published.front(), "kid"));
   if (s.revoke) return;
   fmt::print(stderr, "Waiting {} s for pods to reload their tokens\n", grace.count());
   std::this_thread::sleep_for(grace);

@@ -56,8 +56,10 @@ tl::expected<component_set, std::string> requested_components(const start_settin
 std::string settle_components(start_settings& s, bool joins) {
   auto& c = s.cluster;
   if (s.components && s.components->empty()) return "--components: give at least one component";
-  const bool joins_without_store = s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
-  if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact) return intact.error();
+  const bool joins_without_store =
+      s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
+  if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact)
+    return intact.error();
   if (const auto saved = load_instance(c.data_dir)) {
     c.place(saved->components());
     c.disabled = saved->disabled;
@@ -171,7 +173,8 @@ bool is_joined_node(const start_settings& s) {
 bool needs_new_token(const start_settings& s, const actors::cluster::cluster_config& known) {
   if (must_join_again(known, local_host())) return true;
   // After an error, the node starts as a member, which checks this again and reports the result.
-  return actors::cluster::run_blocking(actors::cluster::rejoins_after_revocation({local_host()}, known, s.join)).value_or(false);
+  return actors::cluster::run_blocking(actors::cluster::rejoins_after_revocation({local_host()}, known, s.join))
+      .value_or(false);
 }
 
 } // namespace

@@ -59,8 +59,8 @@ std::optional<token_identity> identity_of_kept(const json::object& claims, std::
 
 } // namespace
 
-service_tokens::service_tokens(std::string issuer, const certificates::key& signer, std::vector<certificates::key> older,
-                               certificates::random_source random)
+service_tokens::service_tokens(std::string issuer, const certificates::key& signer,
+                               std::vector<certificates::key> older, certificates::random_source random)
     : issuer_(std::move(issuer)), random_(std::move(random)) {
   reload(signer, std::move(older));
 }

@@ -44,7 +44,8 @@ controller::signer_parts signer_parts_of(const cluster_config& config, const api
 /// It runs again after the CAs have changed, because some default objects contain them.
 supervisor::child_spec bootstrap_child(const cluster_config& config, const host_parts& parts) {
   const auto spawn = [config, parts](caf::event_based_actor* parent) {
-    return parent->spawn(bootstrap, config, parts.node.directory, parts.ready, parts.node.env, parts.api.context->cipher,
+    return parent->spawn(bootstrap, config, parts.node.directory, parts.ready, parts.node.env,
+                         parts.api.context->cipher,
                          trusted_authorities{parts.authority_pem.get(), parts.api.front_proxy.get().authority});
   };
   return {.name = "bootstrap",
@@ -86,7 +87,8 @@ child_list control_plane(const cluster_config& config, const host_parts& parts) 
   if (config.worker)
     out.push_back(child_of("role_label", role_label, directory, role_label_config{.node = config.node_name}));
   if (config.minimal_controllers) return out;
-  const auto spawn_controller = [env, directory, id = config.node_id, cipher = parts.api.context->cipher](auto* parent) {
+  const auto spawn_controller = [env, directory, id = config.node_id,
+                                 cipher = parts.api.context->cipher](auto* parent) {
     return spawn_settings_controller(*parent, env, directory, id, cipher);
   };
   if (parts.api.make_registrar) out.push_back({.name = "settings_controller", .make = spawn_controller});

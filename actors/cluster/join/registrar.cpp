@@ -68,7 +68,9 @@ task<answer> dispatch(registrar_state& state, const question& request) {
     reject(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node"));
   if (std::ranges::find(routes, subject, &route::path) == std::end(routes)) reject(api::unknown_resource());
   // The CA is public, a join has a token, a catch-up has a node's key, and a renewal or a sync has a node certificate.
-  if (subject != "ca" && subject != "join" && subject != "renew" && request.path != "settings/sync" && subject != "catch-up") or_reject(request.allowed);
+  if (subject != "ca" && subject != "join" && subject != "renew" && request.path != "settings/sync" &&
+      subject != "catch-up")
+    or_reject(request.allowed);
   const auto path = item_of(request).empty() ? subject : std::string_view(request.path);
   for (const auto& each : routes)
     if (matches(each.method, request.method) && matches(each.path, path)) return each.start(state, request);
