@@ -1,6 +1,7 @@
 """Releases of the program that differ by one minor version work together, so that a cluster is upgraded node by node."""
 import time
 
+from cluster_settings_test import DENY, accepts_external_ips, config, host_states, restart, status
 from fleet import Fleet
 from harness import Skipped, deployment, expect, expect_equal, expect_in, run_command, service, wait_for
 from hosts import Hosts
@@ -125,6 +126,36 @@ def test_the_previous_release_upgrades_without_lost_writes_or_pod_restarts(c):
         for host in reversed(list(hosts)):
             down = host.start(c.troupe, "down", "--data-dir", host.data, "--purge")
             expect(down.wait(180) == 0, down.text())
+
+
+def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
+    if not c.previous:
+        raise Skipped("pass --previous with the binary of an earlier release")
+    with Hosts(3) as hosts:
+        fleet = Fleet(c, hosts)
+        fleet.programs = dict.fromkeys(hosts, c.previous)
+        flags = {hosts[0]: [f"--{DENY}", "--backup-retention=3"], hosts[1]: ["--backup-retention=7"], hosts[2]: []}
+        fleet.up(hosts[0], *flags[hosts[0]])
+        for host in hosts[1:]:
+            fleet.add(host, "control-plane,worker", *flags[host])
+        fleet.grown(*hosts)
+
+        def switch(host, program):
+            fleet.programs[host] = program
+            restart(fleet, host, *flags[host])
+            fleet.grown(*hosts)
+            expect_equal([accepts_external_ips(fleet, each) for each in hosts], [False, True, True])
+
+        for host in hosts:
+            switch(host, c.troupe)
+        differences = [[], ["backup-retention", "enable-admission-plugins"], ["backup-retention", "enable-admission-plugins"]]
+        wait_for("the differences", lambda: [h["differs"] for h in status(fleet, hosts[0])["hosts"]] == differences)
+        expect_equal(set(host_states(fleet, hosts[0]).values()), {"Current"})
+        expect(not any("troupe: restarting" in p.text() for p in fleet.processes.values()), "a host restarted by itself")
+        for program in (c.previous, c.troupe):
+            switch(hosts[2], program)
+        expect_in("Settings applied", config(fleet, hosts[0], "set", DENY).stdout)
+        expect_equal([accepts_external_ips(fleet, each) for each in hosts], [False] * 3)
 
 
 def test_a_release_that_is_too_new_is_refused(c):

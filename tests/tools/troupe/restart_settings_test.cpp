@@ -26,6 +26,7 @@ std::string sample_value(const actors::settings::setting& row) {
       {"KEY=VALUE", "site=north"},
       {"RESOURCE=AMOUNT", "cpu=100m"},
       {"allowed-unsafe-sysctls", "kernel.msg*"},
+      {"backup-s3-url", "https://s3.example.test/bucket"},
       {"cloud-provider", "external"},
       {"cluster-cidr", "10.42.0.0/16"},
       {"cluster-domain", "example.test"},

@@ -1,0 +1,93 @@
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/settings/catalog.hpp"
+#include "tests/storage/engine/scratch.hpp"
+#include <fstream>
+#include <gtest/gtest.h>
+
+namespace troupe::actors::cluster {
+namespace {
+
+void write_setting_file(const std::filesystem::path& path, const std::string& content) {
+  std::filesystem::create_directories(path.parent_path());
+  std::ofstream(path) << content;
+}
+
+TEST(stored_rows, every_cluster_row_is_stored_and_accepts_its_default) {
+  process_config config;
+  settings::table table(config);
+  declare_settings(table);
+  for (const auto& row : table.rows()) {
+    const bool is_stored = row.applies_to == settings::scope::cluster && row.lifetime != settings::persistence::fixed &&
+                           row.name != "kube-apiserver-arg";
+    ASSERT_EQ(settings_catalog().definitions.contains(row.name), is_stored) << row.name;
+    if (!is_stored) continue;
+    const std::string name(row.name);
+    EXPECT_EQ(settings_catalog().parse(name, row.value()).value_or("rejected"), row.value()) << name;
+    EXPECT_TRUE(row.format || !name.ends_with("-file")) << name;
+    EXPECT_FALSE(row.format && settings_catalog().parse(name, "not\nvalid").has_value()) << name;
+  }
+  EXPECT_TRUE(overriding_flags(config).empty());
+}
+
+TEST(stored_rows, values_are_validated_like_flags) {
+  const stored_settings::value_map invalid{{"api-vip", "127.0.0.1"},
+                                           {"backup-dir", "relative"},
+                                           {"backup-retention", "501"},
+                                           {"enable-admission-plugins", "Unknown"},
+                                           {"ingress-http-port", "65536"},
+                                           {"node-eviction-rate", "nan"},
+                                           {"oidc-signing-algs", "RS256,none"},
+                                           {"tls-san", "a b"}};
+  for (const auto& [name, value] : invalid) {
+    EXPECT_FALSE(settings_catalog().parse(name, value).has_value()) << name;
+  }
+  EXPECT_EQ(settings_catalog().parse("node-monitor-grace-period", "60s\n").value(), "1m");
+  EXPECT_NE(settings_catalog().conflict({{"oidc-client-id", "troupe"}}), "");
+}
+
+TEST(stored_rows, a_stored_value_does_not_become_a_flag) {
+  cluster_config config;
+  ASSERT_EQ(apply_settings(config, {{"tls-san", "api.example.test"}}), "");
+  EXPECT_EQ(config.api_listener().tls_sans, "api.example.test");
+  EXPECT_TRUE(overriding_flags(config).empty());
+  settings::table table(config);
+  declare_settings(table);
+  EXPECT_TRUE(table.saved_values().empty());
+}
+
+TEST(stored_rows, a_kubeconfig_embeds_the_files_of_its_current_context) {
+  const storage::engine::test::scratch directory;
+  const std::filesystem::path root = directory.path();
+  const std::string name = "authorization-webhook-config-file", original = R"(
+current-context: x
+contexts: [{name: x, context: {cluster: c, user: u}}]
+clusters: [{name: c, cluster: {server: "https://webhook.example.test"}}]
+users: [{name: u, user: {tokenFile: token}}, {name: other, user: {token: unrelated}}])";
+  write_setting_file(root / "config", original);
+  EXPECT_FALSE(read_setting(name, root / "config").has_value());
+  write_setting_file(root / "token", "hunter2\n");
+  const auto value = read_setting(name, root / "config").value();
+  EXPECT_NE(value.find(R"("token":"hunter2")"), std::string::npos);
+  EXPECT_EQ(value.find("unrelated"), std::string::npos);
+  EXPECT_TRUE(settings_catalog().parse(name, value).has_value());
+  EXPECT_FALSE(settings_catalog().parse(name, original).has_value());
+}
+
+TEST(stored_rows, a_hosts_directory_embeds_the_files_that_it_names) {
+  const storage::engine::test::scratch directory;
+  const std::filesystem::path root = directory.path();
+  const std::string name = "registry-hosts-dir";
+  write_setting_file(root / "ca.crt", "certificate");
+  write_setting_file(root / "certs.d/docker.io/hosts.toml", "ca = '" + (root / "ca.crt").string() + "'");
+  const auto value = read_setting(name, root / "certs.d").value();
+  EXPECT_TRUE(settings_catalog().parse(name, value).has_value());
+  const stored_settings::value_map expected{{name + "/docker.io/hosts.toml", "ca = 'embedded-1.pem'"},
+                                            {name + "/docker.io/embedded-1.pem", "certificate"}};
+  EXPECT_EQ(settings_files({{name, value}}), expected);
+  for (const auto* invalid : {"../file: x", "/file: x", "a/../../file: x", "a/hosts.toml: ca = 'missing.crt'"}) {
+    EXPECT_FALSE(settings_catalog().parse(name, invalid).has_value()) << invalid;
+  }
+}
+
+} // namespace
+} // namespace troupe::actors::cluster

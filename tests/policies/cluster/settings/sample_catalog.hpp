@@ -1,0 +1,22 @@
+#pragma once
+#include "policies/cluster/settings/catalog.hpp"
+
+namespace troupe::policies::stored_settings {
+
+/// The value "invalid" is rejected, and "audit" conflicts with the port 1.
+inline const catalog& sample_catalog() {
+  static const catalog known{
+      {{"audit", definition{{component::apiserver}}},
+       {"port", definition{{component::ingress}, "80"}},
+       {"token", definition{{component::cloud_controller}, "", true, true}}},
+      [](const std::string&, const std::string& value) -> tl::expected<std::string, std::string> {
+        if (value == "invalid") return tl::unexpected<std::string>("not valid");
+        return value;
+      },
+      [](const value_map& values) {
+        return values.contains("audit") && values.contains("port") && values.at("port") == "1" ? "conflict" : "";
+      }};
+  return known;
+}
+
+} // namespace troupe::policies::stored_settings
