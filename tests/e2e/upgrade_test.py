@@ -152,8 +152,9 @@ def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
         wait_for("the differences", lambda: [h["differs"] for h in status(fleet, hosts[0])["hosts"]] == differences)
         expect_equal(set(host_states(fleet, hosts[0]).values()), {"Current"})
         expect(not any("troupe: restarting" in p.text() for p in fleet.processes.values()), "a host restarted by itself")
-        for program in (c.previous, c.troupe):
+        for program, state in ((c.previous, "Unsupported"), (c.troupe, "Current")):
             switch(hosts[2], program)
+            wait_for(f"the state {state}", lambda state=state: host_states(fleet, hosts[0])[hosts[2].name] == state)
         expect_in("Settings applied", config(fleet, hosts[0], "set", DENY).stdout)
         expect_equal([accepts_external_ips(fleet, each) for each in hosts], [False] * 3)
 

@@ -160,7 +160,8 @@ struct process_owner {
   bool reverts_trial(cluster_process& cluster) const {
     cluster.stop();
     const auto& state = cluster.config().options.get<actors::cluster::host_settings_ptr>();
-    if (!state || !state->copy.trial || !revert_settings(cluster.config(), local_host(), "a component failed repeatedly")) return false;
+    if (!state || !state->copy.trial) return false;
+    if (!revert_settings(cluster.config(), local_host(), "a component failed repeatedly")) return false;
     control->request(process_exit::restart);
     return true;
   }

@@ -21,12 +21,14 @@ bool writes_settings(const operation& op, std::string_view name) {
 }
 
 /// The settings define authentication, so a user who can change them can get every permission.
-api::result<void> require_administrator(const operation& op, std::string_view name, const policies::admission::permission& may) {
+api::result<void> require_administrator(const operation& op, std::string_view name,
+                                        const policies::admission::permission& may) {
   if (may("*", {"*", "*"}, "", "")) return {};
   return api::failure(api::forbidden(op.type->storage, name, "only a cluster-admin can change the cluster's settings"));
 }
 
-api::result<void> check_settings(const write& x, const server_context& server, const policies::admission::permission& may) {
+api::result<void> check_settings(const write& x, const server_context& server,
+                                 const policies::admission::permission& may) {
   const auto name = api::string_at(*x.body, {"metadata", "name"});
   auto allowed = require_administrator(*x.op, name, may);
   if (!allowed || !server.validate_settings || name != policies::stored_settings::object_name) return allowed;

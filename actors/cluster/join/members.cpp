@@ -1,5 +1,6 @@
 #include "actors/cluster/join/services.hpp"
 #include "actors/cluster/link/liveness.hpp"
+#include "actors/cluster/settings/records.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
@@ -236,6 +237,9 @@ task<answer> join_service::renew(const question& request) const {
     for (auto& each : reply.nodes)
       if (each.id == node.id) each = node;
     store::mvcc::txn_request txn;
+    // A release that cannot reload keys has no stored settings either.
+    if (!wanted.reloads_keys && node.keys != found->value.keys)
+      actors::cluster::erase_settings_report(txn, node.id);
     if (!wanted.signing_request.empty()) {
       const auto holder = requested_key(wanted.signing_request);
       reply.certificate = sign(context_, node, all, holder);

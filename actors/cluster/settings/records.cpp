@@ -100,6 +100,12 @@ store::mvcc::revision settings_records::revision_of(std::string_view key) const 
   return found == revisions.end() ? 0 : found->second;
 }
 
+void erase_settings_report(store::mvcc::txn_request& txn, std::uint64_t node) {
+  store::mvcc::delete_range_request report;
+  report.keys = {settings_report_key(node), {}};
+  txn.success.emplace_back(std::move(report));
+}
+
 task<settings_records> read_settings_records(const join::registrar_context& context) {
   if (!context.main_shard) join::reject(api::service_unavailable("the store is not ready"));
   auto range = join::registry_range();

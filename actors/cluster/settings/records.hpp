@@ -15,6 +15,9 @@ struct settings_records {
   [[nodiscard]] store::mvcc::revision revision_of(std::string_view key) const;
 };
 
+/// Marks a host as one whose release does not support stored settings.
+void erase_settings_report(store::mvcc::txn_request& txn, std::uint64_t node);
+
 // These throw `join::rejection` or `request_error`.
 
 task<settings_records> read_settings_records(const join::registrar_context& context);

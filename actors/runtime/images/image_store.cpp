@@ -53,7 +53,8 @@ private:
   net::process::fd file_;
 };
 
-image_store::image_store(std::string directory, std::string hosts_directory) : directory_(std::move(directory)), hosts_directory_(std::move(hosts_directory)), layers_(directory_) {}
+image_store::image_store(std::string directory, std::string hosts_directory)
+    : directory_(std::move(directory)), hosts_directory_(std::move(hosts_directory)), layers_(directory_) {}
 
 namespace {
 
