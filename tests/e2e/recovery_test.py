@@ -65,7 +65,8 @@ def test_a_member_that_has_lost_its_store_joins_again(k):
         data = pathlib.Path(nodes.dir("c"))
         nodes.kill("c")
         shutil.rmtree(data / "store")
-        (data / "cluster.json").unlink()
+        for name in "cluster.json", "recovery-cluster.json":
+            (data / name).unlink()
         error = failed_start(nodes, "c", "node", "cluster.json")
         nodes.run(*suggested(error, "node remove"), "--data-dir", nodes.dir("a"))
         nodes.run(*suggested(error, "node reset"))

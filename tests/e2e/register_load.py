@@ -116,7 +116,8 @@ class RegisterLoad:
 class Writers:
     """Clients that create object after object; what was acknowledged must be there in the end, and without long pauses."""
 
-    def __init__(self, fleet, servers, prefix, clients=4, seconds=4):
+    def __init__(self, fleet, servers, prefix, clients=4, seconds=4, interval=0):
+        self.interval = interval
         self.fleet, self.servers, self.prefix, self.seconds = fleet, servers, prefix, seconds
         self.acknowledged, self.lock, self.over, self.notes = [], threading.Lock(), threading.Event(), []
         self.threads = [threading.Thread(target=self.client, args=(n,)) for n in range(clients)]
@@ -134,7 +135,7 @@ class Writers:
 
     def client(self, number):
         api, count = self.fleet.api(*self.servers, seconds=self.seconds, first=number), 0
-        while not self.over.is_set():
+        while not self.over.wait(self.interval):
             name = f"{self.prefix}-{number}-{count}"
             count += 1
             try:
