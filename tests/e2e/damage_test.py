@@ -80,8 +80,10 @@ def create_history(fleet, host):
     fleet.processes[host].kill()
     copy(host.data, older)
     start(fleet, host).says("ready in")
-    for key in ("encryption-key", "service-account-key", "ca") if SELECTED else ("encryption-key",):
-        rotated(fleet, host, key)
+    rotated(fleet, host, "encryption-key")
+    if SELECTED:
+        rotated(fleet, host, "service-account-key", "--grace=1s")
+        rotated(fleet, host, "ca")
     request(fleet, host, "POST", SECRETS, {"metadata": {"name": "kept"}, "data": {"a": "Yg=="}})
     return entries(older)
 

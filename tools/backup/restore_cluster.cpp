@@ -48,7 +48,8 @@ constexpr std::int64_t usual_revisions_ahead = 1'000'000'000;
 bool keeps_node(const snapshot_settings& s) {
   if (!fs::exists(fs::path(s.data_dir) / "cluster.json")) return false;
   if (!s.replace || is_from_newer_release(s.data_dir)) return true;
-  return load_instance(s.data_dir) && policies::cluster::passes_checksum(certificates::load(s.data_dir + "/cluster.json").value_or(""));
+  return load_instance(s.data_dir) &&
+         policies::cluster::passes_checksum(certificates::load(s.data_dir + "/cluster.json").value_or(""));
 }
 
 bool has_usable_keys(const fs::path& directory) try {

@@ -84,7 +84,7 @@ struct file_repairer {
     const auto copy = intact_roster(files.content(recovery_file::roster)).value_or(node_list());
     // Only the first node has an empty roster, until it has registered itself. Removed nodes keep their records.
     const bool is_outdated =
-        nodes && nodes->size() <= 1 && copy.size() > 1 && files.disk.exists(files.directory / recovery_file::keys);
+        nodes && nodes->size() <= 1 && copy.size() > 1 && pki_check(files, host.now()).has_digests();
     if (nodes && (!nodes->empty() || config.founder) && !is_outdated) return;
     std::string hint = "you can copy it from another node";
     if (config.components().has(component::store))
@@ -109,7 +109,7 @@ struct file_repairer {
     for (const auto& name : {key, certificate}) {
       if (has_copy && check.matches_digest(name)) continue;
       // After a restore, the former certificates do not fit, but nothing is damaged.
-      if (files.disk.exists(files.directory / recovery_file::keys)) {
+      if (check.has_digests()) {
         replace(name, has_copy ? check.copy_of(name) : std::string());
       } else {
         files.set_aside(name);

@@ -8,6 +8,7 @@
 #include "policies/framework/identity.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 
 namespace troupe::actors::cluster {
 
@@ -34,6 +35,14 @@ std::int64_t keyring_version_in(const saved_files& files) {
   return ring ? ring->version.number : 0;
 }
 
+/// Returns the IDs of the cluster and the node, or an empty string if cluster.json is damaged.
+std::string saved_identity(const saved_files& files) {
+  const auto content = files.content("cluster.json");
+  if (!policies::cluster::passes_checksum(content)) return {};
+  const auto document = api::parse_or_null(content);
+  return fmt::format("{}/{}", api::string_at(document, {"clusterID"}), api::int_at(document, {"nodeID"}));
+}
+
 } // namespace
 
 void save_recovery_copies(const saved_files& files) {
@@ -51,8 +60,10 @@ void save_recovery_copies(const saved_files& files) {
     digests[name] = certificates::sha256(content);
     if (name.starts_with("pki/node.") || name == "pki/version") copies[name] = content;
   }
-  const api::json::object record{
-      {"keyringVersion", keyring_version_in(files)}, {"sha256", digests}, {"copies", copies}};
+  const api::json::object record{{"node", saved_identity(files)},
+                                 {"keyringVersion", keyring_version_in(files)},
+                                 {"sha256", digests},
+                                 {"copies", copies}};
   update(recovery_file::keys, api::json::serialize(policies::cluster::with_checksum(record)));
 }
 
@@ -85,6 +96,8 @@ pki_check::pki_check(saved_files files, certificates::time_point now) : files_(s
 }
 
 bool pki_check::are_files_newer() const {
+  // An older release leaves the recovery files behind when it resets a node.
+  if (const auto node = saved_identity(files_); !node.empty() && node != api::string_at(record_, {"node"})) return true;
   if (keyring_version_in(files_) > api::int_at(record_, {"keyringVersion"})) return true;
   if (matches_digest("pki/node.crt")) return false;
   // A host without a keyring gets a new certificate with each version of the keys.

@@ -27,6 +27,8 @@ public:
   /// Checks ca.key and sa.key.
   [[nodiscard]] std::vector<file_damage> damaged_shared_keys() const;
 
+  /// Whether the recovery files belong to this node and to its current keys.
+  [[nodiscard]] bool has_digests() const { return !record_.is_null(); }
   [[nodiscard]] bool matches_digest(const std::string& name) const;
   /// Returns the verified copy of a file, or an empty string.
   [[nodiscard]] std::string copy_of(const std::string& name) const;

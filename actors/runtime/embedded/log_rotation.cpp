@@ -42,7 +42,9 @@ files::outcome compress_file(const std::string& path) {
     ::unlink(temporary.c_str());
     return out;
   }
-  if (const auto done = storage::files::commit(temporary, path + ".gz", storage::files::durability::power_failure); !done) return storage::files::with_message(done);
+  if (const auto done = storage::files::commit(temporary, path + ".gz", storage::files::durability::power_failure);
+      !done)
+    return storage::files::with_message(done);
   ::unlink(path.c_str());
   return {};
 }

@@ -42,11 +42,13 @@ std::optional<std::string> read(const std::string& path, std::size_t limit) {
 }
 
 outcome write(const std::string& path, std::string_view content, unsigned mode) {
-  return storage::files::with_message(storage::files::replace(path, content, storage::files::durability::process_crash, {.mode = mode, .concurrent_writers = true}));
+  return storage::files::with_message(storage::files::replace(path, content, storage::files::durability::process_crash,
+                                                              {.mode = mode, .concurrent_writers = true}));
 }
 
 outcome write_durably(const std::string& path, std::string_view content) {
-  return storage::files::with_message(storage::files::replace(path, content, storage::files::durability::power_failure, {.parent_mode = 0700}));
+  return storage::files::with_message(
+      storage::files::replace(path, content, storage::files::durability::power_failure, {.parent_mode = 0700}));
 }
 
 outcome put(const std::string& path, std::string_view content) {

@@ -72,7 +72,8 @@ std::string instance_in(const std::string& data_dir) {
 std::string state_file(const std::string& id) { return fmt::format("{}/{}.json", state_folder, id); }
 
 tl::expected<void, std::string> write_state(const run_state& s) {
-  return storage::files::with_message(storage::files::replace(state_file(s.id), text_of(s), storage::files::durability::process_crash, {.mode = 0644, .parent_mode = 0755}));
+  return storage::files::with_message(storage::files::replace(
+      state_file(s.id), text_of(s), storage::files::durability::process_crash, {.mode = 0644, .parent_mode = 0755}));
 }
 
 process_mark own_mark() { return {::getpid(), start_in_stat(read_or_empty("/proc/self/stat"))}; }

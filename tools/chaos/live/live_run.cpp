@@ -130,7 +130,8 @@ done live_run::start_cluster() {
   if (!made) return failure(made.error());
   hosts_ = std::move(*made);
   for (std::uint64_t n = 1; n <= hosts_->size(); ++n) {
-    if (std::ranges::none_of(plan, [n](auto& f) { return f.what == chaos::fault_kind::power && f.node == n; })) continue;
+    if (std::ranges::none_of(plan, [n](auto& f) { return f.what == chaos::fault_kind::power && f.node == n; }))
+      continue;
     if (const auto added = hosts_->add_loop_disk(n); !added)
       fmt::print(stderr, "Warning: {} keeps unsynced data in a power fault: {}\n", hosts_->name(n), added.error());
   }

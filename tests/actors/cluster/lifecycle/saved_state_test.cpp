@@ -120,6 +120,17 @@ TEST_F(saved_state_test, a_worker_repairs_each_file_from_its_recovery_copy) {
   EXPECT_EQ(host.file("pki/node.key"), key);
 }
 
+TEST_F(saved_state_test, the_recovery_files_of_a_former_cluster_are_ignored) {
+  first_start();
+  const saved_files files{config.data_dir, local_disk()};
+  save_recovery_copies(files);
+  for (const auto* name : {"store", "pki", "cluster.json", "roster.json"})
+    fs::remove_all(files.directory / name);
+  config.cluster_id = "another";
+  first_start();
+  EXPECT_NE(host.file("pki/ca.crt"), host.file(recovery_file::authority));
+}
+
 TEST_F(saved_state_test, the_number_of_damaged_versions_is_bounded) {
   const saved_files files{config.data_dir, local_disk()};
   for (int version = 1; version <= 9; ++version)
