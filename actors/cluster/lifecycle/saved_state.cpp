@@ -54,9 +54,12 @@ void end_initialization(const std::string& data_dir, node_host& host) try {
 
 tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
                                                   node_host& host, const backup_options& backups) try {
-  const auto lost_state = [&](cluster_config node, const std::string& problem) {
+  const auto with_backups = [&](cluster_config node) {
     if (!backups.directory.empty()) node.options.edit<backup_options>() = backups;
-    return lost_state_text(node, problem, host);
+    return node;
+  };
+  const auto lost_state = [&](const cluster_config& node, const std::string& problem) {
+    return lost_state_text(with_backups(node), problem, host);
   };
   auto& disk = host.disk();
   // The start reports these two cases when it creates or locks the directory.
@@ -73,7 +76,7 @@ tl::expected<void, std::string> check_saved_state(const std::string& data_dir, b
   if (!config && is_from_newer_release(data_dir, disk)) return tl::make_unexpected(config.error());
   if (!config) return tl::make_unexpected(lost_state(remains_of_node(data_dir, disk), config.error()));
   // Other nodes receive their keys and roster when they join.
-  if (!is_initializing(data_dir, disk) || !config->founder) repair_identity_files(*config, host);
+  if (!is_initializing(data_dir, disk) || !config->founder) repair_identity_files(with_backups(*config), host);
   if (const auto lost = first_lost_part(*config, host); !lost.empty())
     return tl::make_unexpected(lost_state(*config, lost));
   return {};
