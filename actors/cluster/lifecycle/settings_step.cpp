@@ -26,12 +26,17 @@ stored_settings::value_map ongoing_problems(const running_node& node) {
   stored_settings::value_map out;
   for (const auto& each : health::problems_of(node.context.actor->self().system()))
     if (each.ongoing && !each.warning && !each.reason.starts_with("Settings")) out[each.reason] = each.cause;
+  // These do not depend on this host's settings, so they must not fail a trial.
+  for (const auto* reason : {"NodeUnreachable", "ComponentUnavailable", "ClockImplausible"})
+    out.erase(reason);
   return out;
 }
 
 /// The result changes whenever this host's values may have changed.
 std::string settings_trigger(const running_node& node) {
   auto out = to_text(node.config.components());
+  // A restore changes the generation, and its backup may lack this host's report.
+  if (const auto* own = node.own_record(); own && own->placed) out += std::to_string(own->placed->generation);
   for (const auto& record : node.records)
     if (record.settings_stamp != 0) out += fmt::format(" {}:{}", record.id, record.settings_stamp);
   return out;
