@@ -20,7 +20,9 @@ adoption_plan plan_adoption(const assignment& saved, const assignment& next) {
           .removes_api_credentials = next.generation > 1 && !next.components.has(component::apiserver)};
 }
 
-key_task plan_keys(const key_version& running, const key_status& recorded, bool serving) {
+key_task plan_keys(const key_version& running, const key_status& recorded, bool serving, bool has_keyring) {
+  // The files are an older copy. Other hosts do not know their version after a join.
+  if (has_keyring && running.number < recorded.running.number) return key_task::fetch;
   if (recorded.wanted.number > std::max(running.number, recorded.running.number))
     return recorded.creates ? key_task::create : key_task::fetch;
   return serving && running.number > recorded.running.number ? key_task::report : key_task::none;

@@ -31,6 +31,7 @@ struct adoption_plan {
 
 enum class key_task : std::uint8_t { none, create, fetch, report };
 /// Returns the node's next part in a rotation. It reports a version only once it is `serving` with it.
-[[nodiscard]] key_task plan_keys(const key_version& running, const key_status& recorded, bool serving);
+[[nodiscard]] key_task plan_keys(const key_version& running, const key_status& recorded, bool serving,
+                                 bool has_keyring = false);
 
 } // namespace troupe::policies::cluster

@@ -9,6 +9,7 @@
 #include "policies/api/list_at.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -61,6 +62,8 @@ task<catch_up_outcome> request_catch_up(node_context context, const cluster_conf
   } else if (response->code != 409) {
     out.removed = says_removed(*response);
     out.error = response->message();
+  } else if (std::ranges::find_first_of(current, trusted) == current.end()) {
+    out.error = "this node's CA was dropped, and its data directory may be an older copy: " + response->message();
   }
   co_return out;
 }
@@ -68,7 +71,8 @@ task<catch_up_outcome> request_catch_up(node_context context, const cluster_conf
 void save_caught_up(const cluster_config& config, const joining::renew_reply& reply, node_disk& disk) {
   const auto directory = std::filesystem::path(config.data_dir) / "pki";
   const auto key = unwrap(certificates::load_credential(directory, "node", disk)).key;
-  // The CA comes after the certificate, so that the node catches up again after a crash.
+  // After a crash at any point, the certificate fits ca.crt, and the old version makes the node fetch both again.
+  save_key_files(directory, {unwrap(disk.load(directory / "ca.crt")) + reply.authority, {}, {}}, disk);
   unwrap(certificates::replace({reply.certificate, key}, directory, "node", disk));
   save_key_files(directory, {reply.authority, {}, {}}, disk);
   unwrap(save_key_version(config.data_dir, reply.key_version, disk));
