@@ -64,6 +64,8 @@ result<void> check_content(const live_file& file) {
   if (file.kind == live_file::format::manifest)
     return check_write_ahead_logs(std::filesystem::path(file.path).parent_path()).map([](wal_verdict) {});
   const auto status = rocksdb::VerifySstFileChecksum(rocksdb::Options(), rocksdb::EnvOptions(), file.path);
+  if (status.IsIOError() && status.ToString().find(std::generic_category().message(EIO)) == std::string::npos)
+    return failure(error{errc::io, status.ToString()});
   if (!status.ok()) return damage_of(file, "is corrupt: " + status.ToString());
   return {};
 }

@@ -249,9 +249,9 @@ engine::result<std::vector<engine::live_file>> shard_files::live_files() const {
   return out;
 }
 
-void shard_files::note_damage(std::string description) {
+void shard_files::note_damage(std::string description, std::string_view outdated) {
   const std::lock_guard guard(inspection_);
-  if (damage_.empty()) damage_ = std::move(description);
+  if (damage_.empty() || damage_ == outdated) damage_ = std::move(description);
 }
 
 std::string shard_files::damage() const {

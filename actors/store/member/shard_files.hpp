@@ -56,8 +56,9 @@ struct shard_files {
 
   // Any thread may call these three.
   [[nodiscard]] storage::engine::result<std::vector<storage::engine::live_file>> live_files() const;
-  /// Records that the member could not start again from these files. The first description is kept.
-  void note_damage(std::string description);
+  /// Records that the member could not start again from these files. An earlier description is kept, unless it
+  /// equals `outdated`.
+  void note_damage(std::string description, std::string_view outdated = "");
   [[nodiscard]] std::string damage() const;
 
 private:

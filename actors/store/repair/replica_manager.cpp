@@ -40,7 +40,8 @@ constexpr const char* no_quorum_fix =
 constexpr health::problem_kind only_copy{
     "StateLost",
     "Do not stop this node, because its open files may be the only complete copy. Start any other members, and Troupe "
-    "will repair it. Otherwise run 'troupe store snapshot save FILE', stop the node, and restore FILE with --replace."};
+    "will repair it. Otherwise run 'troupe store snapshot save FILE', stop the node, and restore FILE with --replace. "
+    "If the save fails, restore the newest scheduled backup."};
 constexpr const char* old_release_fix =
     "Upgrade all nodes that run the store, and Troupe will repair this one. Or remove this node and join it again.";
 
@@ -284,7 +285,15 @@ task<caf::timespan> replica_manager_state::repair() {
     self->quit();
     co_return check_interval;
   }
-  if (running) co_await run(storage_action::check); // This marks a copy that has replaced the directory.
+  if (running && !files->damage().empty()) {
+    co_await run(storage_action::check);
+    damage = files->damage();
+    if (damage.empty()) {
+      only_copy.set(*self, subject(), "");
+      health::reporter(*self).clear("ReplicaDamaged", subject());
+      co_return at_once;
+    }
+  }
   const auto report = co_await group->survey();
   const auto verdict = cluster::may_repair(report, node());
   only_copy.set(*self, subject(), running && verdict == cluster::repair_verdict::no_quorum ? damage : "");

@@ -23,11 +23,13 @@ void require_success(const storage::files::result& outcome) {
   if (!outcome) throw std::runtime_error(outcome.error().message);
 }
 
-/// A file in the place of the directory is renamed.
+/// A file in the place of the directory is moved into it.
 void ensure_directory(const fs::path& path) {
-  if (fs::is_regular_file(path))
-    require_success(storage::files::move(path, path.parent_path() / ("damaged-" + path.filename().string()), durably));
+  const bool is_file = fs::is_regular_file(path);
+  const auto aside = fs::path(path) += "-file";
+  if (is_file) require_success(storage::files::move(path, aside, durably));
   require_success(storage::files::create_directories(path, 0700, durably));
+  if (is_file) require_success(storage::files::move(aside, path / aside.filename(), durably));
 }
 
 /// The copies stay inside the replica's directory, because that may be a mount point.
@@ -91,8 +93,14 @@ public:
     const auto listed = list();
     if (!listed) return tl::unexpected(listed.error());
     if (listed->empty()) return {};
-    for (const auto& file : *listed)
-      if (auto ok = examine(file, engine::check_metadata); !ok) return ok;
+    const auto before = std::exchange(metadata_damage_, {});
+    for (const auto& file : *listed) {
+      const auto found = examine(file, engine::check_metadata);
+      if (!found) metadata_damage_ = before;
+      if (!found) return tl::unexpected(found.error());
+      if (metadata_damage_.empty()) metadata_damage_ = *found;
+    }
+    files_->note_damage(metadata_damage_, before); // Files that were moved away may have returned.
     // A complete copy in the place of the open files would pass all checks at the next start.
     if (!files_->damage().empty() && files_->directory->is_replaced() && !is_marked_outdated(path_))
       mark_outdated(path_);
@@ -111,7 +119,9 @@ public:
     }
     std::uint64_t bytes = 0;
     for (; !unscrubbed_.empty() && bytes < step_bytes; unscrubbed_.pop_back()) {
-      if (auto ok = examine(unscrubbed_.back(), engine::check_content); !ok) return tl::unexpected(ok.error());
+      const auto found = examine(unscrubbed_.back(), engine::check_content);
+      if (!found) return tl::unexpected(found.error());
+      files_->note_damage(*found);
       bytes += unscrubbed_.back().bytes;
     }
     return scrub_progress{bytes, unscrubbed_.empty()};
@@ -165,8 +175,8 @@ private:
   }
 
   /// The member deletes and replaces files as it works. A failure therefore counts only if it repeats, and if the file
-  /// is still in use after each attempt.
-  result<void> examine(engine::live_file file, result<void> (*verify)(const engine::live_file&)) {
+  /// is still in use after each attempt. Returns the damage, or an empty string.
+  result<std::string> examine(engine::live_file file, result<void> (*verify)(const engine::live_file&)) {
     constexpr int attempts = 3;
     result<void> outcome;
     for (int attempt = 0; attempt < attempts; ++attempt) {
@@ -178,9 +188,8 @@ private:
       if (current == listed->end()) return {};
       file = *current;
     }
-    if (outcome.error().code == engine::errc::io) return outcome;
-    files_->note_damage(outcome.error().detail);
-    return {};
+    if (outcome.error().code == engine::errc::io) return tl::unexpected(outcome.error());
+    return outcome.error().detail;
   }
 
   const std::string first_, path_; ///< The directories of shard 0 and of this shard
@@ -189,6 +198,7 @@ private:
   std::mutex mutex_; ///< The worker of a restarted actor may overlap with its predecessor.
   std::shared_ptr<shard_files> files_;
   std::vector<engine::live_file> unscrubbed_; ///< The rest of the current pass
+  std::string metadata_damage_;               ///< What the last check has found
 };
 
 struct directory_table {

@@ -59,6 +59,17 @@ TEST_F(replica_storage_test, a_check_finds_deleted_and_truncated_files) {
   });
 }
 
+TEST_F(replica_storage_test, files_that_return_are_not_damaged) {
+  for (const auto& part : {path, path / "journal", path / "state"}) {
+    fs::rename(part, root / "moved");
+    EXPECT_TRUE(disk->check());
+    EXPECT_THAT(files()->damage(), testing::HasSubstr("is missing"));
+    fs::rename(root / "moved", part);
+    EXPECT_TRUE(disk->check());
+    EXPECT_EQ(files()->damage(), "");
+  }
+}
+
 TEST_F(replica_storage_test, a_scrub_finds_a_changed_byte) {
   for_each_file([&](const auto& file) {
     std::fstream(file.path).seekp(8).put('\xa5');
