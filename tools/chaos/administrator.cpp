@@ -1,8 +1,5 @@
 #include "tools/chaos/administrator.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
-#include "net/certificates/signing_request.hpp"
-#include "policies/cluster/join/messages.hpp"
-#include "policies/cluster/join/token.hpp"
 #include "policies/diagnostics/chaos/owner.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/store/interface/autopilot.hpp"
@@ -16,12 +13,10 @@ namespace troupe::tools::chaos {
 
 namespace {
 
-namespace joining = policies::joining;
 using policies::chaos::owner_act;
 
 constexpr auto answer_limit = caf::timespan{std::chrono::minutes(2)};
 constexpr std::uint64_t again_ms = 500, rest_ms = 3'000, purge_max_ms = 3'000;
-constexpr std::int64_t first_second = 1'767'225'600; ///< of the simulation's wall clocks
 
 using policies::chaos::fault_kind;
 using policies::cluster::component;
@@ -81,7 +76,7 @@ std::int64_t applied_generation(const actors::join::answer& response, std::uint6
 
 void administrator::command() {
   run_.after_about(run_.load().owner.every_ms, [this] { command(); });
-  if (in_progress_ > 0) return;
+  if (in_progress_ > 0 || run_.world().next_to_join() != 0) return;
   const auto& quorum = members_.current();
   auto votes = [&](auto id) { return std::binary_search(quorum.voters.begin(), quorum.voters.end(), id); };
   policies::chaos::owner_view view{{}, run_.now_ms() >= quorum.since_ms + rest_ms, run_.load().owner.most};
@@ -94,7 +89,8 @@ void administrator::command() {
   case owner_act::none:
     return;
   case owner_act::join:
-    return add_node();
+    return run_.world().add(fmt::format("host{}", run_.world().size() + 1),
+                            policies::cluster::control_plane_components);
   case owner_act::remove:
     return remove_node(next.node);
   case owner_act::lose:
@@ -125,40 +121,6 @@ void administrator::ask(const actors::join::question& what,
     spdlog::info("chaos: owner ms={} command=\"{} {}\" answer={} {}", run_.now_ms(), what.method, what.path, a->code,
                  a->code < 300 ? std::string() : a->body);
     then(*a);
-  });
-}
-
-void administrator::add_node() {
-  joining::token_wish wish;
-  wish.control_plane = true;
-  ask({"POST", "tokens", joining::encode(wish)}, [this, number = ++keys_](const actors::join::answer& a) {
-    const auto document = body_of(a);
-    auto token = joining::parse_join_string(api::string_at(document, {"joinString"}));
-    if (!token) return run_.hold("members", fmt::format("cannot create a token: {}", a.body));
-    join_as(number, token->id, token->secret);
-  });
-}
-
-/// With the same key until it is in: the first answer may have got lost.
-void administrator::join_as(std::uint64_t number, const std::string& token_id, const std::string& secret) {
-  joining::join_request r;
-  r.token_id = token_id;
-  r.secret = secret;
-  r.clock = first_second + static_cast<std::int64_t>(run_.now_ms() / 1'000);
-  r.program = "0.1.0";
-  r.name = fmt::format("host{}", number);
-  r.control_plane = true;
-  r.worker = false;
-  r.address = fmt::format("198.51.100.{}", number);
-  r.link_port = 6440;
-  r.api_port = 6443;
-  r.signing_request =
-      net::certificates::make_signing_request(actors::simulation::key_of(run_.results().seed * 1'000 + number), r.name)
-          .value();
-  ask({"POST", "join", joining::encode(r)}, [this](const actors::join::answer& a) {
-    auto joined = a.code == 200 ? joining::decode_join_reply(a.body) : tl::make_unexpected(a.body);
-    if (!joined) return run_.hold("members", fmt::format("a node can't join: {}", joined.error()));
-    run_.world().add(joined->node);
   });
 }
 

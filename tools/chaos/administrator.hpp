@@ -14,6 +14,9 @@ public:
   void command();
   void change_placement(const policies::chaos::fault& f);
   void remove_lost_nodes();
+  void ask(const actors::join::question& what, const std::function<void(const actors::join::answer&)>& then);
+  /// Schedules the next step of a command, which is in progress until then.
+  void resume_after(std::uint64_t delay_ms, std::function<void()> action);
 
   /// Returns the records in the store of the nodes that are members and have not been purged.
   [[nodiscard]] actors::node_list records() const;
@@ -23,11 +26,6 @@ public:
   [[nodiscard]] std::string misplaced() const;
 
 private:
-  void ask(const actors::join::question& what, const std::function<void(const actors::join::answer&)>& then);
-  /// Schedules the next step of a command, which is in progress until then.
-  void resume_after(std::uint64_t delay_ms, std::function<void()> action);
-  void add_node();
-  void join_as(std::uint64_t number, const std::string& token_id, const std::string& secret);
   void remove_node(std::uint64_t node, int tries = 5);
   void lose_machine(std::uint64_t node);
   void set_voters(std::uint32_t count);
@@ -37,7 +35,6 @@ private:
   checker& checks_;
   const member_monitor& members_;
   std::set<std::uint64_t> lost_; ///< Nodes that were destroyed, but not yet removed from the cluster
-  std::uint64_t keys_ = 0;
   std::uint32_t wanted_voters_ = 3, in_progress_ = 0;
 };
 

@@ -3,7 +3,9 @@
 #include "actors/diagnostics/simulation/observer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/autoscaled.hpp"
+#include "policies/store/interface/volatile_group.hpp"
 #include "storage/mvcc/state.hpp"
+#include "tools/chaos/maintenance.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -40,12 +42,18 @@ std::string clock_violation(const std::string& key, const std::string* was, cons
   const auto object = parsed(is_created ? now : was).value_or(json::object());
   const auto created = api::parse_time(api::string_at(object, {"metadata", "creationTimestamp"}));
   if (!created) return {};
-  constexpr api::time_point start = std::chrono::sys_days(std::chrono::year(2026) / 1 / 1);
+  constexpr auto start = actors::simulation::begin_of_time;
   const bool is_recent =
       std::chrono::abs(start + std::chrono::milliseconds(now_ms) - *created) < std::chrono::minutes(50);
   if (is_created == is_recent) return {};
   return fmt::format("{} was {} with the creation time {}", key, is_created ? "created" : "deleted early",
                      api::format_time(*created));
+}
+
+auto informers_of_shard_0(const run_context& run, actors::simulation::host& process) {
+  auto all = actors::simulation::informers_of(process);
+  std::erase_if(all, [&](const auto& each) { return shard_of(each.type.resource, run.scenario().cluster) != 0; });
+  return all;
 }
 
 } // namespace
@@ -107,7 +115,7 @@ void checker::check_caches() {
   for (std::uint64_t node = 1; node <= run_.world().size(); ++node) {
     auto* process = run_.world().at(node);
     if (!process) continue;
-    for (const auto& informer : actors::simulation::informers_of(*process)) {
+    for (const auto& informer : informers_of_shard_0(run_, *process)) {
       if (informer.at <= 0 || informer.at > run_.store().revision()) continue;
       if (std::exchange(informers_checked_[{node, informer.type}], informer.at) != informer.at)
         run_.hold("informers", compare_with_store(informer, run_.store().history(), informer.at));
@@ -125,7 +133,7 @@ std::string checker::outdated_informer() const {
   for (std::uint64_t node = 1; node <= run_.world().size(); ++node) {
     auto* process = run_.world().at(node);
     if (!process) continue;
-    for (const auto& informer : actors::simulation::informers_of(*process))
+    for (const auto& informer : informers_of_shard_0(run_, *process))
       if (auto difference = compare_with_store(informer, run_.store().history(), run_.store().revision());
           !difference.empty())
         return difference;
@@ -192,18 +200,20 @@ void member_monitor::observe() {
 }
 
 void member_monitor::on_status(const actors::store::store_status& s) {
-  auto& voters = voters_[s.self];
+  using policies::cluster::node_of;
+  const auto node = node_of(s.self);
+  auto& voters = voters_[node];
   voters.clear();
   for (auto& m : s.members)
-    if (m.voter) voters.push_back(m.id);
+    if (m.voter) voters.push_back(node_of(m.id));
   std::sort(voters.begin(), voters.end());
   if (!s.leading) return;
-  if (s.term >= newest_term_ && (s.self != quorum_.leader || voters != quorum_.voters))
-    quorum_ = {s.self, run_.now_ms(), voters};
+  if (s.term >= newest_term_ && (node != quorum_.leader || voters != quorum_.voters))
+    quorum_ = {node, run_.now_ms(), voters};
   run_.hold("leaders", leaders_.leads(s.term, s.self));
   if (s.term <= newest_term_) return;
   newest_term_ = s.term;
-  run_.results().leaders.emplace_back(run_.now_ms(), run_.world().name(s.self));
+  run_.results().leaders.emplace_back(run_.now_ms(), run_.world().name(node));
 }
 
 void member_monitor::on_events(std::uint64_t node, const actors::store::event_batch& b) {
@@ -225,7 +235,8 @@ void member_monitor::on_events(std::uint64_t node, const actors::store::event_ba
 void member_monitor::members_waiting(std::vector<std::string>& out) const {
   auto newest = run_.store().revision();
   for (auto id : run_.world().masters()) {
-    auto applied = run_.world().files(id)->state ? run_.world().files(id)->state->current() : 0;
+    const auto* files = run_.world().files(id);
+    auto applied = files && files->state ? files->state->current() : 0;
     if (applied < newest)
       out.push_back(fmt::format("member {} of the store is at revision {} of {}", id, applied, newest));
     else if (run_.store().history().told_by(id) < newest)
@@ -235,12 +246,14 @@ void member_monitor::members_waiting(std::vector<std::string>& out) const {
 }
 
 /// At rest all members hold the same, and agree about who they are.
-void member_monitor::verify_members() {
+void member_monitor::verify_members(std::uint32_t shard) {
   // A member and its hash by what can be compared: revision and floor of the history.
   std::map<std::pair<std::int64_t, std::int64_t>, std::pair<std::uint64_t, std::uint32_t>> seen;
   const auto masters = run_.world().masters();
   for (auto id : masters) {
-    auto& state = *run_.world().files(id)->state;
+    const auto* files = run_.world().files(id, shard);
+    if (!files || !files->state) return run_.hold("members", fmt::format("member {} lacks shard {}", id, shard));
+    auto& state = *files->state;
     auto view = state.snapshot();
     if (!view) return run_.violated(fmt::format("the state of member {} can't be written", id));
     auto hash = storage::mvcc::state_hash(**view, state.current(), state.compacted());

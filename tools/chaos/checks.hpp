@@ -66,7 +66,7 @@ public:
   void observe();
   [[nodiscard]] bool has_unobserved() const;
   void members_waiting(std::vector<std::string>& out) const;
-  void verify_members();
+  void verify_members(std::uint32_t shard);
   [[nodiscard]] const quorum& current() const { return quorum_; }
   [[nodiscard]] std::uint64_t terms() const { return leaders_.terms(); }
   [[nodiscard]] std::uint64_t history_checksum() const { return contents_; }

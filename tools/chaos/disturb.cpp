@@ -1,5 +1,6 @@
 #include "tools/chaos/disturb.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
+#include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::tools::chaos {
@@ -17,7 +18,7 @@ const std::string log_writer = "log_writer";
 fault_kind group_of(fault_kind k) {
   if (k == fault_kind::power) return fault_kind::crash;
   if (k == fault_kind::failing_sync || k == fault_kind::bit_rot) return fault_kind::full_disk;
-  return k;
+  return k == fault_kind::lost_shard ? fault_kind::lost_store : k;
 }
 
 /// Cuts are counted by the network.
@@ -107,12 +108,55 @@ void fault_injector::set_fault(const fault& f, bool on) {
     case fault_kind::failing_sync: return world.ail(f.node, on ? ailment::failing_sync : ailment::none);
     case fault_kind::bit_rot: return world.ail(f.node, on ? ailment::bit_rot : ailment::none);
     case fault_kind::lost_store: return on ? world.lose_store(f.node) : world.return_store(f.node);
+    case fault_kind::lost_shard:
+    case fault_kind::damaged_file:
+    case fault_kind::interrupted_write: return set_file_fault(f, on);
     case fault_kind::slow_actor: return world.slow(f.node, f.actor, amount);
     case fault_kind::container_kill: return; // Simulated containers have no process; `schedule` reports this.
     case fault_kind::add_component:
     case fault_kind::remove_component:
     case fault_kind::move_component: return admin_.change_placement(f);
   }
+}
+
+void fault_injector::set_file_fault(const fault& f, bool on) {
+  auto& world = run_.world();
+  auto& random = run_.chance();
+  if (f.what == fault_kind::lost_shard) {
+    const auto shard = static_cast<std::uint32_t>(random.below(run_.scenario().cluster.shards));
+    on ? world.lose_shard(f.node, shard) : world.return_store(f.node);
+  } else if (on) {
+    f.what == fault_kind::damaged_file ? damage_file(f.node) : world.fail_power_after(f.node, random.below(12));
+  } else if (f.what == fault_kind::interrupted_write && world.node_files(f.node).has_power()) {
+    world.node_files(f.node).restore_power();
+  }
+}
+
+/// Nothing undoes this fault, so it stays within the promise that two intact hosts of three repair the third.
+void fault_injector::damage_file(std::uint64_t node) {
+  using actors::simulation::file_fault;
+  auto& world = run_.world();
+  auto& random = run_.chance();
+  auto& disk = world.node_files(node);
+  std::vector<std::string> files;
+  for (const auto* name : {"cluster.json", "roster.json", "stored-settings.json", "clock", "pki/ca.crt", "pki/ca.key",
+                           "pki/sa.key", "pki/node.crt", "pki/node.key", "pki/apiserver.crt", "pki/version"})
+    if (auto path = fmt::format("{}/{}", world.data_dir, name); disk.exists(path)) files.push_back(std::move(path));
+  const bool is_redundant =
+      world.masters().size() >= 3 && world.nodes_with(policies::cluster::component::apiserver).size() >= 2;
+  const auto is_ready = [&](std::uint64_t id) { return world.at(id) && world.at(id)->ready(); };
+  const bool is_repairing = damaged_ != 0 && (!is_ready(damaged_) || run_.now_ms() < damaged_ms_ + 2'000);
+  if (files.empty() || !is_redundant || is_repairing) return;
+  damaged_ = node;
+  damaged_ms_ = run_.now_ms();
+  const bool restarts = world.at(node) && random.percent(50);
+  if (restarts) world.crash(node, false);
+  const auto& file = files[random.below(files.size())];
+  const auto kind = random.between(0, static_cast<std::uint64_t>(file_fault::outdated));
+  spdlog::info("chaos: damages node={} file={} kind={} restarts={}", world.name(node), file, kind, restarts);
+  if (disk.exists(file)) disk.damage(file, static_cast<file_fault>(kind), random);
+  ++run_.results().damaged_files;
+  if (restarts) world.start(node);
 }
 
 void fault_injector::heal() {
@@ -125,6 +169,7 @@ void fault_injector::heal() {
     world.skew(n, {});
     world.ail(n, ailment::none);
     world.hurry(n);
+    if (world.node_files(n).has_power()) world.node_files(n).restore_power();
     world.return_store(n);
     world.start(n);
   }

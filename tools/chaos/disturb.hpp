@@ -17,10 +17,13 @@ public:
 
 private:
   void set_fault(const policies::chaos::fault& f, bool on);
+  void set_file_fault(const policies::chaos::fault& f, bool on);
+  void damage_file(std::uint64_t node);
 
   run_context& run_;
   checker& checks_;
   administrator& admin_;
+  std::uint64_t damaged_ = 0, damaged_ms_ = 0; ///< The node and the time of the last damage to a file
   std::map<std::pair<policies::chaos::fault_kind, std::uint64_t>, int> active_; ///< Counts by kind and node
 };
 

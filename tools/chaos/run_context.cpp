@@ -47,7 +47,7 @@ void run_context::clients_waiting(std::vector<std::string>& out) const {
 actors::simulation::host* run_context::server() {
   std::vector<actors::simulation::host*> up;
   for (auto id : world_.nodes_with(policies::cluster::component::apiserver))
-    if (auto* h = world_.at(id)) up.push_back(h);
+    if (auto* h = world_.at(id); h && h->node()) up.push_back(h);
   return up.empty() ? nullptr : up[chance_.below(up.size())];
 }
 

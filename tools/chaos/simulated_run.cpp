@@ -21,6 +21,8 @@ namespace simulation = actors::simulation;
 constexpr std::uint64_t settle_ms = 500;
 /// How long hosts may keep what they no longer need, once the cluster has converged.
 constexpr std::uint64_t cleanup_ms = 10'000;
+/// How long replicas may stay degraded by then.
+constexpr std::uint64_t repair_ms = 60'000;
 /// How long informers may lag by then. That of a deleted type stops after ten seconds.
 constexpr std::uint64_t informer_lag_ms = 15'000;
 
@@ -28,7 +30,6 @@ simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, si
     : limits_(what.cluster.tiny_limits ? std::make_unique<chaos::tiny_limits>(seed) : nullptr),
       run_(what, {.seed = seed, .shape = {what.cluster.control_plane, what.cluster.workers}, .wrong = wrong,
                   .pods = [this](auto node, auto* pod, bool started) { checks_.pod_changed(node, pod, started); },
-                  .registrar = what.load.owner.every_ms > 0 || is_placed_freely(what),
                   .placement = chaos::initial_layout(what.cluster, seed)}) {
   run_.world().each_step([this] { step(); }, [this] { return due(); });
 }
@@ -37,6 +38,7 @@ simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, si
 simulated_run::~simulated_run() { run_.world().shut_down(); }
 
 void simulated_run::step() {
+  if (!run_.world().stuck().empty()) run_.violated(run_.world().stuck());
   if (const auto violation = violation_record::take()) run_.violated(*violation);
   if (run_.now_ms() % 1'000 == 0) checks_.check_caches();
   members_.observe();
@@ -58,6 +60,7 @@ void simulated_run::start_workloads() {
   run_.begin_load();
   start_rollouts(run_);
   namespaces_.schedule();
+  maintenance_.schedule();
   if (const auto every = run_.load().owner.every_ms) run_.at(run_.begin_ms() + every, [this] { admin_.command(); });
   for (std::size_t n = 0; n < run_.load().watches.clients; ++n) watches_.emplace_back(run_, n).keep_moving();
   prepare_side_load(run_, checks_);
@@ -65,7 +68,7 @@ void simulated_run::start_workloads() {
 
 void simulated_run::verify() {
   run_.check_writes();
-  members_.verify_members();
+  for (std::uint32_t shard = 0; shard < run_.scenario().cluster.shards; ++shard) members_.verify_members(shard);
   for (auto& watch : watches_) watch.verify();
   checks_.verify_owners();
 }
@@ -89,7 +92,13 @@ report simulated_run::run() {
     auto over = [&] { return !results.violation.empty() || interrupted() || until(); };
     return run_.world().pass_until(over, milliseconds(limit_ms));
   };
-  if (!go_on([this] { return waiting().empty(); }, run_.scenario().ready_ms) && !interrupted())
+  const auto converges = [&](std::uint64_t limit_ms) { return go_on([this] { return waiting().empty(); }, limit_ms); };
+  bool is_ready = converges(run_.scenario().ready_ms);
+  if (is_ready && run_.scenario().cluster.shards > 1) {
+    maintenance_.add_shards();
+    is_ready = converges(run_.scenario().ready_ms);
+  }
+  if (!is_ready && !interrupted())
     run_.violated("the cluster did not become ready: " + waiting());
   if (run_.scenario().cluster.random_placement)
     for (const auto& node : admin_.records())
@@ -101,7 +110,9 @@ report simulated_run::run() {
   faults_.heal();
   admin_.remove_lost_nodes();
   namespaces_.sweep();
-  if (!go_on([this] { return waiting().empty(); }, run_.scenario().converge_ms) && !interrupted())
+  const bool has_converged = converges(run_.scenario().converge_ms);
+  if (has_converged) maintenance_.verify();
+  if (!(has_converged && converges(repair_ms)) && !interrupted())
     run_.hold("convergence", "the cluster did not converge after the last fault: " + waiting());
   if (chaos::checks(run_.scenario(), "placement") && !go_on([this] { return admin_.misplaced().empty(); }, cleanup_ms))
     run_.hold("placement", admin_.misplaced());
@@ -264,6 +275,7 @@ std::string simulated_run::waiting() const {
   if (auto voters = admin_.voters_waiting(); !voters.empty()) all.push_back(std::move(voters));
   if (auto objects = objects_waiting(); !objects.empty()) all.push_back(std::move(objects));
   run_.clients_waiting(all);
+  maintenance_.waiting(all);
   if (all.empty()) admin_.placements_waiting(all);
   if (all.empty()) networks_waiting(run_, all);
   return run_context::summary(std::move(all));

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/diagnostics/chaos/tiny_limits.hpp"
 #include "tools/chaos/disturb.hpp"
+#include "tools/chaos/maintenance.hpp"
 #include "tools/chaos/workload.hpp"
 #include <deque>
 
@@ -30,6 +31,7 @@ private:
   member_monitor members_{run_, checks_};
   administrator admin_{run_, checks_, members_};
   fault_injector faults_{run_, checks_, admin_};
+  maintenance maintenance_{run_, checks_, admin_};
   namespace_churn namespaces_{run_};
   std::deque<moving_watch> watches_; ///< Timers refer to the elements, so their addresses must be stable.
   mutable std::pair<std::size_t, std::string> objects_waited_{0, ""}; ///< The result at that length of the history

@@ -1,4 +1,5 @@
 #include "actors/cluster/lifecycle/node_keys.hpp"
+#include "actors/cluster/backup/schedule.hpp"
 #include "actors/controller_manager/certificates.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/node/loaded_keys.hpp"
@@ -97,6 +98,17 @@ void node_keys::replace_certificate(net::certificates::credential pki::* which,
   next.*which = renewed;
   if (update_listeners_) update_listeners_(*get(), next);
   current_.set(std::make_shared<const pki>(std::move(next)));
+}
+
+join::registrar_config registrar_config_of(const cluster_config& config, const node_keys& keys) {
+  join::registrar_config c;
+  c.node_id = config.node_id;
+  keys.provide_to(c);
+  c.takes_backups = config.options.get<backup::schedule_config>().interval.count() > 0;
+  c.settings = settings_of(config);
+  c.api_addresses = server_request(config).ip_addresses;
+  c.program = config.version;
+  return c;
 }
 
 } // namespace troupe::actors::cluster

@@ -49,4 +49,7 @@ private:
   std::shared_ptr<std::atomic<bool>> locked_ = std::make_shared<std::atomic<bool>>(false);
 };
 
+/// Returns the settings of the registrar of an API server host.
+[[nodiscard]] join::registrar_config registrar_config_of(const cluster_config& config, const node_keys& keys);
+
 } // namespace troupe::actors::cluster

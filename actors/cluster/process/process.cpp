@@ -211,13 +211,7 @@ void cluster_process::impl::open_link_port(const pki& keys) {
 }
 
 std::function<any_actor(caf::event_based_actor*)> cluster_process::impl::registrar() {
-  join::registrar_config c;
-  c.node_id = config.node_id;
-  loaded->provide_to(c);
-  c.takes_backups = config.options.get<backup::schedule_config>().interval.count() > 0;
-  c.settings = settings_of(config);
-  c.api_addresses = server_request(config).ip_addresses;
-  c.program = program_version();
+  auto c = registrar_config_of(config, *loaded);
   c.removed = removed;
   return [this, c](caf::event_based_actor* parent) {
     return parent->spawn(join::registrar, env, directory, c, net::certificates::system_random());

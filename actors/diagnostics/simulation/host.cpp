@@ -1,5 +1,10 @@
 #include "actors/diagnostics/simulation/host.hpp"
 #include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/join/registrar.hpp"
+#include "actors/cluster/lifecycle/lifecycle.hpp"
+#include "actors/cluster/lifecycle/node_keys.hpp"
+#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/middleman.hpp"
 #include "actors/diagnostics/simulation/caller.hpp"
@@ -10,6 +15,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
+#include "net/certificates/random.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/io/middleman.hpp>
@@ -41,20 +47,26 @@ caf::behavior client(stateful<client_state>* self, directory::directory_actor di
   return {[](tick_atom) {}};
 }
 
-apiserver::context_ptr context_of(const environment_ptr& env, const cluster::cluster_config& c) {
-  static const auto documents = std::make_shared<const policies::schema::description>("simulation");
-  auto services = policies::strategy::service_network::parse(c.service_cidr);
-  return std::make_shared<const apiserver::server_context>(apiserver::server_context{
-    .env = env,
-    .description = documents,
-    .services = services ? *services : policies::strategy::service_network{},
-    .tokens = nullptr,
-    .version_document = "{}",
-    .metrics = nullptr,
-    .removed = nullptr,
-    .audit = nullptr,
-    .cipher = std::make_shared<const storage::encryption::cipher>("simulated"),
-    .waiting_max = tunable("apiserver.waiting_requests", apiserver::server_context{}.waiting_max, 16)});
+struct starter_state {
+  static inline const char* name = "starter";
+};
+
+store::store_config with_simulated_limits(store::store_config c) {
+  using std::chrono::seconds;
+  c.path.clear();
+  // Small bounds, so that runs of minutes meet what others meet in days.
+  c.page_events_max = tunable("store.page_events", 16U, 2);
+  c.flush_entries = tunable("store.flush_entries", 100U, 4);
+  c.trim_entries = tunable("store.trim_entries", 20U);
+  c.keep_entries = tunable("store.keep_entries", 20U, 4);
+  c.log_cache_bytes = tunable("store.log_cache_bytes", 4'096U, 64);
+  c.waiting_max = tunable("store.waiting_requests", c.waiting_max, 8);
+  c.subscriber_lag_max = tunable("store.subscriber_lag", c.subscriber_lag_max, 16);
+  // The checks need one member to report each revision before it is compacted.
+  c.history_revisions_max = tunable("store.history_revisions", c.history_revisions_max, 128);
+  c.compact_interval = seconds(tunable("store.compact_seconds", c.compact_interval.count()));
+  c.history_window = seconds(30);
+  return c;
 }
 
 } // namespace
@@ -71,75 +83,125 @@ host::system_config::system_config() {
   link::add_wire_types(*this);
 }
 
-host::host(network& wires, host_config config) : config_(std::move(config)), network_(wires) {
+host::host(network& wires, machine& hardware, host_config config)
+    : config_(std::move(config)), network_(wires), machine_(hardware) {
   simulate_process(config_.process_number);
   system_ = std::make_unique<caf::actor_system>(settings_);
   simulate_process(0);
   scheduler_ = &dynamic_cast<caf::scheduler::test_coordinator&>(system_->scheduler());
   auto& clock = scheduler_->clock();
-  const auto origin = clock.current_time;
   clock.current_time += config_.now;
   now_ = config_.now;
-  skew_ = std::make_shared<network::moment>(config_.skew);
-  env_ = std::make_shared<environment>(environment::config{
-    .seed = config_.seed,
-    .wall_clock = [&clock, origin, start = config_.start, skew = skew_] {
-      return start + std::chrono::duration_cast<api::duration>(clock.now() - origin + *skew);
-    },
-    .threads = false});
   port_ = std::make_shared<process_port>();
+  node_host_ = node_host_of(machine_, wires, port_, [this] { return now_; });
   port_->node = id();
-  port_->who = {id(), name(), control_plane()};
+  port_->address = fmt::format("192.0.2.{}", id());
+  port_->now = [this] { return node_host_->clock()->now(); };
+  env_ = std::make_shared<environment>(
+      environment::config{config_.seed, port_->now, false, [this] { return node_host_->clock()->problem(); }});
   port_->multiplexer = &dynamic_cast<wire_multiplexer&>(system_->middleman().backend());
   transport_ = std::make_shared<simulated_transport>(wires, id());
   port_->minder = [d = transport_.get()] { return d->minder(); };
   network_.up(port_);
   directory_ = system_->spawn(directory::directory);
-  spawn_links();
-  spawn_cluster();
+  control_->wake = [this] { stop(); };
 }
 
-void host::spawn_links() {
-  auto settings = cluster::links_of(config_.cluster, directory_);
-  settings.linked = [this](bool is) { linked_ = is; };
-  auto links =
-      system_->spawn(link::links, env_, directory_, std::shared_ptr<link::transport>(transport_), std::move(settings));
-  actors::notify(links, nodes_atom::value, share(node_list(*config_.roster)));
+void host::start(std::string token) {
+  started_ = true;
+  system_->spawn([this, token = std::move(token)](stateful<starter_state>* self) -> caf::behavior {
+    start_task(run_start(self->core(), token));
+    return {[](tick_atom) {}};
+  });
 }
 
-void host::spawn_cluster() {
-  cluster::host_parts parts;
-  parts.node.env = env_;
-  parts.node.directory = directory_;
-  parts.node.hollow_pods = config_.pods;
-  parts.node.hollow_volumes = config_.volumes;
-  parts.offline.disk = config_.offline_state;
-  parts.store = {config_.files, config_.store};
-  if (config_.cluster.runs(cluster::component::apiserver)) {
-    parts.api.context = context_of(env_, config_.cluster);
-    parts.api.entry = entrance_;
-    if (config_.registrar) parts.api.make_registrar = registrar_of(config_.cluster, env_, directory_);
+task<> host::run_start(actor_core& self, std::string token) {
+  const cluster::node_context context{*node_host_, &self};
+  try {
+    const auto prepared = co_await boot(context, machine_, token);
+    if (directory_) spawn_cluster(prepared);
+  } catch (const std::runtime_error& error) {
+    failure_ = error.what();
   }
-  parts.authority_pem = "simulated";
-  parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
-  parts.ready = [this] { ready_ = true; };
-  parts.restart = [this](const node_list& nodes) {
-    remember(*config_.roster, nodes);
-    must_restart_ = true;
+  self.self().quit();
+}
+
+store::store_parts host::open_store() {
+  const auto& config = machine_.config;
+  auto& disk = node_host_->disk();
+  store::store_parts out{{}, with_simulated_limits(cluster::store_settings_of(config, disk))};
+  if (!runs(cluster::component::store)) return out;
+  out.replicas = {machine_.store_files->storages(), cluster::store_peers(config, disk),
+                  [this](const std::string& damage) { failure_ = damage; }};
+  if (disk.exists(config.data_dir + "/" + cluster::initializing_marker))
+    unwrap(out.replicas.storages(0)->open(out.config, true));
+  return out;
+}
+
+cluster::api_server_parts host::api_parts() {
+  static const auto documents = std::make_shared<const policies::schema::description>("simulation");
+  const auto& config = machine_.config;
+  const auto& keys = *node_->loaded;
+  auto context = std::make_shared<apiserver::server_context>(config.options.get<apiserver::server_context>());
+  context->env = env_;
+  context->description = documents;
+  context->services = policies::strategy::service_network::parse(config.service_cidr).value();
+  context->version_document = "{}";
+  context->waiting_max = tunable("apiserver.waiting_requests", context->waiting_max, 16);
+  keys.provide_to(*context);
+  const auto registrar = supervisor::child_of("registrar", join::registrar, env_, directory_,
+                                              registrar_config_of(config, keys), net::certificates::system_random());
+  cluster::api_server_parts out{context, entrance_, {}, registrar.make};
+  keys.provide_to(out);
+  port_->serve = [this](join::question request, std::function<void(const join::answer*)> done) {
+    pass_to_registrar(*this, std::move(request), std::chrono::seconds(15), std::move(done));
   };
-  supervisor::supervisor_config top{"cluster", cluster::assemble(config_.cluster, std::move(parts))};
+  return out;
+}
+
+void host::spawn_cluster(const cluster::prepared_node& prepared) {
+  const auto& config = machine_.config = prepared.config;
+  cluster::host_parts parts{{env_, directory_, nullptr, config_.pods, machine_.volumes}, {}, open_store()};
+  cluster::end_initialization(config.data_dir, *node_host_);
+  node_ = std::make_shared<cluster::running_node>(
+      cluster::running_node{{*node_host_}, control_, config, machine_.flags, prepared.keys.version, directory_});
+  const auto update_listeners = [this](const cluster::pki& before, const cluster::pki& next) {
+    port_->keys = std::make_shared<const cluster::pki>(next);
+    if (next.authority_pem != before.authority_pem) network_.close_untrusted(port_);
+  };
+  node_->loaded = std::make_shared<cluster::node_keys>(prepared.keys, config, env_, update_listeners);
+  port_->keys = node_->loaded->get();
+
+  parts.authority_pem = node_->loaded->authority_pem();
+  if (runs(cluster::component::apiserver)) parts.api = api_parts();
+  parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
+  const auto set_serving = [this] {
+    if (!control_->serving.exchange(true)) actors::notify(control_->lifecycle.get(), changed_atom::value);
+  };
+  parts.offline = {machine_.offline_state, set_serving};
+  parts.ready = [this, set_serving] {
+    ready_ = true;
+    set_serving();
+  };
+  parts.restart = [this](const node_list&) { control_->placement_needs_restart = true; };
+  const cluster::lifecycle_parts lifecycle{env_, node_};
+  supervisor::supervisor_config top{"cluster", {cluster::links_child(lifecycle, transport_, nullptr)}};
+  add_children(top.children, cluster::assemble(config, std::move(parts)));
+  add_children(top.children, cluster::lifecycle_children(lifecycle));
   root_ = system_->spawn(supervisor::supervisor, std::move(top));
   root_->attach_functor([this] { ended_ = true; });
-  keep_roster(*system_, directory_, id(), config_.roster, [this](const auto& report) { applied_ = report; });
+  observe_placement(*system_, directory_, id(), [this](const auto& report) { applied_ = report; });
 }
 
-void host::stop_for_restart() {
-  restarts_ = true;
-  const auto stop = [this] {
-    if (root_) actors::notify(root_, stop_atom::value);
+void host::stop() {
+  if (!root_ || std::exchange(stopping_, true)) return;
+  if (requested_exit() == cluster::process_exit::removed) cluster::leave_cluster(machine_.config, *node_host_);
+  const auto stop_components = [this] {
+    port_->serve = nullptr;
+    actors::notify(root_, stop_atom::value);
   };
-  if (config_.files) hand_over(*system_, directory_, id(), stop);
-  else stop();
+  if (runs(cluster::component::store)) hand_over(*system_, directory_, id(), stop_components);
+  else stop_components();
 }
 
 std::set<std::string, std::less<>> host::actor_names() const {
@@ -242,7 +304,10 @@ host::~host() {
   entrance_->set({});
   directory_ = nullptr;
   root_ = nullptr;
+  machine_.files.fail_power_after(0, nullptr); // Actors handle their queued messages before they are killed.
   kill_all();
+  machine_.files.restore_power();
+  transport_->set({});
   while (scheduler_->try_run_once() || turn_network()) {}
   scheduler_->clock().cancel_all();
 }

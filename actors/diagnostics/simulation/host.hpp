@@ -1,15 +1,15 @@
 #pragma once
 #include "actors/cluster/assembly/control_plane.hpp"
 #include "actors/cluster/assembly/node.hpp"
+#include "actors/cluster/lifecycle/step.hpp"
 #include "actors/diagnostics/simulation/lifecycle.hpp"
+#include "actors/diagnostics/simulation/machine.hpp"
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/diagnostics/simulation/node_network.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "actors/kubelet/offline/state_disk.hpp"
-#include "actors/store/member/shard_files.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
@@ -23,18 +23,10 @@ namespace troupe::actors::simulation {
 
 /// What one simulated process is told.
 struct host_config {
-  cluster::cluster_config cluster;     ///< `runtime` is hollow; `data_dir` is not used
-  roster_file roster;                  ///< The nodes that it knows; it keeps them up to date.
   std::uint64_t seed = 0;
   std::uint32_t process_number = 0;    ///< another for each process of a simulation, restarted ones too
-  api::time_point start;               ///< of virtual time
-  network::moment now{0}, skew{0};     ///< since then; and what the wall clock is wrong by
-  std::shared_ptr<store::shard_files> files; ///< of a node with the store; outlives the process
-  store::store_config store;
+  network::moment now{0};
   runtime::pod_listener pods = nullptr; ///< told by the runtime of a worker
-  kubelet::volume_names volumes = nullptr; ///< what a worker has made for claims; outlives the process
-  std::shared_ptr<kubelet::state_disk> offline_state = nullptr; ///< Outlives the process
-  bool registrar = false;              ///< there is one, so that nodes come and go as in production
 };
 
 /// One process of the cluster, made of the same actors as `troupe` makes it of, in an actor system of its own under
@@ -42,16 +34,17 @@ struct host_config {
 /// server, clients hand their calls to the API server's actors.
 class host {
 public:
-  host(network& wires, host_config config);
+  /// The process does nothing until `start` is called.
+  host(network& wires, machine& hardware, host_config config);
   /// Kills every actor at once: nothing of what they had under way is done.
   ~host();
   host(const host&) = delete;
   host& operator=(const host&) = delete;
 
-  [[nodiscard]] std::uint64_t id() const noexcept { return config_.cluster.node_id; }
-  [[nodiscard]] const std::string& name() const noexcept { return config_.cluster.node_name; }
-  [[nodiscard]] bool control_plane() const noexcept { return config_.cluster.control_plane; }
-  [[nodiscard]] bool runs(cluster::component c) const { return config_.cluster.runs(c); }
+  [[nodiscard]] std::uint64_t id() const noexcept { return machine_.id; }
+  [[nodiscard]] const std::string& name() const noexcept { return machine_.config.node_name; }
+  [[nodiscard]] bool control_plane() const noexcept { return machine_.config.control_plane; }
+  [[nodiscard]] bool runs(cluster::component c) const { return machine_.config.runs(c); }
   /// Returns the last report of the host's placement actor. Its generation is 0 before the first.
   [[nodiscard]] const policies::cluster::placement& applied() const noexcept { return applied_; }
   /// Returns the names of the actors that are alive.
@@ -61,16 +54,16 @@ public:
   /// The cluster's own objects were found or made here.
   [[nodiscard]] bool ready() const noexcept { return ready_; }
 
-  /// The cluster's part of it has given up; a real process ends then.
-  [[nodiscard]] bool ended() const noexcept { return ended_; }
-  /// Whether the process is stopping, or has stopped, in order to start with another placement.
-  [[nodiscard]] bool restarts() const noexcept { return restarts_; }
-  /// Whether the placement actor has asked for a restart.
-  [[nodiscard]] bool must_restart() const noexcept { return must_restart_; }
-  /// Whether it has a link to another control-plane node.
-  [[nodiscard]] bool linked() const noexcept { return linked_; }
-  /// Begins to stop gracefully.
-  void stop_for_restart();
+  /// A machine that is not a member needs a join token, unless it is the first.
+  void start(std::string token = {});
+  [[nodiscard]] bool started() const noexcept { return started_; }
+  /// Returns the state of the lifecycle, or null until the components run.
+  [[nodiscard]] const cluster::running_node* node() const noexcept { return node_.get(); }
+  /// Whether a real process would have exited.
+  [[nodiscard]] bool ended() const noexcept { return ended_ || !failure_.empty() || !machine_.files.has_power(); }
+  [[nodiscard]] cluster::process_exit requested_exit() const noexcept { return control_->requested; }
+  /// Returns the error that a real process would have printed, if any.
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
 
   /// Some actor has something to do, and is not held back by being slow.
   [[nodiscard]] bool busy();
@@ -89,8 +82,7 @@ public:
   [[nodiscard]] const environment_ptr& env() const noexcept { return env_; }
   [[nodiscard]] const directory::directory_actor& directory() const noexcept { return directory_; }
   [[nodiscard]] const process_ptr& port() const noexcept { return port_; }
-  [[nodiscard]] store::shard_files* files() const noexcept { return config_.files.get(); }
-  void skew(network::moment by) noexcept { *skew_ = by; }
+  [[nodiscard]] store::shard_files* files() const noexcept { return machine_.store_files->files(); }
   /// What proxy and DNS of a worker have made of the cluster's services; empty on others.
   [[nodiscard]] const network_view& services() const noexcept { return *services_; }
 
@@ -102,16 +94,23 @@ private:
   struct system_config : caf::actor_system_config {
     system_config();
   };
-  void spawn_links();
-  void spawn_cluster();
+  task<> run_start(actor_core& self, std::string token);
+  void spawn_cluster(const cluster::prepared_node& prepared);
+  [[nodiscard]] store::store_parts open_store();
+  [[nodiscard]] cluster::api_server_parts api_parts();
+  void stop();
   void kill_all();
 
   host_config config_;
   network& network_;
+  machine& machine_;
+  std::unique_ptr<cluster::node_host> node_host_;
+  std::shared_ptr<cluster::process_control> control_ = std::make_shared<cluster::process_control>();
   system_config settings_;
   std::unique_ptr<caf::actor_system> system_;
   caf::scheduler::test_coordinator* scheduler_ = nullptr;
-  std::shared_ptr<network::moment> skew_;
+  std::shared_ptr<cluster::running_node> node_;
+  std::string failure_;
   environment_ptr env_;
   process_ptr port_;
   std::shared_ptr<simulated_transport> transport_;
@@ -129,7 +128,7 @@ private:
   [[nodiscard]] bool held_back(caf::resumable* job) { return free_at(job) > now_; }
   std::map<std::string, slowness, std::less<>> slow_; ///< by name
   network::moment now_{0};
-  bool ready_ = false, ended_ = false, must_restart_ = false, restarts_ = false, linked_ = false;
+  bool ready_ = false, ended_ = false, started_ = false, stopping_ = false;
   policies::cluster::placement applied_{.components = {}, .generation = 0};
 };
 

@@ -16,26 +16,25 @@ using policies::cluster::placement;
 
 constexpr caf::timespan poll_interval = std::chrono::milliseconds(200), timeout = std::chrono::milliseconds(1'200);
 
-struct roster_keeper_state {
-  static inline const char* name = "roster_keeper";
+struct placement_observer_state {
+  static inline const char* name = "placement_observer";
   cluster::placement_actor placement;
-  std::uint64_t applied = 0;
+  std::uint64_t applied = 0, wanted = 0;
   bool polling = false;
 };
 
-caf::behavior roster_keeper(stateful<roster_keeper_state>* self, const directory::directory_actor& directory,
-                            std::uint64_t node, const roster_file& roster,
-                            const std::function<void(const placement&)>& applied) {
+caf::behavior placement_observer(stateful<placement_observer_state>* self, const directory::directory_actor& directory,
+                                 std::uint64_t node, const std::function<void(const placement&)>& applied) {
   const auto poll = [=] {
-    const auto own = std::ranges::find(*roster, node, &node_record::id);
-    if (own == roster->end() || own->placed.value_or(placement{}).generation <= self->state.applied) return;
+    if (self->state.wanted <= self->state.applied) return;
     if (!std::exchange(self->state.polling, true)) self->delayed_send(self, poll_interval, tick_atom::value);
   };
   const dependencies needs(self, directory);
   needs.subscribe(roles::saved_roster);
   needs.bind(roles::placement_of(node), self->state.placement, poll);
   return {[=](nodes_atom, const shared<node_list>& nodes) {
-            remember(*roster, *nodes);
+            const auto own = std::ranges::find(*nodes, node, &node_record::id);
+            if (own != nodes->end()) self->state.wanted = own->placed.value_or(placement{}).generation;
             poll();
           },
           [=](tick_atom) {
@@ -80,20 +79,9 @@ caf::behavior transfer_leadership(stateful<hand_over_state>* self, const directo
 
 } // namespace
 
-void remember(node_list& roster, const node_list& received) {
-  // A real node joins with the whole list. The simulated ones start before the store has all their records.
-  for (auto& record : policies::cluster::with_newest_placements(received, roster)) {
-    const auto known = std::ranges::find(roster, record.id, &node_record::id);
-    if (known == roster.end())
-      roster.push_back(std::move(record));
-    else
-      *known = std::move(record);
-  }
-}
-
-void keep_roster(caf::actor_system& system, const directory::directory_actor& directory, std::uint64_t node,
-                 roster_file roster, std::function<void(const placement&)> applied) {
-  system.spawn(roster_keeper, directory, node, std::move(roster), std::move(applied));
+void observe_placement(caf::actor_system& system, const directory::directory_actor& directory, std::uint64_t node,
+                       std::function<void(const placement&)> applied) {
+  system.spawn(placement_observer, directory, node, std::move(applied));
 }
 
 void hand_over(caf::actor_system& system, const directory::directory_actor& directory, std::uint64_t node,

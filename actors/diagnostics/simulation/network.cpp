@@ -22,12 +22,11 @@ class network::wire_channel final : public net::link::channel {
 public:
   wire_channel(network& n, std::shared_ptr<wire> w, int side)
       : network_(n), wire_(std::move(w)), side_(side) {
-    auto& other = wire_->ends[1 - side].process->who;
-    auto s = policies::cluster::subject_of(other);
+    const auto& s = n.tls_.facts_of(wire_->ends[1 - side].certificate);
     peer_ = {s.common_name, s.organizations, s.dns_names};
   }
   const net::link::peer_subject& peer() const noexcept override { return peer_; }
-  std::string address() const override { return "node-" + std::to_string(wire_->ends[1 - side_].process->node); }
+  std::string address() const override { return wire_->ends[1 - side_].process->address + ":6440"; }
   tl::expected<int, std::string> attach(net::link::judge j, std::function<void()> closed) override {
     auto& mine = wire_->ends[side_];
     if (!mine.open) return tl::make_unexpected("the connection is closed");
@@ -101,16 +100,65 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
     return after(connect_limit, [refuse] { refuse("timed out"); });
   auto minder = target == processes_.end() ? link::links_actor{} : target->second->minder();
   if (!minder) return refuse("connection refused");
+  const auto trusts = [this](const process_ptr& a, const process_ptr& b) {
+    return tls_.accepts(a->keys->authority_pem, b->keys->node.certificate_pem, a->now());
+  };
+  if (!trusts(from, target->second) || !trusts(target->second, from)) return refuse("certificate verify failed");
   ++connections_;
   auto w = std::make_shared<wire>();
   w->ends[0].process = from;
   w->ends[1].process = target->second;
+  for (auto& each : w->ends) each.certificate = each.process->keys->node.certificate_pem;
   wires_.push_back(w);
   note(from->node * 1'000 + to);
   if (auto m = from->minder())
     actors::notify(m, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 0)), to);
   actors::notify(minder, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 1)),
                  std::uint64_t{0});
+}
+
+void network::close_untrusted(const process_ptr& process) {
+  after({}, [this, process] {
+    if (!alive(process)) return;
+    for (const auto& w : wires_)
+      for (int side : {0, 1})
+        if (w->ends[side].process == process &&
+            !tls_.accepts(process->keys->authority_pem, w->ends[1 - side].certificate, process->now()))
+          shut(*w, side);
+  });
+}
+
+void network::call(const process_ptr& from, const cluster::cluster_request& request,
+                   const std::function<void(const cluster::cluster_result&)>& done) {
+  const auto address = request.server.host == "127.0.0.1" ? from->address : request.server.host;
+  const auto found = std::ranges::find_if(processes_, [&](const auto& p) { return p.second->address == address; });
+  if (found == processes_.end()) return done(tl::unexpected<std::string>("connection refused"));
+  const auto to = found->second;
+  const auto respond = [=, this](const cluster::cluster_result& result) {
+    const auto resent = sent_again(to->node, from->node, resend_min);
+    after(delay() + resent, [=, this] {
+      if (alive(from) && !to->paused && !is_cut(to->node, from->node)) done(result);
+    });
+  };
+  const auto late = sent_again(from->node, to->node, redial);
+  // The request follows the handshakes of TCP and TLS.
+  after(from == to ? moment{} : delay() * 5 + late, [=, this] {
+    if (!alive(from) || to->paused || is_cut(from->node, to->node) || is_cut(to->node, from->node)) return;
+    if (!alive(to) || !to->serve) return respond(tl::unexpected<std::string>("connection refused"));
+    const auto& [trusted, own] = request.credentials;
+    if (!tls_.accepts_api_server(trusted, *to->keys, from->now()))
+      return respond(tl::unexpected<std::string>("certificate verify failed"));
+    join::question received{request.method, request.path, request.body};
+    received.address = from->address;
+    if (own && tls_.accepts(to->keys->authority_pem, own->certificate_pem, to->now())) {
+      const auto& facts = tls_.facts_of(own->certificate_pem);
+      received.node = policies::cluster::identity_of({facts.common_name, facts.organizations, facts.dns_names});
+    }
+    to->serve(std::move(received), [respond](const join::answer* response) {
+      if (response) respond(cluster::cluster_response{response->code, response->body});
+      else respond(tl::unexpected<std::string>("connection closed"));
+    });
+  });
 }
 
 void network::send(wire& w, int to, std::vector<char> bytes) {

@@ -1,5 +1,7 @@
 #pragma once
+#include "actors/cluster/join/messages.hpp"
 #include "actors/cluster/link/transport.hpp"
+#include "actors/diagnostics/simulation/tls.hpp"
 #include "net/link/basp_filter.hpp"
 #include "policies/diagnostics/chaos/chance.hpp"
 #include "policies/framework/identity.hpp"
@@ -27,7 +29,11 @@ public:
 /// One running process as the network sees it. A process that was started anew is another one at the same node.
 struct process_port {
   std::uint64_t node = 0;
-  policies::cluster::node_identity who;
+  std::string address;
+  std::shared_ptr<const cluster::pki> keys;      ///< Null until the components run
+  std::function<api::time_point()> now;
+  /// Passes a request to the registrar. Null while the API's port is closed.
+  std::function<void(join::question, std::function<void(const join::answer*)>)> serve;
   wire_multiplexer* multiplexer = nullptr;
   std::function<link::links_actor()> minder;     ///< who takes connections; null before it is there
   bool paused = false;                           ///< neither reads nor writes
@@ -39,8 +45,7 @@ struct network_quality {
 };
 
 /// What is between the processes: connections that keep their order, are slow, stall while a way is cut, and break
-/// when a process ends. What TLS would say of the peer is said by its process_port; the filter of the frames is the
-/// real one.
+/// when a process ends. Certificates are verified, and the filter of the frames is the real one.
 class network {
 public:
   using moment = caf::timespan; ///< virtual time since the start of the simulation
@@ -75,6 +80,11 @@ public:
 
   /// Opens a connection as `link::transport::dial` does; answers to the minder of `from`.
   void dial(std::uint64_t from, std::uint64_t to);
+  /// Closes the links of a process whose peers presented a certificate that its keys do not accept.
+  void close_untrusted(const process_ptr& process);
+  /// Sends a request to an API server. `done` is not called if the request or its response is lost.
+  void call(const process_ptr& from, const cluster::cluster_request& request,
+            const std::function<void(const cluster::cluster_result&)>& done);
   /// Takes what processes have written since. True if there was anything.
   bool collect(moment now);
   /// When the next thing arrives that nothing holds up; `never` if nothing is under way.
@@ -93,6 +103,7 @@ private:
   };
   struct end {
     process_ptr process;
+    std::string certificate; ///< As the process presented it
     int handle = 0; ///< 0: not attached yet
     bool open = true;
     std::unique_ptr<net::link::basp_filter> filter;
@@ -124,6 +135,7 @@ private:
   void note(std::uint64_t what) noexcept { trace_ = (trace_ ^ what) * 1099511628211u; }
 
   policies::chaos::chance chance_;
+  tls_verifier tls_;
   network_quality quality_;
   moment now_{0};
   std::uint64_t lost_ = 0, swapped_ = 0, connections_ = 0;
@@ -141,7 +153,6 @@ class simulated_transport final : public link::transport {
 public:
   simulated_transport(network& n, std::uint64_t node) : network_(n), node_(node) {}
   void dial(const std::string&, std::uint16_t, std::uint64_t node) override { network_.dial(node_, node); }
-  using link::transport::minder;
 
 private:
   network& network_;

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/diagnostics/simulation/disk.hpp"
 #include "actors/diagnostics/simulation/host.hpp"
+#include "actors/diagnostics/simulation/seeded_crypto.hpp"
 #include <map>
 #include <optional>
 
@@ -31,7 +32,6 @@ struct settings {
   /// Told which pods' containers start and end on which node; null for the pod: the node has ended with all of them.
   std::function<void(std::uint64_t node, const runtime::sandbox_config* pod, bool started)> pods = nullptr;
   std::uint64_t turns_max = 2'000'000; ///< messages in one millisecond; more are an endless loop
-  bool registrar = false;              ///< on each control-plane node: nodes may join and be taken out
   /// The components of each node of the shape. If empty, the nodes have those of their roles.
   std::vector<cluster::component_set> placement{};
   std::string network = "auto"; ///< The value of --network
@@ -66,10 +66,13 @@ public:
   [[nodiscard]] std::vector<std::uint64_t> nodes_with(cluster::component c) const;
   /// The nodes that have a member of the store.
   [[nodiscard]] std::vector<std::uint64_t> masters() const { return nodes_with(cluster::component::store); }
-  /// Starts a node that the registrar has let in, whose id follows the last one.
-  void add(const policies::cluster::node_record& record);
+  /// Adds a machine, which joins the cluster as time passes.
+  void add(const std::string& node_name, cluster::component_set components);
+  /// Returns the first machine that has not joined yet, or 0.
+  [[nodiscard]] std::uint64_t next_to_join() const;
   /// Ends a node for ever, with all that it had.
   void purge(std::uint64_t node, bool silent);
+  [[nodiscard]] bool is_purged(std::uint64_t node) const { return nodes_.at(node).gone; }
   [[nodiscard]] const std::string& name(std::uint64_t node) const { return nodes_.at(node).config.node_name; }
   /// Null while the node is down.
   [[nodiscard]] host* at(std::uint64_t node) const { return nodes_.at(node).process.get(); }
@@ -77,8 +80,16 @@ public:
   [[nodiscard]] host* any_control_plane() const;
   /// Counts the starts of a node: what was asked of an earlier life is never answered.
   [[nodiscard]] std::uint64_t life(std::uint64_t node) const { return nodes_.at(node).life; }
-  /// The node must be one of `masters`.
-  [[nodiscard]] store::shard_files* files(std::uint64_t node) const;
+  /// Returns null if the node has no such replica.
+  [[nodiscard]] store::shard_files* files(std::uint64_t node, std::uint32_t shard = 0) const {
+    return nodes_.at(node).store_files->files(shard);
+  }
+  /// Returns the files outside the store. Their paths begin with `data_dir`.
+  [[nodiscard]] memory_disk& node_files(std::uint64_t node) { return nodes_.at(node).files; }
+  /// Code that bypasses the simulated disk cannot create this directory.
+  static inline const std::string data_dir = "/dev/null/troupe";
+  /// Returns the error with which the node's last process exited, if any.
+  [[nodiscard]] const std::string& failure(std::uint64_t node) const { return nodes_.at(node).failure; }
 
   /// The volumes on a node.
   [[nodiscard]] const std::set<std::string>& volumes(std::uint64_t node) const { return *nodes_.at(node).volumes; }
@@ -87,12 +98,15 @@ public:
   /// Ends the process. `silent`: as if its power went, so that nobody sees its connections close.
   void crash(std::uint64_t node, bool silent);
   void start(std::uint64_t node);
+  /// Cuts the power for a second when the current process has changed `count` more files outside the store.
+  void fail_power_after(std::uint64_t node, std::uint64_t count);
   void pause(std::uint64_t node, bool stands);
-  /// Of a node with the store. A process whose disk fails ends, and is started again every five seconds; with a disk
-  /// that can't be read, it does not even start.
+  /// Of a node with the store. A process whose disk fails ends, and is started again every five seconds.
   void ail(std::uint64_t node, ailment a);
   /// Restarts the node without its store, as if the volume had not been mounted.
   void lose_store(std::uint64_t node);
+  /// Deletes one replica while the node runs.
+  void lose_shard(std::uint64_t node, std::uint32_t shard) { nodes_.at(node).store_files->lose(shard); }
   /// Gives the store back, unless the node has created a new one.
   void return_store(std::uint64_t node);
   /// Actors of that name need so long for each message; 0: no longer.
@@ -100,7 +114,7 @@ public:
   /// Nothing of that node is slow any more.
   void hurry(std::uint64_t node);
   /// Makes a node's wall clock wrong by so much.
-  void skew(std::uint64_t node, moment by);
+  void skew(std::uint64_t node, moment by) { nodes_.at(node).skew = by; }
   [[nodiscard]] network& wires() noexcept { return network_; }
 
   [[nodiscard]] std::uint64_t deliveries() const noexcept { return deliveries_; }
@@ -110,34 +124,19 @@ public:
   [[nodiscard]] const std::string& stuck() const noexcept { return stuck_; }
 
 private:
-  struct machine {
-    cluster::cluster_config config;            ///< of its last start
-    roster_file roster;
-    cluster::component_set certified;          ///< The trusted components that its certificate and keys allow
-    std::unique_ptr<member_disk> disk;         ///< of a node with the store
-    std::unique_ptr<member_disk> lost_disk;    ///< Set instead of `disk` while the store is missing
-    kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
-    std::shared_ptr<kubelet::state_disk> offline_state = std::make_shared<kubelet::memory_state_disk>();
+  struct managed_machine : machine {
     std::unique_ptr<host> process;             ///< null: down
     std::uint64_t life = 0;
     bool gone = false;                         ///< for ever
-    moment skew{0};
+    std::string failure;
     std::optional<moment> restart;             ///< of a process that has ended by itself
     std::map<std::string, moment> slow;        ///< what one message takes, by the actor's name
   };
-  void install(const policies::cluster::node_record& record);
   void restart_ended();
-  // check_in.cpp: what a process does over HTTPS
-  /// Returns the node records that an API server would send to the node, or null if the node can reach none.
-  [[nodiscard]] const node_list* check_in(std::uint64_t node) const;
-  /// Gets the credentials for the placement in the node's roster. Returns false if that is not possible now.
-  [[nodiscard]] bool prepare_placement(std::uint64_t node);
-  void adopt_placement(std::uint64_t node);
-  void watch_placements();
+  void restart_for_intact_store(std::uint64_t node);
   void settle();
   void admit();
   [[nodiscard]] moment next_step(moment end) const;
-  [[nodiscard]] store::store_config store_of(std::uint64_t node) const;
   void note(std::uint64_t what) noexcept { trace_ = (trace_ ^ what) * 1099511628211u; }
 
   cluster_shape shape_;
@@ -145,14 +144,14 @@ private:
   decltype(settings::pods) pods_;
   std::uint64_t seed_, turns_max_;
   policies::chaos::chance chance_;
+  seeded_crypto crypto_{seed_};
   network network_;
-  std::map<std::uint64_t, machine> nodes_;
-  node_list records_;
+  std::map<std::uint64_t, managed_machine> nodes_;
   std::vector<host*> able_;
   std::function<void()> each_step_;
   std::function<moment()> due_; ///< null if `each_step_` is
   moment now_{0};
-  bool admitted_ = false, admitting_ = false, registrar_ = false, skips_syncs_ = false;
+  bool admitting_ = false, skips_syncs_ = false;
   std::uint32_t processes_ = 0;
   std::uint64_t deliveries_ = 0, trace_ = 14695981039346656037u;
   std::string stuck_;

@@ -43,6 +43,9 @@ void add_periodic_loads(const workload& load, json::object& out) {
   add("oneShotJobs", load.one_shot_jobs);
   add("revocations", load.revocations);
   add("unusualValues", load.unusual_values);
+  add("secrets", load.secrets);
+  add("rotations", load.rotations);
+  add("settingChanges", load.setting_changes);
 }
 
 } // namespace
@@ -126,6 +129,7 @@ json::object document_of(const scenario& s) {
   json::object nodes{{"controlPlane", s.cluster.control_plane}, {"workers", s.cluster.workers}};
   if (s.cluster.pods != pod_kind::hollow) nodes["runtime"] = text(s.cluster.pods);
   if (s.cluster.random_placement) nodes["placement"] = "random";
+  if (s.cluster.shards > 1) nodes["shards"] = s.cluster.shards;
   if (s.cluster.tiny_limits) nodes["limits"] = "tiny";
   json::object out{{"name", s.name},
                    {"description", s.description},

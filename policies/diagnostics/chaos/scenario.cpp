@@ -25,7 +25,9 @@ constexpr std::pair<fault_kind, std::string_view> names[] = {
   {fault_kind::failing_sync, "failingSync"}, {fault_kind::bit_rot, "bitRot"}, {fault_kind::slow_actor, "slowActor"},
   {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"},
   {fault_kind::add_component, "addComponent"}, {fault_kind::remove_component, "removeComponent"},
-  {fault_kind::move_component, "moveComponent"}, {fault_kind::lost_store, "lostStore"}};
+  {fault_kind::move_component, "moveComponent"}, {fault_kind::lost_store, "lostStore"},
+  {fault_kind::lost_shard, "lostShard"}, {fault_kind::damaged_file, "damagedFile"},
+  {fault_kind::interrupted_write, "interruptedWrite"}};
 
 std::vector<std::string> kinds_of_faults() {
   std::vector<std::string> out;
@@ -178,6 +180,9 @@ void read_workload(reader& r, const std::string& path, const json::value& v, wor
   parts["oneShotJobs"] = periodic(out.one_shot_jobs);
   parts["revocations"] = periodic(out.revocations);
   parts["unusualValues"] = periodic(out.unusual_values);
+  parts["secrets"] = periodic(out.secrets);
+  parts["rotations"] = periodic(out.rotations);
+  parts["settingChanges"] = periodic(out.setting_changes);
   r.object(path, v, parts);
 }
 
@@ -205,7 +210,7 @@ std::optional<pod_kind> read_pod_kind(std::string_view name) noexcept {
 
 bool of_disk(fault_kind k) noexcept {
   return k == fault_kind::slow_disk || k == fault_kind::full_disk || k == fault_kind::failing_sync ||
-         k == fault_kind::bit_rot || k == fault_kind::lost_store;
+         k == fault_kind::bit_rot || k == fault_kind::lost_store || k == fault_kind::lost_shard;
 }
 
 const std::set<std::string>& known_checks() {
@@ -225,6 +230,7 @@ scenario read_all(reader& r, const json::object& document) {
     r.object("cluster", *c,
              {{"controlPlane", r.number(out.cluster.control_plane, 1)},
               {"workers", r.number(out.cluster.workers)},
+              {"shards", r.number(out.cluster.shards, 1)},
               {"placement", switch_field(r, out.cluster.random_placement, "roles", "random")},
               {"limits", switch_field(r, out.cluster.tiny_limits, "default", "tiny")},
               {"runtime", [&](const std::string& at, const json::value& v) {
@@ -260,6 +266,7 @@ scenario read_all(reader& r, const json::object& document) {
                  out.checks.insert(*known);
                }
              }}});
+  if (out.cluster.shards > 3) r.fail("cluster.shards", "is greater than 3");
   if (out.name.empty()) r.fail("name", "is missing");
   if (out.load.owner.every_ms > 0 && (out.cluster.random_placement || changes_placement(out)))
     r.fail("workload.owner", "needs the placement by roles", "remove it, or remove what changes the placement");

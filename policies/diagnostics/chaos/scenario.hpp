@@ -25,6 +25,7 @@ struct shape {
   pod_kind pods = pod_kind::hollow;
   bool random_placement = false; ///< The seed chooses the components of each node.
   bool tiny_limits = false;      ///< The seed lowers the `tunable` limits.
+  std::uint32_t shards = 1;      ///< The second shard has the Secrets, and the third has the Leases.
 };
 /// "hollow" and "embedded", as `troupe up --runtime` has them.
 [[nodiscard]] std::string_view text(pod_kind k) noexcept;
@@ -110,6 +111,7 @@ struct workload {
   periodic_load guards; ///< Objects with a finalizer are deleted, and released a while later.
   stranger_load strangers;
   periodic_load bursts{.objects = 16}, competing_pods{.objects = 3}, one_shot_jobs, revocations, unusual_values;
+  periodic_load secrets{}, rotations{}, setting_changes{};
 };
 
 enum class fault_kind : std::uint8_t {
@@ -134,6 +136,9 @@ enum class fault_kind : std::uint8_t {
   remove_component, ///< `node` stops a component
   move_component,   ///< a component moves from `other` to `node`
   lost_store,       ///< The process restarts, and its store is missing until the fault ends.
+  lost_shard,       ///< One replica disappears while the process runs.
+  damaged_file,     ///< A file outside the store is damaged, and the node must repair it.
+  interrupted_write, ///< The power fails between two writes of files outside the store.
 };
 [[nodiscard]] std::string_view text(fault_kind k) noexcept;
 [[nodiscard]] std::optional<fault_kind> read_fault_kind(std::string_view name) noexcept;

@@ -48,17 +48,24 @@ TEST_P(shipped_scenario, holds) {
   const bool one = std::getenv("TROUPE_SEED"), many = std::getenv("TROUPE_SEEDS");
   auto seeds = number_from_environment("TROUPE_SEEDS", one ? 1 : usual_seeds);
   if (!one && !many) what.run_ms = std::min(what.run_ms, usual_run_ms);
-  std::uint64_t placement_changes = 0;
+  std::uint64_t placement_changes = 0, setting_changes = 0, damaged_files = 0;
   for (auto seed = first; seed < first + seeds; ++seed) {
     auto r = simulated_run(what, seed).run();
     EXPECT_EQ(r.violation, "") << text_of(r, GetParam()) << "troupe chaos run tools/chaos/scenarios/" << GetParam()
                                << ".yaml --seed " << seed << " --time " << what.run_ms << "ms";
     placement_changes += r.placement_changes;
+    setting_changes += r.setting_changes;
+    damaged_files += r.damaged_files;
     // A simulation in which nothing happens proves nothing.
+    EXPECT_EQ(r.rotations > 0, what.load.rotations.every_ms > 0);
     EXPECT_GT(r.revisions, 50u);
     if (what.load.registers.clients > 0) {
       EXPECT_GT(r.acknowledged, 10u);
     }
+  }
+  if (GetParam() == "lifecycle" && seeds > 1) {
+    EXPECT_GT(setting_changes, 0u);
+    EXPECT_GT(damaged_files, 0u);
   }
   if (policies::chaos::changes_placement(what)) {
     EXPECT_GT(placement_changes, 0u);
@@ -115,7 +122,7 @@ TEST(simulated_run, a_seed_is_the_same_story_each_time) {
   quiet q;
   auto seeds = number_from_environment("TROUPE_TWICE", 10);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    auto what = load(seed % 10 == 0 ? "placement" : "mixed");
+    auto what = load(seed % 10 == 0 ? "placement" : seed % 10 == 9 ? "lifecycle" : "mixed");
     what.run_ms = 6'000;
     auto first = simulated_run(what, seed).run(), second = simulated_run(what, seed).run();
     EXPECT_EQ(first.trace, second.trace) << "seed " << seed;

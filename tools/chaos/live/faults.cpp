@@ -89,6 +89,10 @@ tl::expected<measures, std::string> measures_of(const fault& f, std::string_view
     case fault_kind::slow_actor: out.ordered = true; return out;
     case fault_kind::bit_rot:
       return tl::make_unexpected("damage to a real disk cannot be undone");
+    case fault_kind::damaged_file:
+    case fault_kind::interrupted_write:
+      return tl::make_unexpected("only the simulation damages files; use --engine sim");
+    case fault_kind::lost_shard:
     case fault_kind::lost_store: return tl::make_unexpected("only the simulation removes a store; use --engine sim");
     case fault_kind::add_component:
     case fault_kind::remove_component:

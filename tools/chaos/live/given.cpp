@@ -78,6 +78,9 @@ tl::expected<std::vector<node_order>, std::string> orders_of(const policies::cha
     case fault_kind::reset:
     case fault_kind::full_disk:
     case fault_kind::lost_store:
+    case fault_kind::lost_shard:
+    case fault_kind::damaged_file:
+    case fault_kind::interrupted_write:
     case fault_kind::bit_rot: break;
     case fault_kind::add_component:
     case fault_kind::remove_component:

@@ -117,8 +117,11 @@ done live_run::start_cluster() {
     return failure("the live engine cannot start a random placement: use --engine sim, or remove cluster.placement");
   if (scenario_.cluster.tiny_limits)
     return failure("the live engine cannot lower limits: use --engine sim, or remove cluster.limits");
+  if (scenario_.cluster.shards > 1)
+    return failure("the live engine cannot add shards: use --engine sim, or remove cluster.shards");
   const auto described = chaos::document_of(scenario_);
-  for (const auto* name : {"bursts", "competingPods", "oneShotJobs", "revocations", "unusualValues"})
+  for (const auto* name : {"bursts", "competingPods", "oneShotJobs", "revocations", "unusualValues", "secrets",
+                           "rotations", "settingChanges"})
     if (api::find(described, {"workload", name}))
       return failure(fmt::format("the live engine cannot run workload.{}: use --engine sim, or remove it", name));
   if (containers() && options_.image.empty())

@@ -73,6 +73,7 @@ struct report {
   // What happened, so that people can tell whether a run was worth its time.
   std::uint64_t acknowledged = 0, refused = 0, unknown = 0, reads = 0, rollouts = 0, pods_bound = 0, terms = 0,
                 revisions = 0, connections = 0, watched = 0, placement_changes = 0;
+  std::uint64_t rotations = 0, setting_changes = 0, damaged_files = 0; ///< Those that were completed
 };
 
 /// Shorter times without an acknowledged write are the usual distance between two.

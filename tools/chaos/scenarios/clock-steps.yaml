@@ -9,7 +9,7 @@ faults:
   schedule:
     - {at: 2s, for: 4s, fault: skew, node: master1, by: 8h}
     - {at: 2s, for: 4s, fault: skew, node: master2, by: -20000h}
-    - {at: 2s, for: 4s, fault: skew, node: worker1, by: 90000h}
+    - {at: 2s, for: 4s, fault: skew, node: worker4, by: 90000h}
     - {at: 7s, for: 4s, fault: skew, node: master1, by: 90000h}
     - {at: 7s, for: 4s, fault: skew, node: master3, by: 8h}
     - {at: 12s, for: 20s, fault: skew, node: master1, by: -20000h}

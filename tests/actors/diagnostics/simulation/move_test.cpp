@@ -71,7 +71,6 @@ protected:
   moment slowest_{0};
   int created_ = 0, failed_ = 0;
   world world_{{.shape = {.control_plane = 1, .workers = 2},
-                .registrar = true,
                 .placement = {policies::cluster::control_plane_components - component_set{GetParam()},
                               component_set{GetParam(), component::dns}, policies::cluster::worker_components}}};
 };

@@ -1,0 +1,124 @@
+#include "actors/diagnostics/simulation/machine.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_join.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/framework/base/spawn.hpp"
+
+namespace troupe::actors::simulation {
+
+namespace {
+
+struct https_call_state {
+  static inline const char* name = "https_call";
+  std::optional<response_promise<bool>> promise;
+};
+
+/// Responds when the network reports the end of the call, or at its timeout.
+caf::behavior https_call(stateful<https_call_state>* self, caf::timespan timeout,
+                         const std::function<void(const weak_handle<>&)>& send) {
+  return {[=](call_atom) -> caf::result<bool> {
+            self->delayed_send(self, timeout, close_atom::value);
+            send(caf::actor(self));
+            return self->state.promise.emplace(self->make_promise<bool>());
+          },
+          [=](close_atom) {
+            self->state.promise.value().deliver(true);
+            self->quit();
+          }};
+}
+
+task<cluster::cluster_result> result_of(actor_core& caller, caf::actor call,
+                                        std::shared_ptr<cluster::cluster_result> result) {
+  constexpr caf::timespan timeout = std::chrono::hours(1);
+  co_await send_request(caller, call, timeout, call_atom::value).as<bool>();
+  co_return *result;
+}
+
+guarded_clock::sources clock_sources(const machine& hardware, const std::function<network::moment()>& uptime) {
+  using std::chrono::duration_cast;
+  return {[&hardware, uptime] { return begin_of_time + duration_cast<api::duration>(uptime() + hardware.skew); },
+          [uptime] { return duration_cast<api::duration>(uptime()); },
+          [&hardware] { return hardware.skew.count() == 0; }};
+}
+
+class machine_view final : public cluster::node_host, cluster::node_stores {
+public:
+  machine_view(machine& hardware, simulation::network& wires, process_ptr port, guarded_clock::sources sources)
+      : machine_(hardware), wires_(wires), port_(std::move(port)), files_(hardware.files), clock_(std::move(sources)) {}
+
+  cluster::guarded_disk& guarded_files() override { return files_; }
+  cluster::node_stores& stores() override { return *this; }
+  std::chrono::system_clock::time_point now() override { return clock_.now(); }
+  guarded_clock* clock() override { return &clock_; }
+  task<cluster::cluster_result> send(actor_core* caller, cluster::cluster_request request) override {
+    const auto result = std::make_shared<cluster::cluster_result>(tl::unexpect, "timed out");
+    const std::function begin = [this, request, result](const weak_handle<>& call) {
+      wires_.call(port_, request, [call, result](const cluster::cluster_result& received) {
+        *result = received;
+        call.notify(close_atom::value);
+      });
+    };
+    return result_of(*caller, caller->self().spawn(https_call, caf::timespan(request.timeout), begin), result);
+  }
+
+  std::string name() override { return machine_.flags.node_name; }
+  std::string version() override { return "0.1.0"; }
+  bool is_root() override { return false; }
+  bool has_ipv6() override { return false; }
+  policies::cluster::host_network network(const std::vector<text::ip_address>&) override {
+    return {.addresses = {{text::parse_strict_ip(port_->address).value(), 24, "eth0"}}};
+  }
+  bool port_is_free(const std::string&, std::uint16_t) override { return true; }
+  std::vector<policies::network::used_network> networks() override { return {}; }
+  std::uint64_t free_bytes(const std::string&) override { return std::uint64_t{1} << 40; }
+  std::string create_data_dir(const std::string& data_dir) override { return data_dir; }
+  bool is_unavailable(const std::string&) override { return false; }
+  void remove_pods(const cluster::cluster_config&, bool) override {} // Hollow pods end with their process.
+  void remove_admin_access(const cluster::cluster_config&) override {}
+
+private:
+  bool has_replica(const std::string&) override { return !machine_.store_files->shards().empty(); }
+  std::string missing_part(const std::string& data_dir) override {
+    return has_replica(data_dir) && !machine_.store_files->is_damaged() ? "" : "the store is missing or damaged";
+  }
+  std::string missing_shard(const cluster::cluster_config&) override { return {}; }
+  void mark_initialized(const std::string&) override {}
+  void set_aside(const std::string&) override {
+    machine_.store_files = std::make_unique<store_disks>(machine_.skips_syncs);
+  }
+  void release_reserve(const std::string&) override {}
+
+  machine& machine_;
+  simulation::network& wires_;
+  process_ptr port_;
+  cluster::guarded_disk files_;
+  guarded_clock clock_;
+};
+
+} // namespace
+
+std::unique_ptr<cluster::node_host> node_host_of(machine& hardware, network& wires, process_ptr port,
+                                                 const std::function<network::moment()>& uptime) {
+  return std::make_unique<machine_view>(hardware, wires, std::move(port), clock_sources(hardware, uptime));
+}
+
+task<cluster::prepared_node> boot(cluster::node_context context, machine& hardware, std::string token) {
+  const auto& flags = hardware.flags;
+  unwrap(cluster::check_saved_state(flags.data_dir, false, context.host));
+  cluster::cluster_config saved;
+  if (hardware.id == 1) {
+    saved = unwrap(cluster::complete(flags, context.host));
+  } else if (hardware.files.exists(flags.data_dir + "/cluster.json")) {
+    saved = unwrap(cluster::complete_joined(unwrap(cluster::load_instance(flags.data_dir, context.host.disk())), flags,
+                                            context.host));
+  } else {
+    const cluster::join_options options{std::move(token), flags.components()};
+    const auto named = unwrap(cluster::prepare_node(flags, context.host));
+    saved = co_await cluster::join_cluster(context, named, options);
+  }
+  invariant(saved.node_id == hardware.id, "a machine gets one node ID, however often its join is interrupted");
+  hardware.is_member = true;
+  co_return co_await cluster::prepare_start(context, saved, flags);
+}
+
+} // namespace troupe::actors::simulation
