@@ -7,8 +7,7 @@ namespace troupe::net::user_files {
 
 constexpr std::size_t text_file_max = 3 << 20;
 
-/// What is in a file or pipe that somebody named, as it is. Folders and more than `most` bytes are refused; the error
-/// begins with the path.
+/// Reads a file or pipe of at most `most` bytes. The error begins with the path.
 [[nodiscard]] tl::expected<std::string, std::string> read_bytes(const std::string& path,
                                                                 std::size_t most = text_file_max);
 
@@ -21,7 +20,7 @@ constexpr std::size_t text_file_max = 3 << 20;
 /// The one word in a file, as a token or a password, without the space and line ends around it.
 [[nodiscard]] tl::expected<std::string, std::string> read_word(const std::string& path);
 
-/// Certificates or keys in PEM; what stands around them may be in any encoding.
+/// Reads PEM. The text around the blocks may have any encoding.
 [[nodiscard]] tl::expected<std::string, std::string> read_pem(const std::string& path);
 
 } // namespace troupe::net::user_files

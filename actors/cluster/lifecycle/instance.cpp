@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 namespace json = api::json;
 namespace network = policies::network;
 
-/// Where the instances of this machine leave word of the ranges that they use.
+/// Each node on this machine registers its CIDRs here.
 const fs::path instance_registry = "/run/troupe";
 /// Version 3 is written only for a placement that older releases would mistake for roles. Version 4 is written
 /// only for WireGuard, because older releases would send the pod traffic unencrypted. Version 5 is for IPv6, and

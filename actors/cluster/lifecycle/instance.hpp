@@ -7,26 +7,23 @@
 
 namespace troupe::actors::cluster {
 
-/// Several processes live on one machine: each has an instance name, made from its data directory, in all names that it
-/// gives to the kernel, and each cluster that began here has ranges of addresses of its own. What was chosen once, and
-/// what the cluster said of a node that joined it, is kept in `<data-dir>/cluster.json`.
+/// A node's identity is saved in `<data-dir>/cluster.json`. Several nodes can share a machine, because each derives an
+/// instance name for its kernel objects from its data directory.
 
-/// Completes what the user of `troupe up` left open: instance, node name, addresses, ports and ranges. The error is a
-/// sentence.
+/// Chooses or loads what the flags of `troupe up` leave open: the instance, node name, addresses, ports and CIDRs.
 [[nodiscard]] tl::expected<cluster_config, std::string> complete(cluster_config wanted, node_host& host);
 
-/// The same for a node that joined: `known` is what `load_instance` gave or the cluster said when the node joined.
+/// Applies the flags of this start to a node that has joined a cluster, and saves the result.
 [[nodiscard]] tl::expected<cluster_config, std::string> complete_joined(cluster_config known,
                                                                         const cluster_config& wanted, node_host& host);
 
-/// Names a node that is to join and makes its directory: data directory, instance, node name, address; the rest comes
-/// from the cluster.
+/// Creates the data directory, and chooses the instance and the name of a node that is about to join.
 [[nodiscard]] tl::expected<cluster_config, std::string> prepare_node(cluster_config wanted, node_host& host);
 
-/// Keeps the configuration in `<data-dir>/cluster.json`, and leaves word of its ranges for others on this machine.
+/// Saves cluster.json, and registers the CIDRs so that other clusters on this machine avoid them.
 [[nodiscard]] tl::expected<void, std::string> save_instance(const cluster_config& config, node_host& host);
 
-/// What is kept of a directory that was used before; the error says why it can't be read.
+/// Reads cluster.json or a copy of it.
 [[nodiscard]] tl::expected<cluster_config, std::string>
 load_instance(const std::string& data_dir, node_disk& disk = local_disk(), const char* file = "cluster.json");
 

@@ -38,12 +38,12 @@ void require_disk_space(const cluster_config& c, node_host& host) {
                                   c.data_dir, free / mib, least / mib));
 }
 
-/// Ports are the node's address in the cluster: they are known before it joins.
+/// The join request contains the ports, so they are chosen first.
 std::uint16_t settle_port(const cluster_config& c, const std::string& address, std::uint16_t wanted,
                           std::string_view flag, node_host& host) {
   if (wanted == 0) {
-    // The range that the kernel does not hand out to clients by itself. Each node of a host begins elsewhere in it, so
-    // that none takes the port of another that is down.
+    // This range is below the ephemeral ports. Each node of a host starts its search elsewhere, so that it does not
+    // take the port of a stopped node.
     constexpr std::size_t first = 20'000, count = 10'000;
     const auto begin = std::hash<std::string>{}(c.data_dir);
     for (std::size_t i = 0; i < count; ++i)
@@ -57,7 +57,7 @@ std::uint16_t settle_port(const cluster_config& c, const std::string& address, s
       "port {} is in use on this host: stop the process that uses it, or choose another with {}", wanted, flag));
 }
 
-/// The key comes before the request and stays: whoever asks again with it is the same node.
+/// The key is saved before the request, because the cluster recognizes a repeated join by it.
 certificates::key own_key(const fs::path& file, node_host& host) {
   unwrap(host.disk().create_directory(file.parent_path()));
   if (host.disk().exists(file)) {

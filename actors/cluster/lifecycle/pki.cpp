@@ -58,7 +58,7 @@ std::vector<std::string> server_addresses(const cluster_config& c) {
   return out;
 }
 
-/// A certificate of ours that is there, ours, not about to end and good for these names is kept.
+/// Whether the certificate is from this CA, has the wanted names, and does not expire soon.
 bool still_good(const certificates::credential& c, const std::string& authority_pem,
                 const certificates::certificate_request& wanted, certificates::time_point now) {
   auto facts = certificates::inspect(c.certificate_pem);

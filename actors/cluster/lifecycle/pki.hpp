@@ -9,7 +9,7 @@
 
 namespace troupe::actors::cluster {
 
-/// How long the certificates count that an API server host makes for itself.
+/// The lifetime of the certificates that an API server host issues to itself.
 constexpr auto leaf_life = std::chrono::hours(24 * 365);
 
 /// The certificates and keys of a node, under `<data-dir>/pki`. Only an API server host has more than the first three.
@@ -30,31 +30,30 @@ struct pki {
   [[nodiscard]] net::certificates::credential with_chain(net::certificates::credential leaf) const;
 };
 
-/// Loads what is there. The first node makes what is missing; so do other API server hosts, except for what only the
-/// cluster can give: the CA and the key for tokens. What is wrong for this machine's addresses, or within 30 days of
-/// its end, is made anew. The error is a sentence for the operator.
+/// Loads the node's keys. Only the first node creates a missing CA or token key. An API server host reissues its
+/// certificates if they are missing, have other addresses, or expire within 30 days.
 [[nodiscard]] tl::expected<pki, std::string> open_pki(const cluster_config& config, node_host& host);
 
 /// Records on a host without an API server which version of the cluster's keys its certificates come from.
 [[nodiscard]] net::certificates::result<void>
 save_key_version(const std::string& data_dir, const policies::cluster::key_version& version, node_disk& disk);
 
-/// By which the servers of API services know the API servers of this cluster, which tell them who a user is.
+/// The credential with which API servers authenticate to extension API servers.
 struct front_proxy {
   std::string authority_pem;
   net::certificates::credential client;
 };
-/// Made at each start. The authority's key follows from that of the cluster's CA, so all control-plane nodes have the
-/// same one, and no certificate that the cluster signs for others can pass for this.
+/// The front proxy's CA key is derived from that of the cluster. All API servers therefore share it, and no certificate
+/// from the cluster's CA is accepted in its place.
 [[nodiscard]] tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys, net::certificates::time_point now);
 
-/// What the certificate of this node's API server says: its names and addresses, also those inside of the cluster.
+/// Returns the names and addresses for the API server's certificate.
 [[nodiscard]] net::certificates::certificate_request server_request(const cluster_config& config);
 [[nodiscard]] net::certificates::certificate_request admin_request();
 /// The IP addresses that the node's certificate needs, so that clients can verify the kubelet.
 [[nodiscard]] std::vector<std::string> kubelet_addresses(const cluster_config& config);
 
-/// What every node of this cluster knows of it.
+/// Returns the ID and the network of the cluster.
 [[nodiscard]] policies::joining::cluster_settings settings_of(const cluster_config& config);
 /// The settings that the node's flags ask for; the other fields are empty.
 [[nodiscard]] policies::joining::cluster_settings requested_settings(const cluster_config& config);

@@ -8,7 +8,7 @@
 
 namespace troupe::actors::cluster {
 
-/// What is written down of requests to this node's API server. Both are null without a policy.
+/// The audit log of this node's API server. Both members are null without a policy.
 struct audit_log {
   audit::journal_ptr journal;
   std::shared_ptr<audit::log_file> file;

@@ -39,7 +39,7 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
   const int fd = lock.number();
   if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
-  fchmod(fd, 0644); // `troupe status` of other users asks it.
+  fchmod(fd, 0644); // `troupe status` must work for other users.
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     auto pid = pid_in_lock(fd);
     return tl::make_unexpected(

@@ -7,7 +7,7 @@
 
 namespace troupe::actors::cluster {
 
-/// Holds `<data-dir>/lock` while it lives: two programs never share a data directory.
+/// Holds `<data-dir>/lock`, so that two processes never share a data directory.
 class data_dir_lock {
 public:
   [[nodiscard]] static tl::expected<data_dir_lock, std::string> take(const std::string& data_dir);
@@ -19,7 +19,7 @@ private:
   net::process::fd file_;
 };
 
-/// The program that holds the lock of a data directory; empty if none runs.
+/// Returns the process that holds the lock of a data directory, if any.
 [[nodiscard]] std::optional<pid_t> running_in(const std::string& data_dir);
 
 } // namespace troupe::actors::cluster

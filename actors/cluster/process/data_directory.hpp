@@ -28,14 +28,11 @@ namespace troupe::actors::cluster {
 /// Deletes the kubeconfig and the scheduled backups of a former API server host. Call it before deleting its keys.
 [[nodiscard]] tl::expected<void, std::string> delete_admin_files(const std::string& data_dir);
 
-/// For the start of every command: files that this process makes are the owner's alone, unless the code that makes them
-/// says otherwise.
+/// Sets the umask so that new files are private by default. Every command calls this first.
 void keep_files_private() noexcept;
 
-/// Closes a node's directories to other users: what pods hold in Secret volumes and write to their logs, the store, and
-/// the state of the runtime. Versions that did not care left them open. Containers do not walk these paths: they see
-/// what is mounted. Only the files that tell others of the node stay readable: cluster.json, lock, and certificates.
-/// Goes on after a file that cannot be closed, and answers the first of these.
+/// Removes the permissions of other users, which older releases granted. Only cluster.json, the lock and the
+/// certificates stay readable. It continues after an error, and returns the first one.
 [[nodiscard]] tl::expected<void, std::string> close_directories(const cluster_config& config);
 
 } // namespace troupe::actors::cluster

@@ -115,8 +115,7 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
   for (auto& more : actors::runtime::purge_runtime(config, purge))
     left.push_back(std::move(more));
   if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
-  // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
-  // pods. What drivers have mounted for the node lies below the other.
+  // Secret volumes are mounted below "pods", and the volumes that CSI drivers have staged are below "plugins".
   for (std::string_view name : {"pods", "plugins"}) {
     auto place = fmt::format("{}/{}", config.data_dir, name);
     const net::owned::directory directory(place);

@@ -27,7 +27,7 @@ std::string host_name() {
 bool port_is_free(const std::string& address, std::uint16_t port) {
   const net::netlink::socket_address at(text::parse_strict_ip(address).value_or(text::ip_address()), port);
   int fd = socket(at.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return true; // Whoever listens says what is wrong.
+  if (fd < 0) return true; // The listener reports the error.
   int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   bool free = bind(fd, at.get(), at.size()) == 0;

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-/// What this machine says of itself.
+/// Facts about this machine.
 namespace troupe::actors::cluster {
 
-/// Its host name in small letters; "node" if it has none.
+/// Returns the hostname in lowercase, or "node" if there is none.
 [[nodiscard]] std::string host_name();
 
 /// Whether a program could listen on this TCP port now.

@@ -102,12 +102,12 @@ struct cluster_process::impl {
   std::shared_ptr<apiserver::entrance> entry = std::make_shared<apiserver::entrance>();
   std::unique_ptr<net::http::server> server; ///< null without the API server
   std::shared_ptr<kubelet_port::entrance> kubelet_entrance = std::make_shared<kubelet_port::entrance>();
-  std::unique_ptr<net::http::server> kubelet_server; ///< null: this node runs nothing
+  std::unique_ptr<net::http::server> kubelet_server; ///< Null if the node runs no containers
   std::shared_ptr<etcd::entrance> etcd_entrance = std::make_shared<etcd::entrance>();
-  std::unique_ptr<net::etcd::server> etcd; ///< null: not wanted
+  std::unique_ptr<net::etcd::server> etcd; ///< Null without --etcd-listen
   process_options options;
   merged_context admin_context;
-  std::shared_ptr<chaos::seams> seams; ///< null: nobody breaks this node on purpose
+  std::shared_ptr<chaos::seams> seams; ///< Null without --allow-chaos
   audit_log audit;
   std::shared_ptr<const policies::authentication::providers> providers;
   std::shared_ptr<link::transport> outside;
@@ -432,7 +432,7 @@ node_readiness cluster_process::readiness() const {
   return check_node_readiness(*impl_->system, impl_->directory, impl_->config);
 }
 
-constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< for calls; watches would go on for ever
+constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< Enough for calls; watches never finish.
 
 void cluster_process::stop() {
   if (!impl_->system) return;

@@ -1,10 +1,9 @@
 #pragma once
 
-/// What of this process is kept in memory.
+/// The resident memory of this process.
 namespace troupe::actors::cluster {
 
-/// Gives free memory of the allocator back to the system. Threads that have nothing to do would keep theirs. Takes a
-/// few milliseconds, any thread may run meanwhile.
+/// Returns the allocator's free memory to the system, including that of idle threads. It takes a few milliseconds.
 void release_free_memory();
 
 } // namespace troupe::actors::cluster

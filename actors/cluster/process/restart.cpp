@@ -14,7 +14,7 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-/// "--join=…" and "--join" "…" alike: how many arguments it takes; 0: it is another one.
+/// Returns how many arguments the option occupies at this position: 0, 1 for "--join=X", or 2 for "--join X".
 int width_of(std::string_view option, const std::vector<std::string>& arguments, std::size_t at) {
   std::string_view word = arguments[at];
   if (word == option) return at + 1 < arguments.size() ? 2 : 1;

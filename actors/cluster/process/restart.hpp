@@ -29,8 +29,7 @@ private:
 /// The same for this process.
 [[nodiscard]] std::vector<std::string> own_restart_arguments();
 
-/// The arguments for the process that stays in the background: without --detach, and without what was needed for
-/// joining, which is over by then.
+/// Returns the arguments for the background process, without --detach and the join flags.
 [[nodiscard]] std::vector<std::string> arguments_to_stay(const std::vector<std::string>& arguments);
 
 } // namespace troupe::actors::cluster

@@ -28,7 +28,7 @@ net::http::error_body describe_error(int code, std::string_view message) {
     break;
   case 413:
     s = api::request_entity_too_large({});
-    s.message = message; // The server says it in full.
+    s.message = message; // It is already a full sentence.
     break;
   case 429:
     s = api::too_many_requests(std::string(message));
@@ -43,7 +43,7 @@ net::http::error_body describe_error(int code, std::string_view message) {
   return {"application/json", api::json::serialize(s.document()) + '\n'};
 }
 
-/// That of the API's objects is the cluster's own; this one keeps clients of etcd from filling the disk.
+/// Keeps etcd clients from filling the disk. It does not apply to API objects.
 constexpr std::uint64_t quota_bytes = std::uint64_t(2) << 30;
 
 /// The first half of the cluster's UUID: the same on all nodes.
@@ -151,7 +151,7 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
     c.address = config.link_address;
     c.port = port;
     c.tls = std::move(*context);
-    // Who reads pages sends nothing, and there are few of them.
+    // The kubelet has few clients, and their requests are small.
     c.limits.body_bytes_max = 64 << 10;
     c.limits.buffered_bytes_max = 1 << 20;
     c.limits.connections_max = 256;

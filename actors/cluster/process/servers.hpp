@@ -20,12 +20,12 @@ namespace troupe::actors::cluster {
 /// Sees each request before the API does, and returns true if it has responded. It serves the dashboard.
 using page_handler = std::function<bool(net::http::request&, net::http::responder&)>;
 
-/// Listens for the API as `config` says and hands requests to `entry`. The error is a sentence.
+/// Opens the API's port, and passes requests to `entry`.
 [[nodiscard]] tl::expected<std::unique_ptr<net::http::server>, std::string>
 serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
           const page_handler& pages);
 
-/// With which the API is spoken: `shown` to clients, and who has a certificate of `authority_pem` is known by it.
+/// Returns a TLS context that presents `shown`, and verifies client certificates with `authority_pem`.
 [[nodiscard]] tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
                                                                        const std::string& authority_pem);
 
@@ -48,8 +48,7 @@ void record_node_certificate(const net::certificates::credential& node);
 /// Returns the reason why this node cannot apply --etcd-listen, or an empty string.
 [[nodiscard]] std::string etcd_refusal(const cluster_config& config);
 
-/// Listens as --etcd-listen says, with TLS, and hands calls of the cluster's administrators to `entry`. Fills
-/// `config.etcd_url`. The error is a sentence.
+/// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
 [[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
 serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry);
 

@@ -54,7 +54,7 @@ tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint6
   return tl::make_unexpected(error.what());
 }
 
-/// The view looks into the files: they stay open until it is gone.
+/// The view keeps the files open.
 tl::expected<storage::backup::source, std::string> view_of(const std::shared_ptr<store::shard_files>& files,
                                                            std::uint32_t id) {
   auto all = files->state->snapshot();
