@@ -1,6 +1,6 @@
 name: failing-disks
-description: Disks fill up, fail to sync and return corrupt data. The affected processes exit and are restarted.
-cluster: {controlPlane: 3, workers: 2}
+description: Disks fill up, fail to sync and return corrupt data. The affected nodes restart or repair their replicas.
+cluster: {controlPlane: 3, workers: 2, shards: 2}
 run: 60s
 workload:
   registers: {keys: 4, clients: 6, every: 200ms}
