@@ -99,7 +99,8 @@ result<directory> directory::open(const std::string& path) {
   self.fresh_ = true;
   if (fs::exists(path + "/" + creating_name, ec)) {
     for (auto& entry : fs::directory_iterator(path, ec))
-      if (!ec && entry.is_directory() && !survives_repair(entry.path().filename().string())) fs::remove_all(entry.path(), ec);
+      if (!ec && entry.is_directory() && !survives_repair(entry.path().filename().string()))
+        fs::remove_all(entry.path(), ec);
   } else if (auto ok = write_file(path, creating_name, magic); !ok) {
     return tl::unexpected(ok.error());
   }

@@ -213,7 +213,8 @@ std::string to_wire(const store_status& x) {
     for (auto n : {x.term, x.leader, x.self, x.applied_index, x.commit_index, x.last_index, x.snapshot_index,
                    x.database_bytes, x.watches, x.leases, x.waiting})
       w.number(n);
-    w.byte(static_cast<std::uint8_t>(x.leading | x.failed << 1 | x.changing << 2 | x.supports_repair << 3 | x.damaged << 4));
+    w.byte(static_cast<std::uint8_t>(x.leading | x.failed << 1 | x.changing << 2 | x.supports_repair << 3 |
+                                     x.damaged << 4));
     w.number(x.members.size());
     for (auto& m : x.members) {
       w.number(m.id);

@@ -139,7 +139,8 @@ void local_members::open(std::uint32_t shard) {
 /// A former host may still have a vote, so it runs its member until the group has removed it.
 void local_members::start_replica(const policies::cluster::shard& s) {
   track(s.id, host_.config.store.self);
-  store::replica_settings settings{host_.config.replicas, config_of(host_.config, *map_.current(), s, 0), {}, s, host_.nodes};
+  const auto config = config_of(host_.config, *map_.current(), s, 0);
+  store::replica_settings settings{host_.config.replicas, config, {}, s, host_.nodes};
   running_[s.id] = store::spawn_replica_manager(*host_.self, host_.env, host_.directory, std::move(settings));
   host_.self->monitor(running_[s.id]);
 }

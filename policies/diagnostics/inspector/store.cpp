@@ -24,7 +24,8 @@ std::vector<std::string> missing_replicas(const json::value& s, const std::map<s
   std::vector<cluster::group_member> members;
   cluster::node_ids hosts;
   for (const auto& each : api::list_at(s, {"members"})) {
-    members.push_back({.id = static_cast<std::uint64_t>(api::int_at(each, {"id"})), .alive = api::bool_at(each, {"alive"})});
+    members.push_back(
+        {.id = static_cast<std::uint64_t>(api::int_at(each, {"id"})), .alive = api::bool_at(each, {"alive"})});
     hosts.insert(cluster::node_of(members.back().id));
   }
   std::vector<std::string> out;

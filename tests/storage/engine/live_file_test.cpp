@@ -1,0 +1,27 @@
+#include "storage/engine/live_file.hpp"
+#include "storage/engine/checksum.hpp"
+#include <filesystem>
+#include <fstream>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+namespace troupe::storage::engine {
+namespace {
+
+TEST(live_file, only_the_used_part_of_a_preallocated_file_must_be_intact) {
+  const auto path = std::filesystem::temp_directory_path() / ("troupe-live-file-" + std::to_string(::getpid()));
+  const std::string data(100'000, 'x');
+  const live_file file{.path = path, .bytes = data.size(), .checksum = crc32c(data), .allocated = 200'000};
+  std::ofstream(path) << data << "unused";
+  EXPECT_TRUE(check_metadata(file));
+  EXPECT_TRUE(check_content(file));
+  std::fstream(path).seekp(99'999).put('y');
+  EXPECT_FALSE(check_content(file));
+  std::filesystem::remove(path);
+  const auto deleted = check_metadata(file);
+  ASSERT_FALSE(deleted);
+  EXPECT_EQ(deleted.error().code, errc::damaged);
+}
+
+} // namespace
+} // namespace troupe::storage::engine
