@@ -85,6 +85,15 @@ TEST_F(script_test, a_change_of_the_clients_that_are_let_in_leaves_the_guard_sta
 
 TEST_F(script_test, nothing_is_said_about_nothing) { EXPECT_EQ(w.apply({}), ""); }
 
+TEST_F(script_test, dns_is_in_the_first_piece_of_a_new_table) {
+  change all;
+  for (std::uint16_t port = 50; port <= 55; ++port)
+    all.added.emplace(frontend{true, false, 0x0a60000a, port}, to({one}));
+  const auto first = w.replace(all, 2).front();
+  EXPECT_NE(first.find("10.96.0.10 . 53 : goto udp_1"), std::string::npos);
+  EXPECT_NE(first.find("10.96.0.10 . 53 . 0 : "), std::string::npos);
+}
+
 TEST_F(script_test, a_new_table_comes_in_pieces) {
   change all;
   for (std::uint16_t port = 1; port <= 5; ++port)
