@@ -1,4 +1,5 @@
 #include "net/certificates/openssl.hpp"
+#include "net/certificates/parse_cache.hpp"
 #include <array>
 
 namespace troupe::net::certificates {
@@ -10,7 +11,11 @@ failure crypto_failure(std::string action, errc code) {
 }
 
 x509_ptr parse_certificate(std::string_view pem) {
-  return x509_ptr(PEM_read_bio_X509(reader(pem).get(), nullptr, nullptr, nullptr));
+  const auto parse = [pem] { return x509_ptr(PEM_read_bio_X509(reader(pem).get(), nullptr, nullptr, nullptr)); };
+  if (parse_cache::current == nullptr) return parse();
+  auto& cached = parse_cache::current->certificates[std::string(pem)];
+  if (!cached) cached = parse();
+  return x509_ptr(cached && X509_up_ref(cached.get()) == 1 ? cached.get() : nullptr);
 }
 
 bool add_name(X509_NAME* name, int kind, const std::string& value) {

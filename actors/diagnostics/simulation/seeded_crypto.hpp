@@ -1,4 +1,5 @@
 #pragma once
+#include "net/certificates/parse_cache.hpp"
 #include "policies/diagnostics/chaos/chance.hpp"
 
 namespace troupe::actors::simulation {
@@ -17,6 +18,7 @@ public:
 
 private:
   policies::chaos::chance random_;
+  net::certificates::parse_cache parsed_;
 };
 
 } // namespace troupe::actors::simulation

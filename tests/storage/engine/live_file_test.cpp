@@ -1,5 +1,5 @@
-#include "storage/engine/live_file.hpp"
 #include "storage/engine/checksum.hpp"
+#include "storage/engine/live_file.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>
