@@ -16,8 +16,6 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-namespace services = policies::services;
-
 /// Releasing an address that the host got elsewhere would harm the host. The lease of a process that has just crashed
 /// looks like a single address from DHCP, but it ends within seconds.
 bool is_host_address(const text::ip_address& vip) {
@@ -44,15 +42,15 @@ std::string reserved_role(const text::ip_address& vip) {
 }
 
 std::string vip_conflict(const cluster_config& c) {
-  const auto vip = services::parse_address(c.api_listener().vip).value_or(text::ip_address());
-  const auto mapped = services::parse_any_ip(c.api_listener().vip).value_or(services::any_ip{});
+  const auto vip = policies::services::parse_address(c.api_listener().vip).value_or(text::ip_address());
+  const auto mapped = policies::services::parse_any_ip(c.api_listener().vip).value_or(policies::services::any_ip{});
   if (c.api_listener().vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
   if (auto role = reserved_role(vip); !role.empty()) return role;
   if (vip.v6 && !c.uses_ipv6()) return "is an IPv6 address, but the cluster uses only IPv4";
   for (const auto& cidr : policies::network::parse_subnets(c.cluster_cidr + "," + c.service_cidr))
     if (cidr.contains(vip)) return "is in the cluster's network " + to_text(cidr);
   for (const auto& span : policies::load_balancer::parse_pool(c.options.get<cloud::cloud_options>().pool)
-                              .value_or(std::vector<services::address_span>{}))
+                              .value_or(std::vector<policies::services::address_span>{}))
     if (span.contains(mapped)) return "is in --load-balancer-pool";
   return {};
 }
@@ -73,7 +71,7 @@ std::string api_vip_error(const cluster_config& c) {
 caf::actor announce_api_vip(caf::actor_system& system, const environment_ptr& env,
                             const directory::directory_actor& directory, const cluster_config& c) {
   if (!announces_vip(c)) return {};
-  const auto vip = services::parse_any_ip(c.api_listener().vip).value_or(services::any_ip{});
+  const auto vip = policies::services::parse_any_ip(c.api_listener().vip).value_or(policies::services::any_ip{});
   const auto open = [vip, c](net::lan::presence::listener heard) -> decltype(net::lan::open_presence({}, {})) {
     const auto interfaces = net::lan::ethernet_interfaces();
     // Without the subnet, the presence would fall back to the node's interface, where no client asks for the address.
