@@ -40,6 +40,8 @@ TEST(lifecycle_plan, a_node_gets_new_keys_and_reports_them_once_it_serves) {
   EXPECT_EQ(plan_keys(next, {{}, next}, false), key_task::none);
   EXPECT_EQ(plan_keys(next, {{}, next}, true), key_task::report);
   EXPECT_EQ(plan_keys(next, {next, next}, true), key_task::none);
+  EXPECT_EQ(plan_keys({}, {next, next}, true), key_task::none);
+  EXPECT_EQ(plan_keys({}, {next, next}, true, /*has_keyring=*/true), key_task::fetch);
 }
 
 } // namespace
