@@ -40,7 +40,9 @@ void read_flags(host_settings& state, const cluster_config& config) {
 void load_settings(host_settings& state, const cluster_config& config, node_disk& disk, bool cluster_has_settings) {
   const auto file = settings_file(config);
   if (config.settings_serial == 0 && !disk.exists(file)) {
-    state.copy.applied.components = cluster_has_settings ? config.flags_only : policies::cluster::placeable_components;
+    // No placement equals this set, so the cluster's first values are saved even if they are empty.
+    constexpr auto all = policies::cluster::placeable_components | policies::cluster::replaceable_components;
+    state.copy.applied.components = cluster_has_settings ? config.flags_only : all;
     return;
   }
   const auto content = disk.load(file);
