@@ -153,8 +153,10 @@ audit::trail_ptr begin_trail(const server_context& context, const call& what,
 void end_trail(const server_context& context, const audit::trail_ptr& trail, const call& what, const reply& r) {
   if (!trail) return;
   auto type = type_of(context, what.group, what.version, what.resource);
-  if (trail->level() == log::level::request_response)
-    trail->about().response = render(r, type.get(), r.ok() && what.what == verb::list, {}, context.env->now());
+  const bool is_list = r.ok() && what.what == verb::list;
+  // The response to a new leader's fence has no object.
+  if (trail->level() == log::level::request_response && (r.object || (is_list && type)))
+    trail->about().response = render(r, type.get(), is_list, {}, context.env->now());
   const bool status = r.object && api::string_at(r.object->body(), {"kind"}) == "Status";
   trail->complete(r.code, status ? r.object->encoded() : nullptr);
 }
