@@ -61,8 +61,7 @@ def request(fleet, host, method, path, body=None):
 
 
 def problems(fleet, host):
-    nodes = json.loads(fleet.of(host, "inspect", "problems", "-o", "json"))["nodes"]
-    return [problem for node in nodes if node["name"] == host.name for problem in node["problems"]]
+    return json.loads(fleet.of(host, "status", "-o", "json"))["problems"]
 
 
 def start(fleet, host):
@@ -80,8 +79,8 @@ def create_history(fleet, host):
     fleet.processes[host].kill()
     copy(host.data, older)
     start(fleet, host).says("ready in")
-    rotated(fleet, host, "encryption-key")
-    if SELECTED:
+    if SELECTED:  # Rotations take too long for the sample.
+        rotated(fleet, host, "encryption-key")
         rotated(fleet, host, "service-account-key", "--grace=1s")
         rotated(fleet, host, "ca")
     request(fleet, host, "POST", SECRETS, {"metadata": {"name": "kept"}, "data": {"a": "Yg=="}})
