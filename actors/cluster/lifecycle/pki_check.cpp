@@ -6,6 +6,7 @@
 #include "policies/cluster/join/keyring.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"
+#include "policies/framework/node_record.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -33,6 +34,14 @@ bool is_key_of(const std::string& key_pem, const std::string& certificate_pem) {
 std::int64_t keyring_version_in(const saved_files& files) {
   const auto ring = policies::joining::find_keyring(files.content("pki/ca.key"));
   return ring ? ring->version.number : 0;
+}
+
+/// A version that the cluster has never asked for is the result of corruption.
+bool is_known_version(const saved_files& files, std::int64_t version) {
+  const auto nodes = policies::cluster::decode_nodes(files.content("roster.json"));
+  return nodes && std::ranges::any_of(*nodes, [version](const auto& node) {
+           return node.keys && std::max(node.keys->wanted.number, node.keys->running.number) >= version;
+         });
 }
 
 /// Returns the IDs of the cluster and the node, or an empty string if cluster.json is damaged.
@@ -98,7 +107,8 @@ pki_check::pki_check(saved_files files, certificates::time_point now) : files_(s
 bool pki_check::are_files_newer() const {
   // An older release leaves the recovery files behind when it resets a node.
   if (const auto node = saved_identity(files_); !node.empty() && node != api::string_at(record_, {"node"})) return true;
-  if (keyring_version_in(files_) > api::int_at(record_, {"keyringVersion"})) return true;
+  const auto version = keyring_version_in(files_);
+  if (version > api::int_at(record_, {"keyringVersion"}) && is_known_version(files_, version)) return true;
   if (matches_digest("pki/node.crt")) return false;
   // A host without a keyring gets a new certificate with each version of the keys.
   const auto current = files_.content("pki/node.crt"), copy = copy_of("pki/node.crt");

@@ -94,6 +94,10 @@ TEST_F(saved_state_test, keys_that_an_older_release_has_rotated_are_not_damage) 
   const auto next = rotated(load_key_files(files.directory / "pki"), {1, "add-ca"}, now_on().now);
   files.restore("pki/ca.crt", next.authority);
   files.restore("pki/ca.key", next.authority_key);
+  EXPECT_THAT(error(), HasSubstr("pki/ca.key is damaged")) << "the cluster has not asked for this version";
+  policies::cluster::node_record own{.id = config.node_id, .name = config.node_name};
+  own.keys = policies::cluster::key_status{{}, {1, "add-ca"}};
+  files.restore("roster.json", policies::cluster::encode(node_list{own}));
   EXPECT_EQ(error(), "");
   EXPECT_EQ(host.file("pki/ca.crt"), next.authority);
 }
