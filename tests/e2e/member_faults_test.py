@@ -114,9 +114,10 @@ def test_a_restore_keeps_newer_workers(c):
                 pathlib.Path(server.data, "roster.json").unlink()
             fleet.of(server, "store", "snapshot", "restore", backup, "--replace")
             fleet.again(server)
-            fleet.ready(running)
+            expect_equal(stopped.name in records(server), keeps_roster)
         fleet.join(later, roles="worker")
         fleet.again(stopped)
+        fleet.ready(running)
         after = records(server)
         for field in ("id", "podCIDR"):
             expect_equal(len({x[field] for x in after.values()}), 4)

@@ -16,6 +16,7 @@ using apiserver::resource_path;
 namespace {
 const resource_path nodes{"", "v1", "nodes"};
 const resource_path leases{"coordination.k8s.io", "v1", "leases"};
+constexpr caf::timespan removal_time = std::chrono::seconds(5);
 
 rules::node_health runtime_down(const caf::error& e) { return {.problem = "container runtime is down: " + text_of(e)}; }
 
@@ -198,6 +199,11 @@ task<> node_manager::update_node_status() {
   const bool first_report = reported_at_ == api::time_point{};
   status_busy_ =
       context_.api_server && (written != status || rules::node_status_due(reported_, status, reported_at_, now, every));
+  if (!status_busy_ && found && found->code == 404) {
+    // The write confirms that the Node is gone, as after a restore. A node that was removed loses its links first.
+    status_busy_ = true;
+    co_await wait_for(context_.self->core(), removal_time);
+  }
   if (!status_busy_) co_return report_node_call("NodeStatusNotWritten", "");
 
   // An empty setting removes an old ExternalIP once, and then leaves the type to the cloud controller.

@@ -114,7 +114,7 @@ TEST_F(agent_test, a_refused_registration_is_tried_again_soon_and_then_ever_late
 TEST_F(agent_test, a_deleted_node_registers_again) {
   start();
   cluster.remove("nodes", {"", "n1"});
-  advance(301s);
+  advance(30s);
   EXPECT_TRUE(cluster.objects.contains("nodes/n1"));
 }
 
