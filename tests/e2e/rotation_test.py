@@ -2,12 +2,13 @@
 
 import base64
 import json
+import os
 import pathlib
 import shutil
 import time
 
 from fleet import API_PORT, Fleet
-from harness import expect, expect_equal, expect_in, pod, wait_for
+from harness import Skipped, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 from register_load import Writers
 
@@ -182,7 +183,7 @@ def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
         for host in hosts[1:]:
             fleet.join(host, roles="worker")
         old = shutil.copytree(f"{stopped.data}/pki", f"{hosts.home}/old")
-        cut_off.pause()
+        fleet.processes[cut_off].pause()
         for host in (stopped, revoked):
             fleet.processes[host].kill()
         for key in (["service-account-key", "--revoke"], ["encryption-key"], ["ca"], ["ca"]):
@@ -191,7 +192,7 @@ def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
         old_node = [f"--client-certificate={old}/node.crt", f"--client-key={old}/node.key"]
         expect_in("must be logged in", as_client(fleet, server, f"{old}/ca.crt", *old_node))
 
-        cut_off.resume()
+        fleet.processes[cut_off].resume()
         fleet.again(stopped)
         wait_for("two workers to catch up", lambda: status(fleet, server)["behind"] == [revoked.name])
         expect_in(f"must join again: {revoked.name}\n", rotated(fleet, server, "ca", "--revoke").stdout)
@@ -200,6 +201,52 @@ def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
         fleet.join(revoked, roles="worker")
         wait_for("the worker to report its keys", lambda: not status(fleet, server)["revoked"])
         expect_equal({trusted(host) for host in hosts}, {trusted(server)})
+
+
+def test_the_pods_of_a_returning_worker_get_valid_tokens(c):
+    if not os.environ.get("TROUPE_NIGHTLY"):
+        raise Skipped("set TROUPE_NIGHTLY=1")
+    with Hosts(2) as hosts:
+        (server, worker), fleet = hosts, Fleet(c, hosts, runtime="embedded")
+        fleet.load_image(worker)
+        fleet.up(server)
+        fleet.join(worker, roles="worker")
+        k, client = fleet.kubectl(server), pod("client")
+        client["spec"]["nodeName"] = worker.name
+        k.apply(client)
+        k.ready("client")
+        fleet.processes[worker].pause()
+        rotated(fleet, server, "service-account-key", "--revoke")
+        rotated(fleet, server, "ca")
+        fleet.processes[worker].resume()
+
+        def mounted(name):
+            return k.call("exec", "client", "--", "cat", f"{ACCOUNT}/{name}").stdout
+
+        ca = f"{server.data}/pki/ca.crt"
+        wait_for("the CA in the pod", lambda: mounted("ca.crt") == trusted(server))
+        wait_for("a valid token", lambda: "APIVersions" in as_client(fleet, server, ca, f"--token={mounted('token')}"))
+        expect_no_restart(fleet, *hosts)
+
+
+def test_an_earlier_release_drives_and_follows_rotations(c):
+    if not c.previous:
+        raise Skipped("pass --previous with the binary of an earlier release")
+    with Hosts(3) as hosts:
+        (current, server, worker), fleet = hosts, Fleet(c, hosts)
+        fleet.programs = dict.fromkeys([server, worker], c.previous)
+        fleet.up(current)
+        fleet.join(server)
+        fleet.join(worker, roles="worker")
+        first = trusted(current)
+        current.run(c.previous, "rotate", "ca", "--yes", "--data-dir", current.data, seconds=240)
+        second = trusted(current)
+        expect(second != first, "the CA was not replaced")
+        rotated(fleet, server, "ca", "--keep-old")
+        expect_in("upgrade it first", rotate(fleet, server, "cancel").stderr)
+        rotated(fleet, current, "cancel")
+        expect_equal({trusted(host) for host in hosts}, {second})
+        expect_no_restart(fleet, current)
 
 
 def test_a_rotation_is_canceled_and_ends_with_a_backup(c):
