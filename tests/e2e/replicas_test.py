@@ -120,6 +120,7 @@ def test_a_lost_shard_of_events_blocks_neither_a_backup_nor_the_removal_of_its_h
         nodes.add("b", "store")
         command(nodes, "a", "store", "shards", "add", "--hosts", "b")
         command(nodes, "a", "store", "move", "events", "--to", "1")
+        wait_for("the end of the move", lambda: not json.loads(command(nodes, "a", "store", "shards", "-o", "json"))["moves"])
         nodes.kill("b")
         command(nodes, "a", "store", "snapshot", "save", nodes.dir("backup"))
         expect_in("BackupIncomplete", nodes.call("inspect", "problems", "--data-dir", nodes.dir("a")).stdout)
