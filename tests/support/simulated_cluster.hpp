@@ -26,7 +26,8 @@ struct simulated_cluster : actor_fixture {
     config.options.edit<kubelet::kubelet_options>().hollow_nodes = nodes_wanted - 1;
     config.options.edit<runtime::runtime_options>().hollow_delay_ms = 500;
     host_parts parts{.node = {env, dir, nullptr}};
-    parts.store.files = *store::open_shard({});
+    parts.store.replicas.storages = store::replica_directories("");
+    ASSERT_TRUE(parts.store.replicas.storages(0)->open({}, /*create=*/true));
     parts.ready = [this] { ready = true; };
     parts.api.entry = entry;
     parts.authority_pem = "test";
