@@ -1,10 +1,11 @@
-"""Settings that are stored in the cluster. TROUPE_NIGHTLY=1 adds offline hosts, rotations and restores."""
+"""Settings that are stored in the cluster. TROUPE_NIGHTLY=1 adds the slower rollouts."""
 
 import json
 import pathlib
+import sys
 
 from fleet import Fleet, three
-from harness import config_map, expect, expect_equal, expect_in, expect_not_in, require_nightly, service, wait_for
+from harness import config_map, expect, expect_equal, expect_in, expect_not_in, pod, require_nightly, service, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -211,3 +212,45 @@ def test_settings_survive_rotations_and_a_restore_on_another_host(c):
         fleet.of(two, "store", "snapshot", "restore", f"{hosts.home}/backup")
         fleet.up(two)
         expect(not accepts_external_ips(fleet, two), "the restored cluster lacks its policy")
+
+
+def test_a_virtual_ip_that_cannot_be_announced_is_reverted(c):
+    require_nightly()
+    with Hosts(1) as hosts:
+        fleet, host = Fleet(c, hosts), hosts[0]
+        fleet.up(host)
+        fleet.of(host, "config", "set", f"api-vip={host.address.rpartition('.')[0]}.200", "tls-san=api.example.test")
+        expect_in("reverted: host1: VirtualIPUnavailable", config(fleet, host, "set", "api-vip=192.0.2.200").stderr)
+        flags = [f"--kubeconfig={host.data}/kubeconfig", "--context=troupe-vip", "--tls-server-name=api.example.test"]
+        wait_for("the previous address", lambda: hosts.outside.call(c.kubectl, *flags, "get", "--raw=/readyz").stdout == "ok")
+
+
+MIRROR = """
+import http.server, socketserver
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        print(self.path, self.headers["Authorization"], flush=True)
+        self.send_response(401)
+        self.send_header("WWW-Authenticate", 'Basic realm="mirror"')
+        self.end_headers()
+    do_HEAD = do_GET
+socketserver.TCPServer(("127.0.0.1", 5000), Handler).serve_forever()
+"""
+
+
+def test_pulls_use_the_stored_registry_settings(c):
+    require_nightly()
+    with Hosts(1) as hosts:
+        fleet, host = Fleet(c, hosts, "embedded"), hosts[0]
+        mirror = host.start(sys.executable, "-c", MIRROR)
+        fleet.up(host)
+        pathlib.Path(hosts.home, "certs.d/registry.test").mkdir(parents=True)
+        written(hosts, "certs.d/registry.test/hosts.toml", 'server = "http://127.0.0.1:5000"')
+        login = written(hosts, "login.json", json.dumps({"auths": {"registry.test": {"auth": "amFuZTpzZWNyZXQ="}}}))
+        fleet.of(host, "config", "set", f"registry-hosts-dir={hosts.home}/certs.d", f"registry-auth-file={login}")
+        fleet.kubectl(host).apply(pod("web", image="registry.test/web:1"))
+        mirror.says("Basic amFuZTpzZWNyZXQ=")
+        fleet.of(host, "config", "unset", "registry-hosts-dir", "registry-auth-file")
+        expect_equal(list(pathlib.Path(host.data, "stored-settings").iterdir()), [])
+        wait_for("the credential to be deleted", lambda: not files_with(host, "amFuZTpzZWNyZXQ="))
+        fleet.of(host, "down", "--purge")

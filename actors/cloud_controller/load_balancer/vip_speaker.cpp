@@ -18,6 +18,8 @@ namespace {
 constexpr health::problem_kind vip_probe_failed{
     "VirtualIPProbeFailed", "Check that the node reaches a quorum. Until then, it cannot hold the virtual IP.",
     std::chrono::seconds(30)};
+constexpr health::problem_kind vip_unavailable{"VirtualIPUnavailable",
+                                               "Set api-vip to an unused address in the subnet of the nodes."};
 
 struct vip_state {
   static inline const char* name = "vip_speaker";
@@ -50,6 +52,7 @@ void vip_state::open_network() {
   auto opened = config.open([weak = weak_handle<>(self)](net::lan::advertisement message) {
     weak.notify(event_atom::value, std::move(message));
   });
+  vip_unavailable.set(*self, config.node_name, opened ? "" : opened.error());
   if (!opened) return reporter.report({"AnnouncementFailed", opened.error()});
   network = std::move(*opened);
   reporter.report({});
