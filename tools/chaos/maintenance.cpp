@@ -44,8 +44,11 @@ void maintenance::poll(const actors::join::question& request, const std::functio
   polling_.try_emplace(request.path, "no response");
   admin_.ask(request, [=, this](const actors::join::answer& response) {
     polling_.erase(request.path);
-    if (response.code == 200 && is_done(api::parse_or_null(response.body))) return;
-    polling_[request.path] = response.body;
+    auto status = api::parse_or_null(response.body);
+    if (response.code == 200 && is_done(status)) return;
+    for (const auto* bulky : {"settings", "authority"})
+      if (status.is_object()) status.get_object().erase(bulky);
+    polling_[request.path] = json::serialize(status);
     admin_.resume_after(maintenance_poll_ms, [=, this] { poll(request, is_done); });
   });
 }

@@ -62,8 +62,9 @@ private:
     if (!before || !node.config.runs(component::apiserver)) return;
     // A renewal needs a valid certificate, but a starting API server host signs its own.
     const auto valid = validity_period(node.config.data_dir, disk).value_or(std::pair(now, now));
-    const auto is_valid_at = [&](api::time_point time) { return valid.first <= time && time <= valid.second; };
-    if (is_valid_at(*before) && !is_valid_at(now)) node.restart("the certificates are not valid at the current time");
+    // The limits are checked separately, because the CA may have expired at the wrong time at which they were issued.
+    if ((now < valid.first && valid.first <= *before) || (*before <= valid.second && valid.second < now))
+      node.restart("the certificates are not valid at the current time");
   }
 
   std::optional<api::time_point> saved_;
