@@ -75,7 +75,11 @@ private:
 void start_clock(const std::string& data_dir, node_host& host) {
   auto* guard = host.clock();
   if (guard == nullptr) return;
-  const auto last_run = saved_time(data_dir, host.disk());
+  auto last_run = saved_time(data_dir, host.disk());
+  // Deleting the file makes the node accept the clock, but damage must not.
+  if (!last_run && host.disk().exists(data_dir + "/clock"))
+    if (const auto issued = validity_period(data_dir, host.disk()))
+      last_run = std::max(issued->first, policies::cluster::earliest_date);
   guard->start(last_run);
   const auto problem = guard->problem();
   if (problem.empty()) return;
