@@ -92,7 +92,7 @@ def test_components_move_under_load(c):
         with Rollouts(fleet.api(first)) as load:
             for component, target in moves:
                 load.continues()
-                fleet.of(first, "component", "move", component, "--to", target.name)
+                fleet.of(first, "component", "move", component, "--to", target.name, "--yes")
                 wait_for(f"{component} to lead", lambda c=component, t=target: holder(k, f"kube-{c}") == t.name)
             load.continues()
         print(f"longest pod creation during the moves: {max(load.seconds):.2f} s of {len(load.seconds)}")
