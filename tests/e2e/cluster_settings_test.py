@@ -253,4 +253,4 @@ def test_pulls_use_the_stored_registry_settings(c):
         fleet.of(host, "config", "unset", "registry-hosts-dir", "registry-auth-file")
         expect_equal(list(pathlib.Path(host.data, "stored-settings").iterdir()), [])
         wait_for("the credential to be deleted", lambda: not files_with(host, "amFuZTpzZWNyZXQ="))
-        fleet.of(host, "down", "--purge")
+        expect_equal(host.start(c.troupe, "down", "--purge", "--data-dir", host.data).wait(180), 0)
