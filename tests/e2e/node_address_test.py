@@ -9,7 +9,7 @@ import struct
 import threading
 
 from dns_client import QueryLoad, resolves
-from fleet import Fleet, three
+from fleet import Fleet
 from harness import expect_equal, expect_in, service, wait_for
 from hosts import Hosts
 from multi_host_network_test import fetch, get, web
@@ -152,9 +152,11 @@ def test_a_node_follows_a_new_lease_with_its_load_balancer_and_dns(c):
 
 def test_a_voter_and_a_worker_follow_new_leases(c):
     with Hosts(4) as hosts:
-        fleet = three(c, hosts[:3])
-        first, worker = hosts[0], hosts[3]
-        fleet.join(worker, roles="worker")
+        fleet, first, worker = Fleet(c, hosts), hosts[0], hosts[3]
+        fleet.up(first)
+        for host in hosts[1:]:
+            fleet.join(host, roles="worker" if host is worker else "control-plane,worker")
+        fleet.grown(*hosts[:3])
         k = fleet.kubectl(first)
         for host in (first, worker):
             change_lease(host)
