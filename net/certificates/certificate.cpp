@@ -1,6 +1,7 @@
 #include "net/certificates/certificate.hpp"
 #include "net/certificates/digest.hpp"
 #include "net/certificates/openssl.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -40,14 +41,9 @@ void read_alternative_names(X509* certificate, certificate_facts& facts) {
   const auto names = tls::alternative_names(certificate);
   facts.dns_names = tls::names_of_type(names, GEN_DNS);
   for (const auto& bytes : tls::names_of_type(names, GEN_IPADD)) {
-    const auto octet = [&](std::size_t at) { return static_cast<unsigned char>(bytes[at]); };
-    if (bytes.size() == 4) {
-      facts.ip_addresses.push_back(fmt::format("{}.{}.{}.{}", octet(0), octet(1), octet(2), octet(3)));
-    } else if (bytes.size() == 16) {
-      std::string text;
-      for (std::size_t k = 0; k < 16; k += 2) text += fmt::format("{}{:x}", k ? ":" : "", octet(k) << 8 | octet(k + 1));
-      facts.ip_addresses.push_back(text);
-    }
+    // Callers compare the text, so it must be canonical.
+    const auto address = text::ip_address::from_bytes(bytes.data(), bytes.size());
+    if (bytes.size() == address.size()) facts.ip_addresses.push_back(address.to_string());
   }
 }
 

@@ -208,6 +208,8 @@ task<answer> join_service::renew(const question& request) const {
     const auto* found = all.node(request.node->id);
     // A node that is told of its removal stops its pods.
     if (!found && !all.unreadable.empty()) reject(api::internal_error(all.unreadable));
+    // The first node writes its own record shortly after it starts.
+    if (!found && request.node->id == config.node_id) reject(api::service_unavailable("the cluster is starting"));
     // Records are never deleted, so only a restore leaves an ID below the counter without one.
     if (!found && request.node->id <= all.last_id.value) {
       co_await readmit_node(context_, session, all, *request.node, wanted);

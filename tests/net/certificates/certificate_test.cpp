@@ -24,7 +24,7 @@ TEST(certificate, says_what_was_asked_for) {
   EXPECT_EQ(facts.common_name, "kube-apiserver");
   EXPECT_EQ(facts.organizations, (std::vector<std::string>{"b", "a"}));
   EXPECT_EQ(facts.dns_names, (std::vector<std::string>{"kubernetes", "kubernetes.default.svc"}));
-  EXPECT_EQ(facts.ip_addresses, (std::vector<std::string>{"10.96.0.1", "0:0:0:0:0:0:0:1"}));
+  EXPECT_EQ(facts.ip_addresses, (std::vector<std::string>{"10.96.0.1", "::1"}));
   EXPECT_EQ(facts.issuer, "troupe-ca");
   EXPECT_EQ(facts.not_after, now + year.lifetime);
   EXPECT_LT(facts.not_before, now);
