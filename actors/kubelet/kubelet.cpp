@@ -46,7 +46,10 @@ void kubelet_state::start(directory::directory_actor dir, node_context_ptr ctx) 
   });
   for (const auto& problem : config.host_problems) context_.problems.raise(problem);
   const dependencies needs(self, context_.host_directory);
-  needs.bind(roles::api_server, context_.api_server, [this] { start_task(node_.register_node()); });
+  needs.bind(roles::api_server, context_.api_server, [this] {
+    node_.sync_status(); // The cluster may have been restored from a backup that lacks the Node.
+    start_task(node_.register_node());
+  });
   needs.watch(roles::loaded_keys, [this](const caf::actor& loaded) {
     if (!loaded) return;
     for (const auto& each : pods_.all()) pods_.notify_pod(each.first, load_atom::value);
