@@ -27,11 +27,11 @@ def used_bytes(path):
 
 
 def entries(root):
-    """Groups the paths by a name without serial numbers, which change at each start. Omits what was set aside."""
+    """Groups the paths by a name without serial numbers, which change at each start. Omits drafts and what was set aside."""
     found = {}
     for path in sorted(pathlib.Path(root).rglob("*")):
         name = str(path.relative_to(root))
-        if "damaged" not in name and (path.is_file() or path.is_dir()):
+        if not re.search(r"damaged|unreported|\.(new|next|part|invalid)$|tmp", name) and (path.is_file() or path.is_dir()):
             found.setdefault(re.sub(r"\d{4,}", "N", name), []).append(path)
     return found
 
@@ -42,6 +42,8 @@ def damage_file(path, kind, chance):
         if kind != "corrupt":
             file.truncate(len(content) // 2 if kind == "truncate" else 0)
             return
+        if path.suffix == ".sst":  # The footer of a table has no checksum.
+            content = content[: len(content) // 2]
         # A letter or digit usually stays one, so that a text file still parses.
         offsets = [found.start() for found in re.finditer(rb"[0-9b-yB-Y]", content)] or [0]
         offset = chance.choice(offsets)

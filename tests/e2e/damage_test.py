@@ -30,16 +30,23 @@ SECRETS = "/api/v1/namespaces/default/secrets"
 UNDETECTABLE = {"older store", "older store-1"}
 
 
+def sample(found):
+    chance = random.Random(SEED)
+    groups = r"store/(journal|state)", r"pki(/(ca|sa)\.key)?$", r"(cluster|roster)\.json", r"."
+    return [chance.choice([case for case in found if re.match(group, case[1])]) for group in groups]
+
+
 def cases(data):
     """Yields the name of each case, the kind of damage, the entry and a random source."""
-    found = [(kind, name) for name in entries(data) for kind in KINDS]
-    if not SELECTED:
-        chance = random.Random(SEED)
-        groups = r"store/(journal|state)", r"pki(/(ca|sa)\.key)?$", r"(cluster|roster)\.json", r"."
-        found = [chance.choice([case for case in found if re.match(group, case[1])]) for group in groups]
-    for kind, name in found:
-        if re.search(SELECTED, case := f"{kind} {name}"):
-            yield case, kind, name, random.Random(f"{SEED} {case}")
+    done = set()
+    # Repairs create further entries.
+    while found := [(kind, name) for name in entries(data) for kind in KINDS if (kind, name) not in done]:
+        done.update(found)
+        for kind, name in found if SELECTED else sample(found):
+            if re.search(SELECTED, case := f"{kind} {name}"):
+                yield case, kind, name, random.Random(f"{SEED} {case}")
+        if not SELECTED:
+            return
 
 
 @contextlib.contextmanager
@@ -121,19 +128,36 @@ def one_of_three(c):
         request(fleet, victim, "POST", SECRETS, {"metadata": {"name": "last"}})
 
 
+def current_entry(fleet, host, name, initial):
+    """Returns the newest path of an entry of a stopped host. An earlier case may have removed it."""
+    if name not in entries(host.data):  # A repaired replica gets some files only at its next start.
+        start(fleet, host).kill()
+    if name not in entries(host.data):  # Backups, for example, do not come back at once.
+        source = entries(initial)[name][-1]
+        target = pathlib.Path(host.data, source.relative_to(initial))
+        target.parent.mkdir(parents=True, exist_ok=True)
+        copy(source, target)
+    return entries(host.data)[name][-1]
+
+
 def test_one_of_three_hosts_repairs_each_entry_at_its_start(c):
     with one_of_three(c) as (fleet, victim, peer, older, load):
         identity = used_bytes(f"{victim.data}/cluster.json")
+        initial = pathlib.Path(victim.folder, "initial")
+        fleet.processes[victim].kill()
+        copy(victim.data, initial)
         for case, kind, name, chance in cases(victim.data):
             with running_case(case):
                 fleet.processes[victim].kill()
-                if name not in entries(victim.data):  # A repaired replica gets some files only at its next start.
-                    start(fleet, victim).kill()
-                path = entries(victim.data).get(name, [None])[-1]
-                expect(path, "the entry has disappeared")
+                path = current_entry(fleet, victim, name, initial)
                 damage(path, kind, older.get(name), chance)
+                corrupt_table = kind == "corrupt" and name.endswith(".sst") and used_bytes(path)
                 since = time.monotonic()
                 start(fleet, victim).says("ready in")
+                if corrupt_table:  # Only the scrubber reads all of it.
+                    wait_for(
+                        "the scrub", lambda p=path, bad=corrupt_table: not p.exists() or used_bytes(p) != bad, REPAIR_SECONDS
+                    )
                 wait_for_redundancy(fleet, victim, peer, since)
                 expect_all_data(fleet, victim, load)
                 expect_equal(used_bytes(f"{victim.data}/cluster.json"), identity)
