@@ -195,6 +195,30 @@ private:
   std::uint64_t saved_revision_ = 0;
 };
 
+/// The node that creates a version of the keys has the only copy until another API server fetches it. If all of them
+/// still have the previous version, this repeats the step on their keys, and returns true.
+task<bool> recreate_newest_keys(node_context context, const cluster_config& config) {
+  auto& disk = context.host.disk();
+  auto wanted = renew_request_of(config, context.host);
+  wanted.wants_keys = true;
+  cluster_request request{{}, unwrap(trust_of(config, disk)), "POST", "renew", encode(wanted), std::chrono::seconds(3)};
+  const auto servers = api_servers(config, false, disk);
+  key_files previous;
+  policies::cluster::key_status recorded;
+  for (const auto& server : servers) {
+    request.server = server;
+    const auto response = co_await context.send(request);
+    if (!response || !response->ok()) co_return false;
+    const auto reply = unwrap(policies::joining::decode_renew_reply(response->body));
+    recorded = reply.node.keys.value_or(policies::cluster::key_status());
+    if (reply.key_version.number >= recorded.running.number || reply.authority_key.empty()) co_return false;
+    previous = {reply.authority, reply.authority_key, reply.service_account_key};
+  }
+  if (!recorded.creates) co_return false;
+  save_key_files(config.data_dir + "/pki", rotated(previous, recorded.running, context.host.now()), disk);
+  co_return true;
+}
+
 } // namespace
 
 void repair_instance_file(const std::string& data_dir, node_host& host) {
@@ -262,7 +286,8 @@ task<> repair_shared_keys(node_context context, const cluster_config& config) {
   const auto deadline = context.steady_now() + timeout;
   for (;;) {
     try {
-      co_await fetch_credentials(context, config, oldest_keys);
+      const bool recreated = co_await recreate_newest_keys(context, config);
+      if (!recreated) co_await fetch_credentials(context, config, oldest_keys);
       break;
     } catch (const node_removed&) {
       note_removal(config.data_dir, context.host);
