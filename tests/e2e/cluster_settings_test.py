@@ -155,7 +155,8 @@ def test_only_an_administrator_writes_the_object_and_a_lost_copy_is_replaced(c):
         expect(not accepts_external_ips(fleet, host), "the setting does not apply")
 
         expect_in("only a cluster-admin", k.call("delete", "configmap", "troupe-settings", "--as=jane").stderr)
-        k.run("delete", "configmap", "troupe-settings", "--wait=false")
+        k.run("delete", "configmap", "troupe-settings", "troupe-settings-status", "--wait=false")
+        wait_for("the status to return", lambda: "troupe-settings-status" in k.names("configmaps"))
         wait_for("the object to return", lambda: k.json("get", "configmap", "troupe-settings")["data"] == wanted["data"])
         expect_equal(fleet.processes[host].stop(), 0)
         pathlib.Path(host.data, "stored-settings.json").unlink()
@@ -199,19 +200,22 @@ def test_a_rollout_waits_for_an_offline_voter_but_not_for_an_offline_worker(c):
         expect_equal(config(fleet, one, "diff").returncode, 0)
 
 
-def test_settings_survive_rotations_and_a_restore_on_another_host(c):
+def test_settings_survive_rotations_and_restores(c):
     require_nightly()
     with Hosts(2) as hosts:
         fleet, (one, two) = Fleet(c, hosts), hosts
-        fleet.up(one)
+        fleet.up(one, "--backup-retention=3")
         fleet.of(one, "config", "set", DENY)
         for key in ("encryption-key", "ca"):
             fleet.of(one, "rotate", key, "--yes")
         fleet.of(one, "store", "snapshot", "save", f"{hosts.home}/backup")
         expect_equal(fleet.processes[one].stop(), 0)
-        fleet.of(two, "store", "snapshot", "restore", f"{hosts.home}/backup")
-        fleet.up(two)
-        expect(not accepts_external_ips(fleet, two), "the restored cluster lacks its policy")
+        for host in (two, one):
+            fleet.of(host, "store", "snapshot", "restore", f"{hosts.home}/backup", "--replace")
+            fleet.up(host)
+            expect(not accepts_external_ips(fleet, host), "the restored cluster lacks its policy")
+            expect_equal(fleet.of(host, "config", "get", "backup-retention").strip(), "3")
+            expect_equal(fleet.processes[host].stop(), 0)
 
 
 def test_a_virtual_ip_that_cannot_be_announced_is_reverted(c):

@@ -3,6 +3,7 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/pki_check.hpp"
+#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
@@ -158,6 +159,8 @@ void write_beside_store(const cluster_config& c, const key_files& keys, const jo
   save_key_files(folder, keys);
   // With this roster, former members that still run are rejected from the start.
   unwrap(certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(members.nodes)));
+  // The node then waits for the backup's settings before it serves.
+  unwrap(certificates::local_disk().remove(settings_file(c)));
   unwrap(save_instance(c, local_host()));
 }
 
@@ -288,6 +291,8 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   own.keys.emplace().running = keyring_in(keys).version;
   out.members = unwrap(joining::restore_members(nodes, std::move(own), known.identity.settings.cluster_cidr));
   out.members.lost.merge(replaced);
+  out.node.settings_serial = 0;
+  out.node.flags_only = {};
   out.node.pod_cidr = out.members.own.pod_cidr;
   if (const auto& placed = out.members.own.placed) {
     out.node.place(placed->components);

@@ -1,6 +1,7 @@
 #include "actors/cluster/process/api_vip.hpp"
 #include "actors/cloud_controller/component.hpp"
 #include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
+#include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/process/network_listing.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/netlink/address.hpp"
@@ -45,6 +46,8 @@ std::string vip_conflict(const cluster_config& c) {
   const auto vip = policies::services::parse_address(c.api_listener().vip).value_or(text::ip_address());
   const auto mapped = policies::services::parse_any_ip(c.api_listener().vip).value_or(policies::services::any_ip{});
   if (c.api_listener().vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
+  for (const auto& node : saved_roster(c.data_dir))
+    if (!node.removed && node.address == c.api_listener().vip) return "is the address of the node " + node.name;
   if (auto role = reserved_role(vip); !role.empty()) return role;
   if (vip.v6 && !c.uses_ipv6()) return "is an IPv6 address, but the cluster uses only IPv4";
   for (const auto& cidr : policies::network::parse_subnets(c.cluster_cidr + "," + c.service_cidr))

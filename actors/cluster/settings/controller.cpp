@@ -265,6 +265,8 @@ settings_actor::behavior_type settings_controller(settings_controller_state::sel
       [&s](changed_atom, const shared<informer::update>& update) {
         const bool has_changed = changes_settings_object(*update, stored_settings::object_name);
         if (has_changed || (update->replace && s.imported_revision > 0)) ++s.object_changes;
+        for (const auto& each : update->changes)
+          if (!each.after && each.before->name() == stored_settings::status_object_name) s.published.clear();
         // Another controller may have granted a turn, whose timeout must expire even if that controller fails.
         if (s.object_changes != s.imported_changes ||
             changes_settings_object(*update, stored_settings::status_object_name))

@@ -155,8 +155,8 @@ std::string rollout::update_seeds(const member_host& host, const sync_request& r
     const auto seed = next.seeds.find(name);
     const bool exists = seed != next.seeds.end(), is_owner = exists && seed->second.owner == host.id;
     if (flag == request.flags.end() || !may_seed(host, setting)) {
-      // A restart without a flag must not turn off a policy on other hosts.
-      if (is_owner && is_shared(name, host.id))
+      // A restart without a flag must not turn off a policy on other hosts, or one that comes from a backup.
+      if (is_owner && (request.is_degraded || is_shared(name, host.id)))
         seed->second.owner = 0;
       else if (is_owner)
         next.seeds.erase(seed);
