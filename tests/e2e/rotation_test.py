@@ -249,6 +249,30 @@ def test_an_earlier_release_drives_and_follows_rotations(c):
         expect_no_restart(fleet, current)
 
 
+def test_an_older_copy_of_an_api_server_gets_the_keys_or_names_the_fix(c):
+    with Hosts(2) as hosts:
+        (first, second), fleet = hosts, Fleet(c, hosts)
+        fleet.up(first)
+        fleet.add(second, "apiserver").stop()
+        old = shutil.copytree(second.data, f"{hosts.home}/old")
+        fleet.start(second, "node").says("ready in")
+        fleet.kubectl(first).run("create", "secret", "generic", "kept", "--from-literal=a=b")
+
+        def revert_after(key):
+            rotated(fleet, first, key)
+            fleet.processes[second].stop()
+            shutil.rmtree(second.data)
+            shutil.copytree(old, second.data)
+
+        revert_after("encryption-key")
+        fleet.start(second, "node").says("ready in")
+        expect_equal(secret_text(fleet.kubectl(second), "kept", "a"), "b")
+        revert_after("ca")
+        process = fleet.start(second, "node")
+        process.says("from before a rotation of the cluster's CA", 60)
+        process.says(f"troupe node remove {second.name}")
+
+
 def test_a_rotation_is_canceled_and_ends_with_a_backup(c):
     with Hosts(2) as hosts:
         (server, worker), fleet = hosts, Fleet(c, hosts)

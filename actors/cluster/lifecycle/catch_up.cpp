@@ -3,6 +3,7 @@
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/certificates/succession.hpp"
@@ -21,6 +22,8 @@ namespace certificates = net::certificates;
 namespace joining = policies::joining;
 
 constexpr std::chrono::milliseconds catch_up_timeout{1'500}, catch_up_interval{3'000};
+/// A control-plane node cannot catch up. It only checks whether its CA was dropped, in order to report that.
+constexpr std::chrono::milliseconds dropped_ca_interval{30'000};
 
 struct catch_up_outcome {
   std::optional<joining::renew_reply> reply{};
@@ -28,6 +31,10 @@ struct catch_up_outcome {
   bool revoked = false, removed = false;
   std::string signer{}; ///< The cluster's current CA
 };
+
+std::string dropped_ca_text(const cluster_config& config, node_host& host) {
+  return lost_state_text(config, config.data_dir + "/pki is a copy from before a rotation of the cluster's CA", host);
+}
 
 /// Changes nothing on this node or in the cluster.
 task<catch_up_outcome> request_catch_up(node_context context, const cluster_config& config, joining::address server) {
@@ -41,7 +48,14 @@ task<catch_up_outcome> request_catch_up(node_context context, const cluster_conf
   const auto trusted = policies::trust::certificates_in(known.authority_pem);
   if (current.empty() || current == trusted) co_return out;
   const auto successions = api::strings_at(document, {"successions"});
-  if (!certificates::is_successor(current.front(), trusted, {successions.begin(), successions.end()})) {
+  const bool descends = certificates::is_successor(current.front(), trusted, {successions.begin(), successions.end()});
+  const bool shares_no_ca = std::ranges::find_first_of(current, trusted) == current.end();
+  if (config.control_plane) {
+    out.revoked = descends && shares_no_ca;
+    if (out.revoked) out.error = dropped_ca_text(config, context.host);
+    co_return out;
+  }
+  if (!descends) {
     out.error = fmt::format("the CA of {} does not descend from this node's CA", joining::to_text(server));
     co_return out;
   }
@@ -62,8 +76,8 @@ task<catch_up_outcome> request_catch_up(node_context context, const cluster_conf
   } else if (response->code != 409) {
     out.removed = says_removed(*response);
     out.error = response->message();
-  } else if (std::ranges::find_first_of(current, trusted) == current.end()) {
-    out.error = "this node's CA was dropped, and its data directory may be an older copy: " + response->message();
+  } else if (shares_no_ca) {
+    out.error = dropped_ca_text(config, context.host);
   }
   co_return out;
 }
@@ -87,13 +101,18 @@ public:
 
   task<> run(running_node& node) override {
     const auto now = node.context.steady_now();
-    if (node.config.control_plane || (node.process->linked && !must_reload_)) {
+    if (node.process->linked && !must_reload_) {
       next_attempt_.reset();
       error_.clear();
       co_return;
     }
-    if (!next_attempt_) next_attempt_ = now + std::chrono::milliseconds(500); // Most links return at once.
-    if (now >= next_attempt_.value()) co_await attempt(node);
+    const bool only_checks = node.config.control_plane;
+    constexpr std::chrono::milliseconds relink_time{500};
+    if (!next_attempt_) next_attempt_ = now + (only_checks ? dropped_ca_interval : relink_time);
+    if (now >= next_attempt_.value()) {
+      co_await attempt(node);
+      next_attempt_ = node.context.steady_now() + (only_checks ? dropped_ca_interval : catch_up_interval);
+    }
     if (!error_.empty()) throw command_error(error_);
   }
 
@@ -114,7 +133,6 @@ private:
     }
     if (must_reload_) reload_keys(node);
     must_reload_ = false;
-    next_attempt_ = node.context.steady_now() + catch_up_interval;
   }
 
   std::optional<std::chrono::steady_clock::time_point> next_attempt_; ///< Unset while the node is linked
@@ -127,7 +145,8 @@ private:
 
 task<bool> catch_up_at_start(node_context context, const cluster_config& config,
                              std::chrono::steady_clock::time_point deadline) {
-  if (config.control_plane) co_return false;
+  // An API server host issues its own certificate later in the start.
+  if (!trust_of(config, context.host.disk())) co_return false;
   const auto servers = api_servers(config, false, context.host.disk());
   for (const auto& server : servers) {
     if (context.steady_now() >= deadline) break;

@@ -36,7 +36,10 @@ struct key_follower final : lifecycle_step {
         co_await fetch_credentials(node.context, node.config, oldest);
       else
         create_keys(node, recorded.wanted);
+      const bool was_outdated = node.config.runs(component::apiserver) && node.keys.number < recorded.running.number;
       reload_keys(node);
+      // The watch caches keep the objects that they could not decrypt marked as unreadable.
+      if (was_outdated) co_return node.restart("the node started with an older copy of its keys");
     }
     // An older API server does not record that this node reloads keys. Older hosts also remove that from the records
     // that they relay, but then from all of them.

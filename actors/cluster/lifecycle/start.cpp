@@ -8,6 +8,7 @@
 #include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
 
@@ -20,6 +21,24 @@ void prepare_stores(const cluster_config& config, node_host& host) {
   auto missing = host.stores().missing_part(config.data_dir);
   if (missing.empty()) missing = host.stores().missing_shard(config);
   if (!missing.empty()) throw command_error(lost_state_text(config, missing, host));
+}
+
+/// An older copy of the data directory passes all local checks, but lacks secrets and still trusts dropped keys.
+task<> replace_outdated_keys(node_context context, prepared_node& node) {
+  auto& disk = context.host.disk();
+  std::int64_t reported = 0;
+  for (const auto& record : saved_roster(node.config.data_dir, disk))
+    if (record.id == node.config.node_id && record.keys) reported = record.keys->running.number;
+  if (reported <= node.keys.version.number) co_return;
+  try {
+    co_await fetch_credentials(context, node.config, reported);
+    const saved_files files{node.config.data_dir, disk};
+    files.note_repair({"pki/ca.key", "is an older copy"});
+  } catch (const command_error& error) {
+    // The running node retries, and reports a health problem.
+    spdlog::warn("troupe: key_update_postponed why=\"{}\"", error.what());
+  }
+  node.keys = unwrap(open_pki(node.config, context.host));
 }
 
 } // namespace
@@ -46,6 +65,7 @@ task<prepared_node> prepare_start(node_context context, cluster_config saved, cl
   co_await adopt_settings(context, node.config, !in_cluster.id.empty());
   prepare_stores(node.config, host);
   node.keys = unwrap(open_pki(node.config, host));
+  if (!in_cluster.id.empty() && node.config.runs(component::apiserver)) co_await replace_outdated_keys(context, node);
   co_return node;
 }
 
