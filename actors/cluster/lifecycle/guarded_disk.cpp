@@ -39,7 +39,9 @@ void guarded_disk::repair(bool scrub, const std::function<void(const file_damage
     if (!known.content) continue;
     const auto current = disk_->stamp(file);
     if (!scrub && current && current == known.verified_at) continue;
-    if (files.content(known.name) == known.content) {
+    const bool is_equal = files.content(known.name) == known.content;
+    // An equal copy that another process has put in place is rewritten too, because it may not be synced.
+    if (is_equal && (!known.verified_at || current == known.verified_at)) {
       known.verified_at = current;
       continue;
     }
@@ -52,7 +54,7 @@ void guarded_disk::repair(bool scrub, const std::function<void(const file_damage
       throw command_error(
           file.string().append(" ").append(found.cause).append("; cannot repair it: ").append(error.what()));
     }
-    repaired(found);
+    if (!is_equal) repaired(found);
   }
 }
 

@@ -36,7 +36,7 @@ void saved_files::set_aside(const std::string& name) const {
 }
 
 void saved_files::restore(const std::string& name, std::string_view intact) const {
-  set_aside(name);
+  if (content(name) != intact) set_aside(name);
   const bool in_pki = name.starts_with("pki/");
   if (in_pki) unwrap(disk.create_directory(directory / "pki"));
   const bool is_public = name == "cluster.json" || (in_pki && !name.ends_with(".key"));
