@@ -46,6 +46,21 @@ def test_a_single_node_recovers_from_the_loss_of_each_part(k):
             nodes.run("kubectl", "--kubeconfig", str(data / "kubeconfig"), "get", "configmap", "kept")
 
 
+def test_a_single_node_that_has_lost_its_identity_keeps_its_name(k):
+    with k.folder() as folder, Nodes(k.cluster.troupe, folder) as nodes:
+        data = pathlib.Path(nodes.dir("a"))
+        nodes.start("a", "up")
+        cluster_id = json.loads((data / "cluster.json").read_text())["clusterID"]
+        backup = data / f"scheduled-backups/troupe-{cluster_id[:8]}-a-20260101T120000Z.backup"
+        backup.parent.mkdir(exist_ok=True)
+        nodes.run("store", "snapshot", "save", str(backup), "--data-dir", str(data))
+        nodes.kill("a")
+        for path in (*data.glob("*.json"), *data.glob("pki/*")):
+            path.unlink()
+        nodes.run(*suggested(failed_start(nodes, "a", "up", "cluster.json"), "store snapshot restore"))
+        expect_equal(json.loads((data / "cluster.json").read_text())["nodeName"], "a")
+
+
 def test_a_store_that_is_deleted_while_the_node_runs_can_still_be_saved(k):
     with k.folder() as folder, Nodes(k.cluster.troupe, folder) as nodes:
         data, backup = nodes.dir("a"), nodes.dir("backup")

@@ -13,6 +13,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/trust_anchors.hpp"
+#include "policies/cluster/backup_schedule.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/framework/node_record.hpp"
@@ -72,6 +73,23 @@ std::vector<policies::cluster::node_record> last_known_nodes(const snapshot_sett
   return policies::cluster::decode_nodes(roster).value_or(std::vector<policies::cluster::node_record>());
 }
 
+/// Returns the name of the node that ran in the directory, from its certificate or its scheduled backups, if any.
+std::string former_node_name(const snapshot_settings& s, const cluster_facts& known) {
+  auto name = remains_of_node(s.data_dir).node_name;
+  const fs::path directory = s.data_dir;
+  // Without a kubeconfig, the backups may have been copied to a new host.
+  if (!name.empty() || !fs::exists(directory / "kubeconfig")) return name;
+  std::error_code no_backups;
+  for (const auto& entry : fs::directory_iterator(directory / actors::cluster::scheduled_backups_name, no_backups))
+    for (const auto& node : known.nodes) {
+      const policies::cluster::backup_names names(known.identity.settings.id, node.name);
+      if (!names.time_of(entry.path().filename().string())) continue;
+      if (!name.empty() && name != node.name) return {};
+      name = node.name;
+    }
+  return name;
+}
+
 /// The node that will run the cluster: that of the directory, or the first one of a new directory.
 cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) {
   auto& c = known.identity;
@@ -89,7 +107,7 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   }
   cluster_config node;
   node.data_dir = s.data_dir;
-  node.node_name = s.node_name.empty() ? remains_of_node(s.data_dir).node_name : s.node_name;
+  node.node_name = s.node_name.empty() ? former_node_name(s, known) : s.node_name;
   node = unwrap(prepare_node(std::move(node), local_host()));
   node.node_id = joining::restored_id(known.nodes, last_skipped_id(known.nodes, known.last_id), node.node_name);
   // A node that replaces a dedicated control-plane host must not start to run pods.
