@@ -14,7 +14,16 @@ OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
 # Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
 FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/api/cli", "net/nftables")
 # Flags of etcdctl, systemctl, `troupe import`, kubectl and the kubelet, and a flag prefix.
-OTHER_TOOLS = {"--endpoints", "--now", "--check", "--ignore-daemonsets", "--request-timeout", "--hostname-override", "--oidc"}
+OTHER_TOOLS = {
+    "--raw",
+    "--endpoints",
+    "--now",
+    "--check",
+    "--ignore-daemonsets",
+    "--request-timeout",
+    "--hostname-override",
+    "--oidc",
+}
 OTHER_TOOLS |= {"--make-rshared"}  # A flag of mount.
 # Labels in binary formats that happen to look like commands.
 NOT_COMMANDS = ("troupe discovery", "troupe store value")

@@ -48,7 +48,7 @@ api::result<std::vector<node_record>> cancellation(const registrar_context& cont
   if (!own) return api::failure(own.error());
   if (*own == all.node(own->id)->value) return std::vector<node_record>{};
   // Only the current keys show whether they already undo the rotation.
-  if (own->keys && own->keys->creates && own->keys->running != context.config.key_version)
+  if (const auto& keys = own->keys; keys && keys->creates && keys->running != context.config.key_version)
     return api::failure(api::service_unavailable("this node has not loaded the current keys yet"));
   return std::vector{*own};
 }

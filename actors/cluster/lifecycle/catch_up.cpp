@@ -123,7 +123,7 @@ private:
     const auto servers = api_servers(node.config, false, disk);
     const auto lock = node.loaded->try_lock();
     if (servers.empty() || !lock) co_return;
-    const auto server = servers[attempts_++ % servers.size()];
+    const auto& server = servers[attempts_++ % servers.size()];
     const auto outcome = co_await request_catch_up(node.context, node.config, server);
     if (outcome.removed) node.process->request(process_exit::removed);
     if (outcome.reply || !outcome.error.empty()) error_ = outcome.error;

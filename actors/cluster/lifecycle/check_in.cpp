@@ -253,7 +253,7 @@ bool is_recorded(const cluster_config& c, const policies::cluster::node_record& 
 tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& c, node_host& host) {
   auto how = trust_of(c, host.disk());
   if (!how) return tl::make_unexpected(how.error());
-  join::renewal_config out{.current = std::move(*how->own)};
+  join::renewal_config out{.current = std::move(how->own).value()};
   out.common_name = "troupe node";
   out.addresses = kubelet_addresses(c);
   out.ask = [c, &host](const std::string& signing_request) {

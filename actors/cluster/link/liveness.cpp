@@ -19,8 +19,7 @@ caf::behavior ping(stateful<ping_state>* self, const caf::actor& target) {
   return {[self, target](status_atom) -> caf::result<bool> {
     const auto promise = self->make_promise<bool>();
     const auto finish = [self, promise](bool responds) {
-      auto pending = promise;
-      pending.deliver(responds);
+      promise.deliver(responds);
       self->quit();
     };
     self->request(target, ping_timeout, status_atom::value)

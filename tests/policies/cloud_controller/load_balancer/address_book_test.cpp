@@ -1,4 +1,5 @@
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 namespace troupe::policies::load_balancer {
