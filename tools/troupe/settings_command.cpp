@@ -20,8 +20,8 @@ struct config_arguments : cluster_choice {
   bool wait = true, all = false;
 };
 
-api::json::object settings_call(placement_client& cluster, const api::json::object& body = {},
-                                std::chrono::seconds retry_for = std::chrono::seconds(10)) {
+api::json::object settings_call(placement_client& cluster, const api::json::object& body = {}) {
+  constexpr std::chrono::seconds retry_for{10};
   return cluster.request(settings_path, body.empty() ? "" : api::json::serialize(body), "stored settings", retry_for);
 }
 
@@ -96,12 +96,29 @@ int diff_settings(placement_client& cluster, const config_arguments& arguments) 
   return items.empty() ? 0 : 1;
 }
 
-api::json::object await_rollout(placement_client& cluster, api::json::object status, const std::string& timeout) {
+/// During a rollout, the client can fail over to an older release, and a rotation can replace its credentials.
+api::json::object poll_settings(placement_client& cluster, const config_arguments& arguments) {
+  // A sole API server may be away for its whole turn.
+  const auto deadline = std::chrono::steady_clock::now() + policies::stored_settings::turn_timeout;
+  for (bool reconnects = false;; reconnects = true) {
+    try {
+      if (reconnects) cluster = placement_client(arguments);
+      return settings_call(cluster);
+    } catch (const command_error& error) {
+      if (std::chrono::steady_clock::now() > deadline)
+        throw command_error(fmt::format("the change was saved, but its progress is unknown: {}", error.what()));
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+  }
+}
+
+api::json::object await_rollout(placement_client& cluster, api::json::object status,
+                                const config_arguments& arguments) {
+  const auto& timeout = arguments.timeout;
   const auto deadline =
       std::chrono::steady_clock::now() + std::chrono::seconds(unwrap(policies::joining::parse_ttl(timeout)));
   std::map<std::string, std::string> reported;
-  // A sole API server may be away for its whole turn.
-  for (;; status = settings_call(cluster, {}, policies::stored_settings::turn_timeout)) {
+  for (;; status = poll_settings(cluster, arguments)) {
     for (const auto& host : objects_at(status, "hosts")) {
       const auto name = cell(host, "name"), state = cell(host, "state"), message = cell(host, "message");
       if (std::exchange(reported.try_emplace(name, "Current").first->second, state) != state)
@@ -120,7 +137,7 @@ void change_settings(placement_client& cluster, const config_arguments& argument
   (void)cluster.list();   // This finds the other API servers.
   settings_call(cluster); // This explains an older release.
   auto status = settings_call(cluster, change);
-  if (arguments.wait) status = await_rollout(cluster, std::move(status), arguments.timeout);
+  if (arguments.wait) status = await_rollout(cluster, std::move(status), arguments);
   const auto phase = cell(status, "phase");
   // Otherwise the next change would roll out the failed value again.
   if (phase == "Reverted") settings_call(cluster, {{"undo", api::int_at(status, {"revision"})}});

@@ -42,6 +42,15 @@ std::string settings_trigger(const running_node& node) {
   return out;
 }
 
+/// A member of the store that has just stalled looks reachable until its link times out. The cluster then takes the
+/// turn back.
+std::chrono::milliseconds turn_confirmation_time(const running_node& node) {
+  constexpr std::chrono::milliseconds margin{500}, limit{20'000};
+  const auto members = std::ranges::count_if(node.records, [](const auto& each) { return each.has(component::store); });
+  if (members < 3 || !node.config.runs(component::store)) return {};
+  return std::min(std::chrono::milliseconds(node.config.link_listener().silence_ms) + margin, limit);
+}
+
 class settings_follower final : public lifecycle_step {
 public:
   settings_follower() : lifecycle_step({"SettingsNotSaved", check_server_and_disk, std::chrono::seconds(10)}) {}
@@ -66,7 +75,7 @@ private:
   bool wants_turn_ = false;
   std::chrono::seconds backoff_{0};
   time_point began_, failed_at_, retry_at_, checked_at_;
-  std::optional<time_point> healthy_since_;
+  std::optional<time_point> healthy_since_, turn_since_;
 };
 
 /// Restarts with the previous values if the trial has failed.
@@ -134,6 +143,7 @@ bool settings_follower::apply(running_node& node, const stored_settings::sync_re
   next.known_problems.clear();
   save_settings(node.config, node.context.host, next);
   report_differences(node, response.differences);
+  if (!response.has_turn) turn_since_.reset();
   const bool wanted_turn = std::exchange(wants_turn_, false);
   if (response.revision == 0 && next.serial == 0 && withheld_components(node.config).empty()) return false;
   if (response.components != node.config.components()) return true; // The placement is applied first.
@@ -158,6 +168,8 @@ bool settings_follower::apply(running_node& node, const stored_settings::sync_re
   }
   wants_turn_ = true;
   if (!response.has_turn) return true;
+  if (!turn_since_) turn_since_ = node.context.steady_now();
+  if (node.context.steady_now() - turn_since_.value() < turn_confirmation_time(node)) return true;
   next.applied = current;
   next.trial = wanted;
   next.trial_starts = 0;

@@ -61,7 +61,7 @@ struct settings_controller_state {
   std::int64_t imported_revision = 0;
   stored_settings::value_map published;
   store::mvcc::revision observed = 0; ///< Of the rollout record
-  caf::actor_clock::time_point observed_at;
+  caf::actor_clock::time_point observed_at, reconciled_at;
 };
 
 task<settings_records> settings_controller_state::read(int attempt) const {
@@ -201,6 +201,9 @@ task<> settings_controller_state::reconcile() {
     if (next.state.invalid.empty()) saved = co_await write_settings_objects(context, objects, data);
   }
   const auto revision = records.revision_of(stored_settings::rollout_key);
+  // Time in which this process was stalled does not count against other hosts.
+  if (context.steady_now() - reconciled_at > 5 * settings_poll_interval) observed = 0;
+  reconciled_at = context.steady_now();
   if (std::exchange(observed, revision) != revision || next.state != records.current.state)
     observed_at = context.steady_now();
   next.advance(context.steady_now() - observed_at);
