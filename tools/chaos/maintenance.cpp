@@ -142,7 +142,7 @@ void maintenance::change_setting() {
   if (std::exchange(is_changing_settings_, true)) return;
   const auto which = run_.chance().below(std::size(changed_settings));
   const std::string name = changed_settings[which].first;
-  const auto number = run_.chance().between(40, 59);
+  const auto number = run_.chance().between(30, 49); // Hosts do not receive the default, which is 50s.
   const auto value = which == 0 ? fmt::format("api-{}.example", number) : fmt::format("{}s", number);
   const auto has_ended = [=, this](const json::value& status) {
     checks_.expect_trouble(0);
