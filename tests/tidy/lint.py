@@ -100,7 +100,8 @@ def text_checks(files: list[str]) -> list[tuple[bool, str]]:
         results.append(run(tools / "ruff", "check", "--quiet", *python))
         results.append(run(tools / "ruff", "format", "--quiet", "--diff", *python))
         sources = [f for f in python if is_source(f)]
-        results.extend(run(tools / "mypy", "--strict", "--no-error-summary", f) for f in sources)
+        # An imported file is either older, and so exempt, or has its own run.
+        results.extend(run(tools / "mypy", "--strict", "--follow-imports=silent", "--no-error-summary", f) for f in sources)
     pages = page_tools()
     programs = pages / "node_modules/.bin"
     results.append(run(programs / "eslint", "src", folder=pages))

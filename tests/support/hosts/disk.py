@@ -17,33 +17,33 @@ SIZE = 32 << 30
 MOUNT_OPTIONS = "loop,nobarrier,noinit_itable,noauto_da_alloc,commit=600"
 
 
-def run(*command):
+def run(*command: str | pathlib.Path) -> None:
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if done.returncode:
         raise OSError(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
 
 
 class Disk:
-    def __init__(self, host_directory):
+    def __init__(self, host_directory: str) -> None:
         self.image = pathlib.Path(host_directory, "disk.img")
         self.mount_point = pathlib.Path(host_directory, "disk")
 
-    def create(self):
+    def create(self) -> None:
         with open(self.image, "xb") as image:
             image.truncate(SIZE)
         features = "-O", "sparse_super2,^resize_inode", "-E", "lazy_itable_init,lazy_journal_init,nodiscard"
         run("mkfs.ext4", "-q", "-m", "0", "-J", "size=16", *features, self.image)
         self.mount()
 
-    def mount(self):
+    def mount(self) -> None:
         self.mount_point.mkdir()
         run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, self.image, self.mount_point)
 
-    def unmount(self):
+    def unmount(self) -> None:
         if self.mount_point.is_mount():
             run("umount", "--lazy", self.mount_point)
 
-    def cut_power(self):
+    def cut_power(self) -> None:
         descriptor = os.open(self.mount_point, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
         try:
             # On a plain directory, the call would shut down the machine's own file system.
@@ -55,7 +55,7 @@ class Disk:
         finally:
             os.close(descriptor)
 
-    def restore_power(self):
+    def restore_power(self) -> None:
         """Mounts a copy of the image, because an open file can keep the failed file system alive."""
         self.unmount()
         self.mount_point.rmdir()  # This also detaches the mounts that other hosts have inherited.
