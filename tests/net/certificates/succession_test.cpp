@@ -22,7 +22,8 @@ TEST(succession, only_a_chain_of_cas_leads_to_a_successor) {
   EXPECT_FALSE(is_successor(first.certificate_pem, {third.certificate_pem}, chain));
   EXPECT_FALSE(is_successor("damaged", trusted, chain));
   const auto leaf = issue(first, {.common_name = "worker", .client = true}, when, random).value();
-  EXPECT_FALSE(is_successor(other.certificate_pem, trusted, {link(leaf, other), leaf.certificate_pem}));
+  const auto forged = make_authority("worker", leaf.key, when, random).value();
+  EXPECT_FALSE(is_successor(other.certificate_pem, trusted, {link(forged, other), leaf.certificate_pem}));
 }
 
 } // namespace
