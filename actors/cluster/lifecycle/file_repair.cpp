@@ -5,6 +5,7 @@
 #include "actors/cluster/lifecycle/pki_check.hpp"
 #include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/link/transport.hpp"
 #include "actors/store/interface/replica_problem.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/cluster/file_repair.hpp"
@@ -196,7 +197,8 @@ private:
 };
 
 /// The node that creates a version of the keys has the only copy until another API server fetches it. If all of them
-/// still have the previous version, this repeats the step on their keys, and returns true.
+/// still have the previous version, this repeats the step on their keys, and returns true. It also returns true if the
+/// API server has left this node, whose start then deletes the keys.
 task<bool> recreate_newest_keys(node_context context, const cluster_config& config) {
   auto& disk = context.host.disk();
   auto wanted = renew_request_of(config, context.host);
@@ -210,6 +212,13 @@ task<bool> recreate_newest_keys(node_context context, const cluster_config& conf
     const auto response = co_await context.send(request);
     if (!response || !response->ok()) co_return false;
     const auto reply = unwrap(policies::joining::decode_renew_reply(response->body));
+    if (!reply.node.has(component::apiserver)) {
+      unwrap(link::save_nodes(config.data_dir + "/roster.json", reply.nodes, disk));
+      const auto next = assigned_placement(config, disk);
+      if (next.components().has(component::apiserver)) co_return false;
+      if (!has_credentials_for(next, disk)) co_await fetch_credentials(context, config);
+      co_return true;
+    }
     recorded = reply.node.keys.value_or(policies::cluster::key_status());
     if (reply.key_version.number >= recorded.running.number || reply.authority_key.empty()) co_return false;
     previous = {reply.authority, reply.authority_key, reply.service_account_key};
