@@ -1,4 +1,5 @@
 #include "tools/chaos/disturb.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -26,6 +27,15 @@ bool ends_once(fault_kind k) {
   auto group = group_of(k);
   return group == fault_kind::crash || group == fault_kind::pause || group == fault_kind::full_disk ||
          group == fault_kind::skew || group == fault_kind::slow_disk || group == fault_kind::lost_store;
+}
+
+bool has_other_damaged_replica(const actors::simulation::world& world, std::uint64_t node) {
+  for (const auto other : world.masters()) {
+    if (other == node || !world.at(other)) continue;
+    for (const auto& problem : actors::health::problems_of(world.at(other)->system()))
+      if (problem.reason == "ReplicaDamaged") return true;
+  }
+  return false;
 }
 } // namespace
 
@@ -150,8 +160,10 @@ void fault_injector::damage_file(std::uint64_t node) {
   damaged_ = node;
   damaged_ms_ = run_.now_ms();
   const bool restarts = world.at(node) && random.percent(50);
-  if (restarts) world.crash(node, false);
   const auto& file = files[random.below(files.size())];
+  // A node without these keys starts only when the others have a quorum.
+  if ((file.ends_with("ca.key") || file.ends_with("sa.key")) && has_other_damaged_replica(world, node)) return;
+  if (restarts) world.crash(node, false);
   const auto kind = random.between(0, static_cast<std::uint64_t>(file_fault::outdated));
   spdlog::info("chaos: damages node={} file={} kind={} restarts={}", world.name(node), file, kind, restarts);
   if (disk.exists(file)) disk.damage(file, static_cast<file_fault>(kind), random);
