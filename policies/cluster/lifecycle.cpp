@@ -24,7 +24,7 @@ key_task plan_keys(const key_version& running, const key_status& recorded, bool 
   // The files are an older copy. Other hosts do not know their version after a join.
   if (has_keyring && running.number < recorded.running.number) return key_task::fetch;
   if (recorded.wanted.number > std::max(running.number, recorded.running.number))
-    return recorded.creates ? key_task::create : key_task::fetch;
+    return recorded.creates && has_keyring ? key_task::create : key_task::fetch;
   return serving && running.number > recorded.running.number ? key_task::report : key_task::none;
 }
 

@@ -25,9 +25,9 @@ struct key_follower final : lifecycle_step {
     const auto* record = node.own_record();
     if (record == nullptr || !record->keys) co_return;
     const auto recorded = record->keys.value();
-    const auto due =
-        policies::cluster::plan_keys(node.keys, recorded, node.serving, node.config.runs(component::apiserver));
-    const auto oldest = std::max(recorded.running.number, recorded.creates ? 0 : recorded.wanted.number);
+    const bool has_keyring = node.config.runs(component::apiserver);
+    const auto due = policies::cluster::plan_keys(node.keys, recorded, node.serving, has_keyring);
+    const auto oldest = std::max(recorded.running.number, recorded.creates && has_keyring ? 0 : recorded.wanted.number);
     const bool updates = due == key_task::fetch || due == key_task::create;
     if (updates) {
       const auto lock = node.loaded->try_lock();

@@ -36,7 +36,8 @@ TEST(lifecycle_plan, a_node_removes_what_belongs_to_lost_components) {
 TEST(lifecycle_plan, a_node_gets_new_keys_and_reports_them_once_it_serves) {
   const key_version next{1, "add-ca"};
   EXPECT_EQ(plan_keys({}, {{}, next}, true), key_task::fetch);
-  EXPECT_EQ(plan_keys({}, {{}, next, true}, true), key_task::create);
+  EXPECT_EQ(plan_keys({}, {{}, next, true}, true, /*has_keyring=*/true), key_task::create);
+  EXPECT_EQ(plan_keys({}, {{}, next, true}, true, /*has_keyring=*/false), key_task::fetch);
   EXPECT_EQ(plan_keys(next, {{}, next}, false), key_task::none);
   EXPECT_EQ(plan_keys(next, {{}, next}, true), key_task::report);
   EXPECT_EQ(plan_keys(next, {next, next}, true), key_task::none);
