@@ -13,6 +13,7 @@
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/text/address.hpp"
+#include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -180,8 +181,13 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
       throw node_removed(removed_text(c.data_dir, disk));
     }
     if (response->code == 400) throw command_error(response->message());
-    const auto reply = joining::decode_renew_reply(response->body);
+    auto reply = joining::decode_renew_reply(response->body);
     if (!response->ok() || !reply) continue;
+    // A server that has moved may not have recorded its address yet. This node must keep the one that works.
+    if (std::ranges::count(reply->nodes, server.host, &policies::cluster::node_record::address) == 0)
+      for (const auto& known : saved_roster(c.data_dir, disk))
+        for (auto& record : reply->nodes)
+          if (record.id == known.id && known.address == server.host) record.address = server.host;
     // The node can start with its former roster. The links actor raises a problem if it cannot save one either.
     if (const auto saved = link::save_nodes(c.data_dir + "/roster.json", reply->nodes, disk); !saved)
       spdlog::warn("troupe: roster_not_saved why=\"{}\"", saved.error());
