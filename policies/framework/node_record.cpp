@@ -29,6 +29,7 @@ json::object document_of(const node_record& r) {
           {"etcdURL", r.etcd_url}};
   if (r.leaving != 0) out["leaving"] = r.leaving;
   if (r.settings_stamp != 0) out["settings"] = r.settings_stamp;
+  if (!r.address_hint.empty()) out["addressHint"] = r.address_hint;
   if (r.placed) {
     out["components"] = to_text(r.placed->components);
     out["disabled"] = to_text(r.placed->disabled);
@@ -60,6 +61,7 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   r.control_plane = api::bool_at(*o, {"controlPlane"});
   r.worker = api::bool_at(*o, {"worker"});
   r.address = text("address");
+  r.address_hint = text("addressHint");
   r.link_port = static_cast<std::uint16_t>(link);
   r.api_port = static_cast<std::uint16_t>(port);
   r.pod_cidr = text("podCIDR");
@@ -91,6 +93,11 @@ tl::expected<json::value, std::string> parse(std::string_view text) {
 }
 
 } // namespace
+
+std::vector<std::string> node_record::candidate_addresses() const {
+  if (address_hint.empty() || address_hint == address) return {address};
+  return {address_hint, address};
+}
 
 void node_record::place(component_set assigned) {
   placed = placed ? placement{assigned, placed->disabled, placed->generation + 1} : placement{assigned};
@@ -126,6 +133,17 @@ std::vector<node_record> with_newest_placements(std::vector<node_record> receive
     node.placed = before.placed;
     node.control_plane = before.control_plane;
     node.worker = before.worker;
+  }
+  return received;
+}
+
+std::vector<node_record> with_address_hints(std::vector<node_record> received, const std::vector<node_record>& known) {
+  for (const auto& before : known) {
+    if (before.address_hint.empty()) continue;
+    const auto node = std::ranges::find(received, before.id, &node_record::id);
+    if (node == received.end() || node->address == before.address_hint) continue;
+    const bool moved_elsewhere = before.address != before.address_hint && node->address != before.address;
+    if (!moved_elsewhere) node->address_hint = before.address_hint;
   }
   return received;
 }

@@ -57,12 +57,16 @@ struct node_record {
   std::optional<key_status> keys{}; ///< Unset while the node runs a release without key rotation
   /// An API server host changes its stamp to make all hosts request their settings.
   std::int64_t settings_stamp = 0;
+  /// From `troupe node readdress`. Rosters keep it until the cluster records a new address.
+  std::string address_hint{};
 
   [[nodiscard]] component_set components() const {
     return placed ? placed->components : components_of_roles(control_plane, worker);
   }
   /// Whether the node is a member and is assigned the component.
   [[nodiscard]] bool has(component c) const { return !removed && components().has(c); }
+  /// Returns the addresses at which the node may be, the most likely first.
+  [[nodiscard]] std::vector<std::string> candidate_addresses() const;
   /// Assigns the components, and updates the roles and the generation.
   void place(component_set assigned);
   bool operator==(const node_record&) const = default;
@@ -79,6 +83,10 @@ struct node_record {
 /// an outdated list, and an older release sends no placements.
 [[nodiscard]] std::vector<node_record> with_newest_placements(std::vector<node_record> received,
                                                               const std::vector<node_record>& known);
+
+/// Returns `received`, with the address hints of `known` for the nodes that have not recorded a new address yet.
+[[nodiscard]] std::vector<node_record> with_address_hints(std::vector<node_record> received,
+                                                          const std::vector<node_record>& known);
 
 /// All records, and the one of a node. Keys sort by id.
 inline constexpr std::string_view node_records_prefix = "/troupe/nodes/";

@@ -92,8 +92,13 @@ std::vector<joining::address> api_servers(const cluster_config& c, bool own, nod
   std::vector<joining::address> out;
   if (own && c.components().has(component::apiserver))
     out.push_back({local_address(c.api_listener().address), c.api_port});
-  for (const auto& n : saved_roster(c.data_dir, disk))
-    if (n.id != c.node_id && n.has(component::apiserver) && n.api_port != 0) out.push_back({n.address, n.api_port});
+  const auto roster = saved_roster(c.data_dir, disk);
+  for (const std::size_t rank : {0U, 1U})
+    for (const auto& n : roster) {
+      if (n.id == c.node_id || !n.has(component::apiserver) || n.api_port == 0) continue;
+      const auto addresses = n.candidate_addresses();
+      if (rank < addresses.size()) out.push_back({addresses[rank], n.api_port});
+    }
   return out;
 }
 
@@ -183,13 +188,8 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
     if (response->code == 400) throw command_error(response->message());
     auto reply = joining::decode_renew_reply(response->body);
     if (!response->ok() || !reply) continue;
-    // A server that has moved may not have recorded its address yet. This node must keep the one that works.
-    if (std::ranges::count(reply->nodes, server.host, &policies::cluster::node_record::address) == 0)
-      for (const auto& known : saved_roster(c.data_dir, disk))
-        for (auto& record : reply->nodes)
-          if (record.id == known.id && known.address == server.host) record.address = server.host;
     // The node can start with its former roster. The links actor raises a problem if it cannot save one either.
-    if (const auto saved = link::save_nodes(c.data_dir + "/roster.json", reply->nodes, disk); !saved)
+    if (const auto saved = update_roster(c.data_dir, reply->nodes, disk); !saved)
       spdlog::warn("troupe: roster_not_saved why=\"{}\"", saved.error());
     forget_removal(c.data_dir, disk);
     found = reply->settings;
@@ -213,7 +213,7 @@ task<> fetch_credentials(node_context context, const cluster_config& c, std::int
   // The version comes last, so that the node repeats all of this after a crash.
   save_key_files(directory, {reply.authority, reply.authority_key, reply.service_account_key}, disk);
   if (reply.key_version.number != 0) unwrap(save_key_version(c.data_dir, reply.key_version, disk));
-  unwrap(link::save_nodes(c.data_dir + "/roster.json", reply.nodes, disk));
+  unwrap(update_roster(c.data_dir, reply.nodes, disk));
 }
 
 task<> report_key_version(node_context context, const cluster_config& c, policies::cluster::key_version version) {

@@ -213,7 +213,7 @@ task<bool> recreate_newest_keys(node_context context, const cluster_config& conf
     if (!response || !response->ok()) co_return false;
     const auto reply = unwrap(policies::joining::decode_renew_reply(response->body));
     if (!reply.node.has(component::apiserver)) {
-      unwrap(link::save_nodes(config.data_dir + "/roster.json", reply.nodes, disk));
+      unwrap(update_roster(config.data_dir, reply.nodes, disk));
       const auto next = assigned_placement(config, disk);
       if (next.components().has(component::apiserver)) co_return false;
       if (!has_credentials_for(next, disk)) co_await fetch_credentials(context, config);

@@ -58,7 +58,7 @@ struct placement_follower final : lifecycle_step {
     }
     // The links actor has not saved records that came from the registrar.
     if (assigned_placement(node.config, host.disk()).generation < wanted.generation)
-      unwrap(link::save_nodes(node.config.data_dir + "/roster.json", node.records, host.disk()));
+      unwrap(update_roster(node.config.data_dir, node.records, host.disk()));
     // Credentials are fetched first, because the cluster may need this process's store to issue them.
     const auto obstacle = co_await prepare_placement(node.context, node.config);
     if (!obstacle.empty()) throw command_error(obstacle);
@@ -72,6 +72,11 @@ struct placement_follower final : lifecycle_step {
 
 node_list saved_roster(const std::string& data_dir, node_disk& disk) {
   return link::load_nodes(data_dir + "/roster.json", disk).value_or(node_list{});
+}
+
+tl::expected<void, std::string> update_roster(const std::string& data_dir, const node_list& received, node_disk& disk) {
+  const auto nodes = policies::cluster::with_address_hints(received, saved_roster(data_dir, disk));
+  return link::save_nodes(data_dir + "/roster.json", nodes, disk);
 }
 
 cluster_config assigned_placement(const cluster_config& config, node_disk& disk) {

@@ -55,6 +55,7 @@ links_state::peer_link* links_state::link_to(std::uint64_t node) {
 void links_state::nodes_changed(const shared<node_list>& received) {
   if (!received) return;
   auto fresh = nodes ? policies::cluster::with_newest_placements(*received, *nodes) : *received;
+  if (nodes) fresh = policies::cluster::with_address_hints(std::move(fresh), *nodes);
   if (nodes && *nodes == fresh) return;
   nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
@@ -107,7 +108,8 @@ void links_state::dial(std::uint64_t node) {
   if (!r || r->removed || r->link_port == 0 || link_to(node)) return;
   auto& d = dials[node];
   if (std::exchange(d.under_way, true)) return;
-  outside->dial(r->address, r->link_port, node);
+  const auto addresses = r->candidate_addresses();
+  outside->dial(addresses[d.failures % addresses.size()], r->link_port, node);
 }
 
 void links_state::again(std::uint64_t node) {

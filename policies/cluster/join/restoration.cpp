@@ -112,7 +112,7 @@ tl::expected<std::vector<node_record>, std::string> with_addresses(std::vector<n
     if (const auto family = text::family_of(node->pod_cidr); ip->family() != family)
       return tl::make_unexpected(
           fmt::format("{}: the cluster's nodes connect over {}", assignment, text::name_of(family)));
-    node->address = ip->to_string();
+    node->address = node->address_hint = ip->to_string();
   }
   return nodes;
 }

@@ -44,6 +44,21 @@ TEST(node_record, an_outdated_list_does_not_undo_a_placement) {
   EXPECT_EQ(with_newest_placements({newer}, {older}).at(0), newer);
 }
 
+TEST(node_record, an_address_hint_lasts_until_the_cluster_records_a_new_address) {
+  const auto outdated = sample();
+  auto known = outdated;
+  known.address = known.address_hint = "10.1.0.1";
+  for (int lists = 0; lists < 2; ++lists) {
+    known = decode_node_record(encode(with_address_hints({outdated}, {known}).at(0))).value();
+    EXPECT_EQ(known.candidate_addresses(), (std::vector<std::string>{"10.1.0.1", outdated.address}));
+  }
+  for (const auto* address : {"10.1.0.1", "10.2.0.1"}) {
+    auto recorded = outdated;
+    recorded.address = address;
+    EXPECT_EQ(with_address_hints({recorded}, {known}).at(0), recorded);
+  }
+}
+
 TEST(node_record, only_control_plane_nodes_disable_for_the_cluster) {
   auto server = sample(), worker = sample();
   server.placed = placement{control_plane_components, {component::proxy}};

@@ -1,4 +1,6 @@
+#include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/removal.hpp"
+#include "policies/cluster/join/restoration.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
 
 namespace troupe::actors::cluster {
@@ -26,6 +28,19 @@ TEST(check_in, a_node_tells_where_it_is_and_learns_where_the_others_are) {
   EXPECT_EQ(joining::decode_renew_request(asked[0].body)->address, "127.0.0.9");
   EXPECT_EQ(asked[0].client, "system:node:host7");
   EXPECT_EQ(policies::cluster::decode_nodes(it.m.file("roster.json"))->at(0).address, "127.0.0.2");
+}
+
+TEST(check_in, outdated_records_do_not_replace_an_address_from_the_operator) {
+  member it;
+  // The server listens at this address, but its record says 127.0.0.2.
+  const auto roster = joining::with_addresses(saved_roster(it.config.data_dir), {"host1=127.0.0.1"}).value();
+  ASSERT_TRUE(certificates::save_public(it.config.data_dir + "/roster.json", policies::cluster::encode(roster)));
+  ASSERT_TRUE(run_blocking(check_in({local_host()}, it.config)).has_value());
+  ASSERT_TRUE(run_blocking(fetch_credentials({local_host()}, it.config)).has_value());
+  const auto servers = api_servers(it.config, false, local_disk());
+  ASSERT_EQ(servers.size(), 2U);
+  EXPECT_EQ(servers[0].host, "127.0.0.1");
+  EXPECT_EQ(servers[1].host, "127.0.0.2");
 }
 
 TEST(check_in, a_removed_node_does_not_run) {
