@@ -53,6 +53,7 @@ document_memory::~document_memory() {
 
 void document_memory::grow(std::size_t bytes) {
   bytes += sizeof(block) + heap_step;
+  size_ += bytes;
   last_ = new (::operator new(bytes)) block{last_};
   next_ = reinterpret_cast<std::uintptr_t>(last_ + 1);
   end_ = reinterpret_cast<std::uintptr_t>(last_) + bytes;

@@ -23,6 +23,8 @@ public:
   document_memory(const document_memory&) = delete;
   document_memory& operator=(const document_memory&) = delete;
 
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
+
   /// The resource of all documents. Safe from all threads, and never destroyed.
   [[nodiscard]] static json::storage_ptr resource() noexcept;
 
@@ -58,6 +60,7 @@ private:
 
   std::shared_ptr<const void> lender_;
   block* last_ = nullptr;
+  std::size_t size_ = 0; ///< The bytes of all blocks.
   std::size_t next_ = 0, end_ = 0; ///< addresses of what is free in the last block
 };
 

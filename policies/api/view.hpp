@@ -163,7 +163,7 @@ using resource_list = map_view<quantity>;
 class object_view : public view {
 public:
   using view::view;
-  object_view(const object& whole) noexcept : view(whole.body()) {}
+  object_view(const object& whole) : view(whole.body()) {}
 
   [[nodiscard]] std::string_view name() const noexcept;
   [[nodiscard]] std::string_view ns() const noexcept;

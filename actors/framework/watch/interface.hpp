@@ -70,6 +70,9 @@ struct list_query {
   std::size_t limit = 0; ///< of items; 0: all. Does not travel between hosts: who asks from there gets all
   /// Omits unreadable objects if that is safe for the type, instead of failing. Not sent between hosts.
   bool for_informer = false;
+  /// The items may be partial objects (body_client.hpp). Otherwise, the cache loads them, and fails with `overloaded`
+  /// if they are too large for one response. Not sent between hosts.
+  bool accepts_partial = false;
 };
 struct list_result {
   std::int64_t revision = 0;
@@ -83,6 +86,9 @@ struct watch_query {
   std::int64_t after = 0; ///< events with higher revisions follow
   std::uint32_t credit = 64; ///< batches under way before the subscriber grants more
   bool for_client = false;   ///< The watch ends when the host loses the quorum. Not sent between hosts.
+  /// The events may have partial objects. Otherwise, they suit an informer: an event of such an object has no `before`,
+  /// and its removal has only the key. Not sent between hosts.
+  bool accepts_partial = false;
 };
 
 /// All objects of one resource type in memory, with a window of their history. Directory role: "watch_cache/" + type.
