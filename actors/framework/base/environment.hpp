@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/memory.hpp"
 #include "actors/framework/base/step_board.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/schema/registry.hpp"
@@ -41,6 +42,8 @@ public:
   /// A new generator. With the same seed, the n-th call gives the same generator in every run.
   [[nodiscard]] random_source random();
   [[nodiscard]] bool threads() const noexcept { return threads_; }
+  /// Never null. A node sets its limit before it opens the store or starts an actor.
+  [[nodiscard]] const std::shared_ptr<memory_budget>& memory() const noexcept { return memory_; }
   /// The resource types that the process serves just now. `actors/apiserver/types` replaces them; who has to do
   /// something about new ones follows it.
   [[nodiscard]] policies::schema::registry_ptr types() const { return types_.load(std::memory_order_acquire); }
@@ -61,6 +64,7 @@ private:
   bool threads_;
   std::atomic<policies::schema::registry_ptr> types_{policies::schema::registry::shared_builtin()};
   step_board steps_;
+  std::shared_ptr<memory_budget> memory_ = std::make_shared<memory_budget>();
 };
 
 using environment_ptr = std::shared_ptr<environment>;
