@@ -69,7 +69,7 @@ def test_settings_and_credentials_move_with_their_components(c):
         fleet.join(two, roles="worker")
         expect_equal(files_with(one, TOKEN) + files_with(two, TOKEN), [])
         fleet.of(one, "component", "add", "cloud-controller", "--to", two.name)
-        expect_equal(files_with(two, TOKEN), ["cloud-provider-token-file", "stored-settings.json"])
+        wait_for("the credential", lambda: files_with(two, TOKEN) == ["cloud-provider-token-file", "stored-settings.json"])
         fleet.of(one, "component", "remove", "cloud-controller", "--from", two.name)
         wait_for("the credential to be deleted", lambda: not files_with(two, TOKEN))
         expect_not_in("troupe: restarting", fleet.processes[two].text())
@@ -110,7 +110,7 @@ def test_the_flags_of_a_sole_node_apply_only_while_they_are_given(c):
         restart(fleet, host, "--backup-retention=4")
         expect(accepts_external_ips(fleet, host), "the removed flag still applies")
         wait_for("the new seed", lambda: config(fleet, host, "get", "backup-retention").stdout == "4\n")
-        expect_equal(config(fleet, host, "diff").returncode, 0)
+        wait_for("no differences", lambda: config(fleet, host, "diff").returncode == 0)
         expect_not_in("Settings", problems(fleet, host))
         expect_not_in("troupe: restarting", fleet.processes[host].text())
 
@@ -173,7 +173,7 @@ def test_a_sole_node_reverts_a_value_with_which_it_cannot_start(c):
         done = config(fleet, host, "set", policy, f"audit-log-path={hosts.home}/policy.yaml/audit.log")
         expect_equal(done.returncode, 1)
         expect_in("the change was reverted: host1: the audit log", done.stderr)
-        expect_equal(status(fleet, host)["phase"], "Complete")
+        wait_for("the end of the rollback", lambda: status(fleet, host)["phase"] == "Complete")
         expect_in("All settings have their defaults", config(fleet, host, "get").stdout)
         wait_for("no problems", lambda: "Settings" not in problems(fleet, host))
 

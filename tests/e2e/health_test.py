@@ -17,6 +17,7 @@ def test_a_problem_is_shown_by_every_command(c):
         fleet.up(server)
         fleet.join(worker, roles="worker")
         k = fleet.kubectl(server)
+        wait_for("both nodes to be checked", lambda: "Nodes checked: 2 of 2." in fleet.of(server, "inspect", "problems"))
         expect_in("No health problems reported. Nodes checked: 2 of 2.", fleet.of(server, "inspect", "problems"))
         expect_equal(json.loads(fleet.of(worker, "status", "-o", "json"))["problems"], [])
 

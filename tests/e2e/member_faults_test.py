@@ -1,5 +1,6 @@
 """Members with wrong clocks, copies of members, and members that a backup or a health check does not see."""
 
+import contextlib
 import glob
 import json
 import pathlib
@@ -75,7 +76,11 @@ def copy_node(original, copy):
     def skipped(directory, names):
         return [name for name in names if pathlib.Path(directory, name).is_socket()]
 
-    shutil.copytree(original.data, copy.data, dirs_exist_ok=True, ignore=skipped)
+    def copy_file(source, target):
+        with contextlib.suppress(FileNotFoundError):  # The running node renames its temporary files.
+            shutil.copy2(source, target)
+
+    shutil.copytree(original.data, copy.data, dirs_exist_ok=True, ignore=skipped, copy_function=copy_file)
 
 
 def test_copies_of_a_worker_and_of_a_control_plane_node_are_rejected(c):
@@ -106,6 +111,7 @@ def test_a_restore_keeps_newer_workers(c):
         server.run(c.troupe, "store", "snapshot", "save", backup, "--kubeconfig", f"{server.data}/kubeconfig")
         for host in (running, stopped):
             fleet.join(host, roles="worker")
+        wait_for("the roster", lambda: len(records(server)) == 3)
         before = records(server)
         fleet.processes[stopped].stop()
         for keeps_roster in (True, False):
@@ -118,6 +124,7 @@ def test_a_restore_keeps_newer_workers(c):
         fleet.join(later, roles="worker")
         fleet.again(stopped)
         fleet.ready(running)
+        wait_for("the roster", lambda: len(records(server)) == 4)
         after = records(server)
         for field in ("id", "podCIDR"):
             expect_equal(len({x[field] for x in after.values()}), 4)

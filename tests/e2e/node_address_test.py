@@ -110,10 +110,12 @@ def test_the_default_route_decides_until_the_node_has_peers(c):
         fleet.processes[first].stop()
         fleet.up(first, "--node-interface", "eth0")
         fleet.join(second, roles="worker")
+        expect_address(first, first.address)
         expect_address(second, second.address)
         fleet.processes[first].stop()
         fleet.again(first)
-        expect_in(f"{first.address}:6443", k.run("get", "endpoints", "kubernetes"))
+        wait_for("the API endpoint", lambda: f"{first.address}:6443" in k.run("get", "endpoints", "kubernetes"))
+        expect_equal(internal_ip(k, first), first.address)
 
         fleet.processes[second].stop()
         fleet.start(second, "node", "--node-ip", "198.51.100.77").says("has the --node-ip 198.51.100.77")

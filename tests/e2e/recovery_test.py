@@ -65,7 +65,8 @@ def test_a_store_that_is_deleted_while_the_node_runs_can_still_be_saved(k):
     with k.folder() as folder, Nodes(k.cluster.troupe, folder) as nodes:
         data, backup = nodes.dir("a"), nodes.dir("backup")
         nodes.start("a", "up")
-        shutil.rmtree(f"{data}/store")
+        # The node recreates its disk reserve until FORMAT is gone, so one pass may leave the directory behind.
+        wait_for("the deletion", lambda: run_command(["rm", "-rf", f"{data}/store"]).returncode == 0)
         expect(nodes.write(k, "a", "kept"), "the write failed")
         wait_for("the problem", lambda: "StateLost" in nodes.call("status", "--data-dir", data).stdout)
         nodes.run("store", "snapshot", "save", backup, "--data-dir", data)
