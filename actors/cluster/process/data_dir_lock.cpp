@@ -30,6 +30,17 @@ tl::expected<void, std::string> write_own_pid(int lock, const std::string& file)
   return {};
 }
 
+/// Waits for `running_in` of other processes, which holds a shared lock for a moment. It does not wait for a node.
+bool lock_exclusively(int lock) {
+  for (int attempt = 0; attempt < 500; ++attempt) {
+    if (flock(lock, LOCK_EX | LOCK_NB) == 0) return true;
+    if (flock(lock, LOCK_SH | LOCK_NB) != 0) return false;
+    flock(lock, LOCK_UN);
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return false;
+}
+
 } // namespace
 
 tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& data_dir) {
@@ -40,7 +51,7 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   const int fd = lock.number();
   if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
   fchmod(fd, 0644); // `troupe status` must work for other users.
-  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+  if (!lock_exclusively(fd)) {
     auto pid = pid_in_lock(fd);
     return tl::make_unexpected(
         fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "

@@ -1,0 +1,26 @@
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "tests/actors/cluster/lifecycle/server.hpp"
+#include <fcntl.h>
+#include <future>
+#include <gtest/gtest.h>
+#include <sys/file.h>
+
+namespace troupe::actors::cluster {
+namespace {
+
+TEST(data_dir_lock, a_status_check_does_not_look_like_a_running_node) {
+  const machine host;
+  const auto& directory = host.config.data_dir;
+  ASSERT_TRUE(data_dir_lock::take(directory).has_value());
+  const net::process::fd check(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  ASSERT_EQ(::flock(check.number(), LOCK_SH), 0);
+  auto starting = std::async(std::launch::async, [&] { return data_dir_lock::take(directory); });
+  EXPECT_EQ(starting.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
+  ::flock(check.number(), LOCK_UN);
+  const auto lock = starting.get();
+  EXPECT_TRUE(lock.has_value());
+  EXPECT_FALSE(data_dir_lock::take(directory).has_value());
+}
+
+} // namespace
+} // namespace troupe::actors::cluster
