@@ -99,11 +99,10 @@ void delete_directory_volume(const std::string& home, const std::string& volume)
   erase(old);
   erase(".new-" + volume);
   // The rename comes first, so that a partly deleted volume is never mounted.
-  std::error_code ignored;
-  if (fs::is_directory(path, ignored))
+  if (fs::is_directory(path))
     throw_if_failed(storage::files::move(path, home + "/" + old, storage::files::durability::power_failure));
   erase(old);
-  if (fs::is_directory(home, ignored)) throw_if_failed(storage::files::sync(home));
+  if (fs::is_directory(home)) throw_if_failed(storage::files::sync(home));
 }
 
 void use_directory(const std::string& path, const volume_use& use) {
