@@ -2,6 +2,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/pod_references.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -49,6 +50,19 @@ api::result<void> check_successors(const node_record& node, component_set remove
                                   cluster::info_of(each).name, node.name));
   }
   return {};
+}
+
+/// A host deletes the cluster's keys with its API server. Those of an unreachable host may be lost anyway.
+api::result<void> check_key_copies(const node_record& node, component_set removed, const placement_view& view) {
+  if (!removed.has(component::apiserver) || !view.reports.contains(node.id)) return {};
+  const auto newest = rollout_of(view.nodes).version;
+  if (step_after(newest.step) == nullptr) return {}; // The last step of a rotation adds no key.
+  auto others = view.nodes;
+  std::erase(others, node);
+  if (rollout_of(others).version == newest) return {};
+  return rejected(fmt::format("apiserver cannot be removed from {}, because no other host has the newest keys yet; see "
+                              "'troupe rotate status'",
+                              node.name));
 }
 
 /// The --disable flag of a control-plane node applies to the cluster, so a change of trust could change its scope.
@@ -149,11 +163,12 @@ api::result<node_record> plan_change(const placement_change& change, const place
   changed.encryption = changed.control_plane;
   if (removed.has(component::store)) changed.leaving = 0;
   if (removed.has(component::apiserver)) changed.etcd_url.clear();
-  for (const auto& check : {check_upgraded({node}, true),
-                            check_upgraded(view.nodes, (added | removed).has_any(cluster::trusted_components)),
-                            check_addition(node, added, view), check_needs(view.nodes, changed),
-                            check_successors(node, removed, view), check_disabled_scope(view.nodes, changed),
-                            removed.has(component::kubelet) ? check_drained(node, view) : api::result<void>()})
+  for (const auto& check :
+       {check_upgraded({node}, true),
+        check_upgraded(view.nodes, (added | removed).has_any(cluster::trusted_components)),
+        check_addition(node, added, view), check_needs(view.nodes, changed), check_successors(node, removed, view),
+        check_key_copies(node, removed, view), check_disabled_scope(view.nodes, changed),
+        removed.has(component::kubelet) ? check_drained(node, view) : api::result<void>()})
     if (!check) return api::failure(check.error());
   return changed;
 }

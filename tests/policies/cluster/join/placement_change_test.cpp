@@ -53,6 +53,16 @@ testing::AssertionResult mentions(const std::string& text, std::string_view part
   return text.find(part) != std::string::npos ? testing::AssertionSuccess() : testing::AssertionFailure() << text;
 }
 
+TEST_F(placement_change_test, the_only_copy_of_the_newest_keys_stays) {
+  add_host("control-plane");
+  const cluster::key_status newest{{7, "use-ca"}};
+  view.nodes.front().keys = newest;
+  EXPECT_NE(plan("host1", "", "apiserver").find("newest keys"), std::string::npos);
+  EXPECT_TRUE(plan("host3", "", "apiserver").starts_with("store,"));
+  view.nodes.back().keys = newest;
+  EXPECT_TRUE(plan("host1", "", "apiserver").starts_with("store,"));
+}
+
 TEST_F(placement_change_test, an_unreachable_host_is_not_listed_as_a_leader) {
   view.reports.erase(2);
   const auto listing = describe_placement(view, {{"scheduler", "host2"}, {"controller-manager", "host1"}});
