@@ -453,6 +453,8 @@ backend::result<container_record> container_manager::start(const container_recor
   if (auto done = save(started); !done) return fail(done.error());
   auto done = net::process::run({.argv = {program, "--root", where_.state_of(program), "start", status.id}});
   if (!done.ok()) return fail("failed to start task: OCI runtime start failed: " + oci::program_message(done.err));
+  if (!wait_for_exec(status.pid, started.start_ticks))
+    return fail("failed to start task: timed out waiting for the OCI runtime to execute the command");
   exits_.watch(status.id, status.pid);
   exits_.watch(status.id, conmon_pid(bundle));
   return started;

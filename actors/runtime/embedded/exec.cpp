@@ -58,14 +58,17 @@ public:
     handle_.async_wait(asio::posix::stream_descriptor::wait_read, [me = shared_from_this()](auto ec) {
       if (!ec) me->ended();
     });
-    if (limit_ms == 0) return;
-    timer_.expires_after(std::chrono::milliseconds(limit_ms));
-    timer_.async_wait([me = shared_from_this()](auto ec) {
-      if (!ec) me->expired();
-    });
+    if (limit_ms != 0) expire_after(std::chrono::milliseconds(limit_ms));
   }
 
 private:
+  void expire_after(std::chrono::milliseconds delay) {
+    timer_.expires_after(delay);
+    timer_.async_wait([me = shared_from_this()](auto ec) {
+      if (!ec && !me->finished_) me->expired();
+    });
+  }
+
   void read(asio::posix::stream_descriptor& from, std::string& to, std::size_t slot) {
     from.async_read_some(asio::buffer(buffers_[slot]),
                          [me = shared_from_this(), &from, &to, slot](auto ec, std::size_t n) {
@@ -111,6 +114,8 @@ private:
     result_.timed_out = true;
     auto text = files::read(process_ + ".pid", 32).value_or("");
     auto pid = text::leading_number<int>(text);
+    // The runtime writes the PID after it has started the command, which would survive the runtime's death.
+    if (pid == 0 && --pid_polls_left_ > 0) return expire_after(std::chrono::milliseconds(10));
     if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) command->signal(SIGKILL);
     net::owned::signal_child(child_, SIGKILL);
   }
@@ -143,6 +148,7 @@ private:
   exec_result result_;
   std::array<std::array<char, 16 * 1024>, 2> buffers_;
   int open_ = 0;
+  int pid_polls_left_ = 1000;
   int waits_ = 0;      ///< for what a child of the command may still write
   bool heard_ = false; ///< something came since the last look
   bool finished_ = false;

@@ -56,22 +56,34 @@ private:
   alignas(inotify_event) char buffer_[16384];
 };
 
+std::string process_stat(std::uint32_t pid) {
+  return files::read(fmt::format("/proc/{}/stat", pid), 4096).value_or("");
+}
+
+/// `number` is that of proc(5). The command name may hold spaces and parentheses; field 3 follows the last one.
+std::uint64_t stat_field(std::string_view stat, int number) {
+  const auto at = stat.rfind(") ");
+  if (at == std::string_view::npos) return 0;
+  stat.remove_prefix(at + 2);
+  for (int field = 3; field < number; ++field)
+    text::take_until(stat, ' ');
+  return text::leading_number<std::uint64_t>(stat);
+}
+
+/// Any command can take this name, but only the kernel sets the flag.
+bool is_runc_init(std::uint32_t pid) {
+  constexpr std::uint64_t forked_without_exec = 0x40; // PF_FORKNOEXEC
+  const auto stat = process_stat(pid);
+  return stat.find("(runc:[2:INIT])") != std::string::npos && (stat_field(stat, 9) & forked_without_exec) != 0;
+}
+
 } // namespace
 
-std::uint64_t start_ticks(std::uint32_t pid) {
-  auto text = files::read(fmt::format("/proc/{}/stat", pid), 4096).value_or("");
-  // The command name may hold spaces and parentheses; the state follows the last one as field 3, the time is field 22.
-  auto at = text.rfind(')');
-  if (pid == 0 || at == std::string::npos) return 0;
-  std::string_view rest = std::string_view(text).substr(at + 2);
-  for (int field = 3; field < 22; ++field)
-    text::take_until(rest, ' ');
-  return text::leading_number<std::uint64_t>(rest);
-}
+std::uint64_t start_ticks(std::uint32_t pid) { return stat_field(process_stat(pid), 22); }
 
 bool is_running(std::uint32_t pid, std::uint64_t ticks) {
   if (pid == 0 || ticks == 0 || start_ticks(pid) != ticks) return false;
-  auto text = files::read(fmt::format("/proc/{}/stat", pid), 4096).value_or("");
+  auto text = process_stat(pid);
   auto at = text.rfind(')');
   return at != std::string::npos && at + 2 < text.size() && text[at + 2] != 'Z' && text[at + 2] != 'X';
 }
@@ -83,6 +95,14 @@ std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint6
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number) {
   const auto process = running_process(pid, ticks);
   return process && process->signal(number);
+}
+
+bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks) {
+  const auto process = running_process(pid, ticks);
+  // The intervals add up to 30 seconds.
+  for (int interval_ms = 1; interval_ms < 245; ++interval_ms)
+    if (!process || !is_runc_init(pid) || process->wait(std::chrono::milliseconds(interval_ms))) return true;
+  return false;
 }
 
 void kill_and_wait(const net::owned::process& process) {

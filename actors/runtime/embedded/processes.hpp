@@ -16,6 +16,9 @@ inline constexpr std::chrono::seconds kill_timeout{5};
 [[nodiscard]] std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint64_t ticks);
 /// Signals it if it still is that process; false if it is gone.
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number);
+/// Waits until runc's init process has executed the container's command or has exited. `runc start` returns earlier,
+/// and a signal in between would reach Go's handlers, which exit with code 2. Returns false after a timeout.
+[[nodiscard]] bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks);
 /// Sends SIGKILL and waits up to `kill_timeout`, because a process keeps its cgroup and its files until it has exited.
 void kill_and_wait(const net::owned::process& process);
 

@@ -1,6 +1,7 @@
 #include "machine_fixture.hpp"
 #include "net/netlink/link.hpp"
 #include "policies/proxy/interface/overlay.hpp"
+#include <filesystem>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -49,6 +50,16 @@ TEST_F(pod_test, a_stop_sends_the_signal_and_kills_after_the_grace_period) {
   tell(runtime.pods, stop_atom::value, container_id{stubborn}, 1u);
   EXPECT_GE(std::chrono::steady_clock::now() - begin, 900ms);
   EXPECT_EQ(status(stubborn).exit_code, 137);
+}
+
+TEST_F(pod_test, a_start_returns_after_the_command_has_replaced_the_runtime) {
+  auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
+  for (const auto* name : {"a", "b", "c"}) {
+    auto c = container(name, {"sleep", "1000"});
+    c.limits.cpu_quota_us = 5'000; // Throttling widens the gap between `runc start` and the exec.
+    const auto pid = status(start(s->id, c)).pid;
+    EXPECT_EQ(std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid)).filename(), "busybox");
+  }
 }
 
 TEST_F(pod_test, a_missing_program_is_a_start_error_with_the_runtimes_words) {

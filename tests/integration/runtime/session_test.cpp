@@ -49,12 +49,11 @@ TEST_F(session_test, exec_without_a_session_collects_output_and_obeys_its_time_l
                             60000u);
   EXPECT_EQ(r.out, "hi\n");
   EXPECT_EQ(r.exit_code, 4);
-  auto begin = std::chrono::steady_clock::now();
-  auto slow = ask<exec_result>(runtime.pods, exec_atom::value, id, std::vector<std::string>{"sleep", "20"}, 300u);
-  EXPECT_TRUE(slow.timed_out);
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, 15s) << "long before the command's own end";
-  auto left = run(exec(id.value, {"sh", "-c", "ps | grep -c 'sleep 2[0]'"}));
-  EXPECT_EQ(left.out, "0\n");
+  // The short timeouts expire while the runtime starts the command.
+  const std::vector<std::string> endless{"sleep", "2000"};
+  for (const auto timeout_ms : {1u, 5u, 10u, 15u, 20u, 300u})
+    EXPECT_TRUE(ask<exec_result>(runtime.pods, exec_atom::value, id, endless, timeout_ms).timed_out);
+  EXPECT_TRUE(eventually([&] { return run(exec(id.value, {"sh", "-c", "ps | grep -c 'sleep 2[0]'"})).out == "0\n"; }));
 }
 
 TEST_F(session_test, a_terminal_has_a_size_and_ends_with_its_shell) {
