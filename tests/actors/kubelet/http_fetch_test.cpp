@@ -51,6 +51,7 @@ network_check get(std::uint16_t port, std::string path = "/") {
   c.what = network_check::kind::http;
   c.host = "127.0.0.1";
   c.port = port;
+  c.timeout_us = 60'000'000;
   c.path = std::move(path);
   return c;
 }

@@ -16,6 +16,12 @@ protected:
   std::string ctl(const std::string& arguments, const std::string& input = "") {
     return server.ctl(arguments, input).text;
   }
+  /// The output of a command that never exits, once it has this many lines.
+  std::string stream(const std::string& arguments, int lines) {
+    return shell(fmt::format("cd {}; : >out; ETCDCTL_API=3 etcdctl --endpoints={} --dial-timeout=60s {} >>out 2>&1 & "
+                             "timeout 60 sh -c 'until [ $(wc -l <out) -ge {} ]; do sleep 0.02; done'; "
+                             "cat out; kill -9 $!", server.dir(), server.endpoint(), arguments, lines)).text;
+  }
   void fill() {
     for (auto* kv : {"a 3", "b 1", "c 2", "b 4"}) ASSERT_EQ(ctl(fmt::format("put {}", kv)), "OK\n");
   }
@@ -67,8 +73,7 @@ TEST_F(etcdctl_test, transactions_take_the_branch_of_their_compares) {
 TEST_F(etcdctl_test, watches_from_a_revision_with_the_version_before) {
   fill();
   ctl("del b");
-  auto seen = shell("ETCDCTL_API=3 timeout 2 etcdctl --endpoints=" + server.endpoint() +
-                    " watch --prefix b --rev=3 --prev-kv 2>&1").text;
+  auto seen = stream("watch --prefix b --rev=3 --prev-kv", 13);
   EXPECT_EQ(seen, "PUT\nb\n1\nPUT\nb\n1\nb\n4\nDELETE\nb\n4\nb\n\n");
 }
 
@@ -164,7 +169,7 @@ TEST(etcd_quota_test, a_full_store_raises_its_alarm_and_clears_it_when_there_is_
 
 TEST_F(etcdctl_test, locks_and_elects) {
   EXPECT_THAT(ctl("lock l echo held"), HasSubstr("held"));
-  auto seen = shell("ETCDCTL_API=3 timeout 2 etcdctl --endpoints=" + server.endpoint() + " elect e proposal 2>&1").text;
+  auto seen = stream("elect e proposal", 2);
   EXPECT_THAT(seen, HasSubstr("proposal"));
 }
 

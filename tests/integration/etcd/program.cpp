@@ -65,7 +65,7 @@ int program::stop(int signal) {
 }
 
 said program::ctl(const std::string& arguments, const std::string& input) const {
-  auto flags = ctl_flags.empty() ? "--endpoints=" + endpoint() : ctl_flags;
+  auto flags = ctl_flags.empty() ? "--dial-timeout=60s --command-timeout=60s --endpoints=" + endpoint() : ctl_flags;
   return shell(fmt::format("printf '{}' | ETCDCTL_API=3 timeout 100 etcdctl {} {} 2>&1", input, flags, arguments));
 }
 

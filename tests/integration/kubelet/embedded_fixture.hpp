@@ -126,7 +126,7 @@ struct embedded : runtime::machine_fixture {
   api::object_ptr read(const std::string& key) {
     api::object_ptr out;
     (*self)
-        ->request(cluster, 10s, read_atom::value, key)
+        ->request(cluster, 60s, read_atom::value, key)
         .receive([&](object_handle& o) { out = o; }, [](caf::error&) { FAIL(); });
     return out;
   }

@@ -26,7 +26,7 @@ TEST_F(embedded, a_pod_sees_its_volumes_environment_and_hosts_and_succeeds) {
 
 TEST_F(embedded, a_server_becomes_ready_by_its_http_probe_and_survives_a_new_kubelet) {
   pod("web", R"("command":["sh","-c","mkdir /www; echo ok > /www/index.html; exec httpd -f -p 8080 -h /www"],
-    "readinessProbe":{"httpGet":{"path":"/index.html","port":8080},"periodSeconds":1})");
+    "readinessProbe":{"httpGet":{"path":"/index.html","port":8080},"periodSeconds":1,"timeoutSeconds":30})");
   auto ready = [&] {
     auto p = read("pods/default/web");
     auto* list = p ? api::array_at(p->status(), {"containerStatuses"}) : nullptr;

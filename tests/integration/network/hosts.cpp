@@ -26,13 +26,16 @@ std::string shell(const std::string& script) {
 
 constexpr const char* ask_program = R"(
 import socket, sys
-try: print(socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=2).recv(100).decode(), end="")
+try:
+    s = socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=2)
+    s.settimeout(25)  # The kernel accepts at once, but the server may have to wait for a CPU.
+    print(s.recv(100).decode(), end="")
 except ConnectionRefusedError: print("refused", end="")
 except OSError: print("silent", end="")
 )";
 constexpr const char* count_program = R"(
 import socket, sys
-s = socket.create_connection((sys.argv[1], 8080), timeout=5)
+s = socket.create_connection((sys.argv[1], 8080), timeout=50)
 n = 0
 while True:
     d = s.recv(65536)
@@ -131,7 +134,7 @@ void hosts::serve(const std::string& where, int more) {
     ::_exit(127);
   }
   servers.push_back(pid);
-  for (int tries = 0; tries < 200 && run(where, "ss -Htln sport = :8080").empty(); ++tries) ::poll(nullptr, 0, 20);
+  for (int tries = 0; tries < 3000 && run(where, "ss -Htln sport = :8080").empty(); ++tries) ::poll(nullptr, 0, 20);
 }
 
 std::string hosts::ask(const std::string& where, const std::string& address, int port) {
@@ -187,8 +190,10 @@ void hosts::filter(char node, const net::nftables::change& services) {
 
 std::string hosts::kernel_of(const std::string& where) {
   // Without the states of links and learned neighbours, which change by themselves.
-  return run(where, "ip -o link | sed 's/^[0-9]*: //; s/ state [A-Z]*//'; ip -o addr | sed 's/^[0-9]*: //'; "
-                    "ip route show table all; nft list ruleset; bridge fdb show | grep permanent; "
+  return run(where, "ip -o link | sed 's/^[0-9]*: //; s/ state [A-Z]*//; s/NO-CARRIER,//'; "
+                    "ip -o addr | sed 's/^[0-9]*: //'; "
+                    "ip route show table all | sed 's/linkdown //'; "
+                    "nft list ruleset; bridge fdb show | grep permanent; "
                     "ip neigh show nud permanent");
 }
 

@@ -33,7 +33,7 @@ TEST_F(hosts, the_actor_follows_the_nodes_and_programs_the_kernel_on_its_own_thr
     auto r = network::spawn_routes(*self.ptr(), env, dir,
                                    {.instance = "x", .cluster_id = "test", .node_name = "a", .node_ip = "192.0.2.1",
                                     .pod_cidr = "10.244.1.0/24", .cluster_cidr = "10.244.0.0/16",
-                                    .service_cidr = "10.96.0.0/16"});
+                                    .service_cidr = "10.96.0.0/16", .reconcile = std::chrono::hours(1)});
     informer::update u{
         {"", "nodes"},
         true,
@@ -42,17 +42,16 @@ TEST_F(hosts, the_actor_follows_the_nodes_and_programs_the_kernel_on_its_own_thr
     actors::notify(r, changed_atom::value, share(std::move(u)));
     auto reaches = [&] {
       std::string said;
-      for (int tries = 0; tries < 100 && said != "pc<10.244.1.5"; ++tries) {
+      for (const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+           said != "pc<10.244.1.5" && std::chrono::steady_clock::now() < deadline;) {
         said = ask("pa", "10.244.3.5");
         ::poll(nullptr, 0, 20);
       }
       return said;
     };
     EXPECT_EQ(reaches(), "pc<10.244.1.5");
-    auto begin = std::chrono::steady_clock::now();
     run("a", "ip link del tr-x-v");
-    EXPECT_EQ(reaches(), "pc<10.244.1.5");
-    EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds(8)) << "long before the next comparison";
+    EXPECT_EQ(reaches(), "pc<10.244.1.5") << "long before the next comparison";
     caf::anon_send_exit(r, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(dir, caf::exit_reason::user_shutdown);
     r = nullptr;

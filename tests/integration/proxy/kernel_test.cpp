@@ -42,7 +42,7 @@ TEST_F(network, the_proxy_programs_the_kernel_on_its_own_thread) {
       "endpoints":[{"addresses":["10.244.0.5"],"nodeName":"node"}],
       "ports":[{"name":"","port":8080,"protocol":"TCP"}]})");
     std::string said;
-    for (int tries = 0; tries < 100 && said != "5<10.244.0.6"; ++tries) {
+    for (int tries = 0; tries < 500 && said != "5<10.244.0.6"; ++tries) {
       said = ask("p6", "10.96.0.9", 80);
       ::poll(nullptr, 0, 20);
     }
@@ -53,12 +53,13 @@ TEST_F(network, the_proxy_programs_the_kernel_on_its_own_thread) {
     for (auto* flush : {"nft flush ruleset", "nft flush table ip troupe_real"}) {
       run("node", flush);
       said.clear();
-      for (int tries = 0; tries < 100 && said != "5<10.244.0.6"; ++tries) {
+      for (int tries = 0; tries < 500 && said != "5<10.244.0.6"; ++tries) {
         said = ask("p6", "10.96.0.9", 80);
         ::poll(nullptr, 0, 20);
       }
       EXPECT_EQ(said, "5<10.244.0.6") << flush;
-      EXPECT_NE(run("node", "nft list table ip troupe-real-pods").find("masquerade"), std::string::npos) << flush;
+      const auto* wait = "until nft list table ip troupe-real-pods 2>&1 | grep masquerade; do sleep 0.02; done";
+      EXPECT_NE(run("node", wait).find("masquerade"), std::string::npos) << flush;
     }
     caf::anon_send_exit(p, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(dir, caf::exit_reason::user_shutdown);

@@ -23,21 +23,25 @@ std::string shell(const std::string& script) {
 
 /// Blocks in `connect`, as most clients do: who waits otherwise hears of errors in other ways.
 constexpr const char* client_program = R"(
-import socket, struct, sys, time
+import socket, struct, sys
+def repeated_syns():
+    names, values = [line.split() for line in open("/proc/net/netstat") if line.startswith("TcpExt:")]
+    return values[names.index("TCPSynRetrans")]
 s = socket.socket()
-for limit in socket.SO_SNDTIMEO, socket.SO_RCVTIMEO: s.setsockopt(socket.SOL_SOCKET, limit, struct.pack("ll", 2, 0))
-begin = time.monotonic()
+for limit, seconds in (socket.SO_SNDTIMEO, 2), (socket.SO_RCVTIMEO, 25):
+    s.setsockopt(socket.SOL_SOCKET, limit, struct.pack("ll", seconds, 0))
+before = repeated_syns()
 try:
     s.connect((sys.argv[1], int(sys.argv[2])))
     print(s.recv(100).decode(), end="")
-except ConnectionRefusedError: print("refused" if time.monotonic() - begin < 0.9 else "refused late", end="")
+except ConnectionRefusedError: print("refused" if repeated_syns() == before else "refused late", end="")
 except OSError: print("silent", end="")
 )";
 constexpr const char* many_program = R"(
 import socket, sys
 seen = set()
 for _ in range(int(sys.argv[3])):
-    try: seen.add(socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=1).recv(100).decode())
+    try: seen.add(socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=25).recv(100).decode())
     except ConnectionRefusedError: seen.add("refused")
     except OSError: seen.add("silent")
 print(" ".join(sorted(seen)), end="")
@@ -127,7 +131,7 @@ void network::serve(int pod) {
     ::_exit(127);
   }
   servers.push_back(pid);
-  for (int tries = 0; tries < 200 && run(fmt::format("p{}", pod), "ss -Htln sport = :8080").empty(); ++tries)
+  for (int tries = 0; tries < 3000 && run(fmt::format("p{}", pod), "ss -Htln sport = :8080").empty(); ++tries)
     ::poll(nullptr, 0, 20);
 }
 

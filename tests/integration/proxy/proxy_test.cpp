@@ -122,7 +122,7 @@ import socket
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 s.bind(("0.0.0.0", 9053))
 open("/tmp/'$READY'", "w").close()
-s.settimeout(20)
+s.settimeout(120)
 while True:
     data, peer = s.recvfrom(100)
     s.sendto(b"NUMBER", peer)
@@ -136,14 +136,14 @@ echo $!)";
     script.replace(script.find("NUMBER"), 6, number);
     pids.push_back(run(std::string("p") + number, script));
     (void)run("node",
-              "for i in $(seq 200); do [ -e /tmp/" + ready + " ] && break; sleep 0.02; done; rm -f /tmp/" + ready);
+              "for i in $(seq 2000); do [ -e /tmp/" + ready + " ] && break; sleep 0.02; done; rm -f /tmp/" + ready);
   }
   auto say = [&] {
     return run("client", R"(python3 -c '
 import socket
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 s.bind(("0.0.0.0", 5555))
-s.settimeout(1)
+s.settimeout(30)
 s.sendto(b"x", ("10.96.0.9", 53))
 print(s.recv(100).decode(), end="")
 ' 2>/dev/null || echo silent)");

@@ -13,7 +13,7 @@ TEST_F(adoption_test, a_new_process_finds_what_runs_and_what_ended_meanwhile) {
   auto stays = start(s->id, container("a", {"sh", "-c", "while :; do echo tick; sleep 0.1; done"}));
   auto ends = start(s->id, container("b", {"sh", "-c", "while [ ! -e /tmp/go ]; do sleep 0.02; done; exit 9"}));
   auto pid = status(stays).pid;
-  drop();
+  shut_down();
   shell(fmt::format("touch {}/c/{}/rootfs/tmp/go", config.run_dir, ends));
   auto end = fmt::format("{}/exits/{}", config.run_dir, ends);
   ASSERT_TRUE(eventually([&] { return ::access(end.c_str(), F_OK) == 0; }));
@@ -43,7 +43,7 @@ TEST_F(adoption_test, containers_end_with_their_host_each_within_its_grace_perio
   auto ignores = with_grace("b", "1", "trap '' TERM; echo on; while :; do sleep 0.05; done");
   ASSERT_TRUE(eventually([&] { return log_of("a").find("on") != std::string::npos &&
                                       log_of("b").find("on") != std::string::npos; }));
-  drop();
+  shut_down();
   end_containers(config);
   spawn();
   EXPECT_EQ(wait_for_exit(obeys).exit_code, 3);
@@ -52,7 +52,7 @@ TEST_F(adoption_test, containers_end_with_their_host_each_within_its_grace_perio
 
 /// The owner is a process of its own, killed as hard as can be.
 TEST_F(adoption_test, containers_survive_the_death_of_their_owner) {
-  drop();
+  shut_down();
   auto path = directory + "/id";
   auto child = ::fork();
   if (child == 0) {
@@ -87,7 +87,7 @@ TEST_F(adoption_test, containers_survive_the_death_of_their_owner) {
 /// What is on disk until a sandbox is complete says neither of its network nor that it is ready.
 TEST_F(adoption_test, a_sandbox_whose_making_was_cut_short_can_be_removed) {
   auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
-  drop();
+  shut_down();
   auto file = fmt::format("{}/s/{}/state.json", config.run_dir, s->id);
   shell("sed -i -E 's/\"ready\":true/\"ready\":false/; s/\"pod_cidr\":\"[^\"]*\"/\"pod_cidr\":\"\"/; "
         "s/\"network\":\"([^\"\\\\]|\\\\.)*\"/\"network\":\"\"/' " + file);
@@ -116,7 +116,7 @@ TEST_F(adoption_test, purge_leaves_nothing_in_the_kernel_or_on_disk) {
   auto id = start(s->id, container("a", {"sleep", "1000"}));
   auto parents = run(exec(id, {"sh", "-c", "ps | grep -c '[/]pause'"}));
   EXPECT_EQ(parents.out, "1\n");
-  drop();
+  shut_down();
   EXPECT_EQ(purge(config, true), std::vector<std::string>{});
   EXPECT_EQ(shell("grep -c " + directory + " /proc/mounts || true"), "0\n");
   EXPECT_EQ(shell("ip -o link | grep -c tr-" + config.instance + " || true"), "0\n");

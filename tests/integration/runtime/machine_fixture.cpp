@@ -35,9 +35,6 @@ void machine_fixture::SetUp() {
   for (auto& c : probe_machine(config))
     if (c.fatal) GTEST_SKIP() << c.message;
   std::filesystem::create_directories(directory);
-  cfg.emplace();
-  system.emplace(*cfg);
-  self.emplace(*system);
   spawn();
   auto archive = directory + "/busybox.tar";
   shell(fmt::format(R"(cd {} && umoci init --layout L && umoci new --image L:bb && umoci unpack --image L:bb B
@@ -53,7 +50,14 @@ web:x:1000:1000::/tmp:/bin/sh' > B/rootfs/etc/passwd
   ASSERT_EQ(names, std::vector<std::string>{"docker.io/library/busybox:1.35"});
 }
 
-void machine_fixture::spawn() { runtime = spawn_embedded(*system, env, config); }
+void machine_fixture::spawn() {
+  if (!system) {
+    cfg.emplace();
+    system.emplace(*cfg);
+    self.emplace(*system);
+  }
+  runtime = spawn_embedded(*system, env, config);
+}
 
 void machine_fixture::drop() {
   for (auto& a : {caf::actor_cast<caf::actor>(runtime.pods), caf::actor_cast<caf::actor>(runtime.images),
@@ -65,11 +69,15 @@ void machine_fixture::drop() {
   runtime = {};
 }
 
-void machine_fixture::TearDown() {
-  if (!system) return;
+void machine_fixture::shut_down() {
   if (runtime.pods) drop();
   self.reset();
-  system.reset(); // Waits for the work under way: purge is for what nobody works on.
+  system.reset();
+}
+
+void machine_fixture::TearDown() {
+  if (!cfg) return;
+  shut_down();
   EXPECT_EQ(purge(config, true), std::vector<std::string>{});
   std::filesystem::remove_all(directory);
 }

@@ -30,6 +30,8 @@ struct machine_fixture : testing::Test {
   /// Starts, or after `drop`, starts again like a new process.
   void spawn();
   void drop();
+  /// Like `drop`, but also stops the actor system and so waits for the work of all its threads.
+  void shut_down();
 
   template <class T, class... Ts> T ask(const auto& to, Ts&&... xs) {
     T out;

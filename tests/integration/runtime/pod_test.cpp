@@ -128,8 +128,8 @@ TEST_F(pod_test, a_host_port_reaches_the_container_and_is_given_back) {
   // Somebody flushes the packet filter; here only what is this sandbox's.
   auto count = fmt::format("iptables -t nat -S | grep -c '{}' || true", s->id);
   auto before = shell(count);
-  shell(fmt::format("iptables -t nat -S | grep '{}' | sed 's/^-A/iptables -t nat -D/' | sh", s->id));
-  EXPECT_EQ(shell(count), "0\n");
+  ASSERT_NE(before, "0\n");
+  shell(fmt::format("iptables -t nat -S | grep '{}' | sed 's/^-A/iptables -t nat -D/' | sh -e", s->id));
   EXPECT_TRUE(eventually([&] { return shell(count) == before; }));
   tell(runtime.pods, remove_atom::value, sandbox_id{s->id});
   EXPECT_EQ(shell("iptables-save -t nat | grep -c 28471 || true"), "0\n");

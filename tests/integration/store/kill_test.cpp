@@ -176,7 +176,8 @@ TEST(kill_test, nothing_acknowledged_is_lost_and_nothing_else_appears_over_200_k
   std::mt19937 random(20);
   ledger book;
   int from = 0, early = 0;
-  for (int cycle = 0; cycle < 210 && !::testing::Test::HasFailure(); ++cycle) {
+  // A slow disk needs more cycles for the same number of writes.
+  for (int cycle = 0; cycle < (book.total > 2000 ? 210 : 2000) && !::testing::Test::HasFailure(); ++cycle) {
     child c(dir, cycle, from, "write");
     // Now and then the kill comes while the store still opens.
     bool hasty = random() % 8 == 0;

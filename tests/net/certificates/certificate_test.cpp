@@ -1,4 +1,5 @@
 #include "net/certificates/certificate.hpp"
+#include <ctime>
 #include <gtest/gtest.h>
 
 namespace troupe::net::certificates {
@@ -88,13 +89,13 @@ TEST(certificate, bad_input_is_an_error_with_a_reason) {
 }
 
 TEST(certificate, a_cluster_starts_in_milliseconds) {
-  const auto start = std::chrono::steady_clock::now();
+  const auto start = std::clock();
   world w;
   ASSERT_TRUE(
       issue(w.ca, {.common_name = "server", .dns_names = {"localhost"}, .server = true}, year, w.random).has_value());
   ASSERT_TRUE(issue(w.ca, {.common_name = "admin", .client = true}, year, w.random).has_value());
-  // 20 ms is the target on a free core (measured: 1 ms); tests share theirs, so that only gross loss is caught here.
-  EXPECT_LT(std::chrono::steady_clock::now() - start, 500ms);
+  // This takes 1 ms of CPU time. The margin is for sanitizers.
+  EXPECT_LT(std::clock() - start, CLOCKS_PER_SEC / 2);
 }
 
 } // namespace

@@ -26,7 +26,7 @@ struct forwarder_test : testing::Test {
       out = std::move(m);
       done = true;
     });
-    auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+    auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
     while (!done && std::chrono::steady_clock::now() < deadline) context.run_one_for(std::chrono::milliseconds(100));
     EXPECT_TRUE(done);
     return out;

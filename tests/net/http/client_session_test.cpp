@@ -41,6 +41,7 @@ public:
   }
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
   [[nodiscard]] int accepted() const noexcept { return accepted_; }
+  [[nodiscard]] int closed() const noexcept { return closed_; }
 
 private:
   void serve(const std::vector<std::string>& answers) {
@@ -61,6 +62,7 @@ private:
     char rest;
     ::recv(peer, &rest, 1, 0); // Until the client leaves.
     ::close(peer);
+    ++closed_;
   }
 
   struct running {
@@ -70,7 +72,7 @@ private:
   std::shared_ptr<loop> io_ = running_.io;
   int fd_;
   std::uint16_t port_ = 0;
-  std::atomic<int> accepted_{0};
+  std::atomic<int> accepted_{0}, closed_{0};
   std::mutex mutex_;
   std::vector<std::string> asked_;
   std::thread thread_;
@@ -118,6 +120,7 @@ TEST(client_session, bytes_that_nobody_asked_for_end_the_connection) {
   conversation with({{good + "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nevil"}, {good}});
   const auto client = with.connect();
   EXPECT_EQ(client->call({})->body, "hi");
+  ASSERT_TRUE(eventually([&] { return with.closed() == 1; }));
   EXPECT_EQ(client->call({})->body, "hi") << "and are no answer to the next request";
 }
 

@@ -174,12 +174,13 @@ TEST(client, waits_no_longer_than_it_was_told) {
 
 TEST(client, reads_a_watch_piece_by_piece_and_may_leave_it) {
   stream_writer writer;
-  flag begun, gone, ended;
+  flag serving, begun, gone, ended;
   std::mutex mutex;
   std::string heard;
   loopback net([&](const request&, const responder& answer) {
     writer = answer.stream(200, {{"Content-Type", "application/json"}});
     writer.on_close([&] { gone.set(); });
+    serving.set();
   });
   const auto client = net.client();
   const auto leave = client->stream({}, {.on_head = [&](int status, const headers& fields) {
@@ -195,7 +196,7 @@ TEST(client, reads_a_watch_piece_by_piece_and_may_leave_it) {
                                            EXPECT_EQ(why->code, client_errc::cancelled);
                                            ended.set();
                                          }});
-  ASSERT_TRUE(begun.wait());
+  ASSERT_TRUE(serving.wait() && begun.wait());
   writer.write("{}\n");
   EXPECT_TRUE(eventually([&] {
     const std::lock_guard lock(mutex);

@@ -21,11 +21,14 @@ TEST(connection, the_last_answer_survives_a_client_that_is_still_sending) {
 TEST(connection, a_peer_that_takes_nothing_is_timed_out) {
   http::limits limits;
   limits.write_timeout = std::chrono::milliseconds(200);
-  loopback world([](const request&, const responder& answer) { answer.respond(200, {}, std::string(32 << 20, 'x')); },
-                 false, limits);
+  flag arrived;
+  loopback world([&](const request&, const responder& answer) {
+    arrived.set();
+    answer.respond(200, {}, std::string(32 << 20, 'x'));
+  }, false, limits);
   raw_peer peer(world.server->port(), 4096);
   peer.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
-  ASSERT_TRUE(eventually([&] { return world.server->metrics().connections == 1; }));
+  ASSERT_TRUE(arrived.wait());
   EXPECT_TRUE(eventually([&] { return world.server->metrics().connections == 0; }));
 }
 

@@ -1,4 +1,5 @@
 #include "tests/net/http/loopback.hpp"
+#include "tests/support/real_time.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::http {
@@ -100,7 +101,7 @@ TEST(h1_session, giant_heads_are_cut_off) {
   EXPECT_TRUE(said.starts_with("HTTP/1.1 431 ")) << said;
 }
 
-TEST(h1_session, slow_loris_is_timed_out_whatever_it_dribbles) {
+REAL_TIME_TEST(h1_session, slow_loris_is_timed_out_whatever_it_dribbles) {
   http::limits limits;
   limits.header_timeout = limits.body_timeout = std::chrono::milliseconds(200);
   loopback world(echo, false, limits);
@@ -121,7 +122,7 @@ TEST(h1_session, slow_loris_is_timed_out_whatever_it_dribbles) {
   EXPECT_EQ(world.server->metrics().timeouts, 2U);
 }
 
-TEST(h1_session, idle_connections_are_closed) {
+REAL_TIME_TEST(h1_session, idle_connections_are_closed) {
   http::limits limits;
   limits.idle_timeout = std::chrono::milliseconds(100);
   loopback world(echo, false, limits);

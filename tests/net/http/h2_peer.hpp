@@ -29,7 +29,7 @@ public:
   /// Sends what is waiting, without looking for answers.
   void flush() { lost = lost || !send_pending(); }
   /// Sends and receives until the condition holds; false if the connection ended or time ran out.
-  bool until(const std::function<bool()>& condition, std::chrono::milliseconds limit = std::chrono::seconds(5));
+  bool until(const std::function<bool()>& condition, std::chrono::milliseconds limit = std::chrono::seconds(20));
   bool done(int stream) {
     return until([&] { return answers[stream].ended; });
   }

@@ -52,7 +52,7 @@ TEST(h2_session, a_stream_above_a_limit_is_refused_and_the_others_go_on) {
   EXPECT_EQ(peer.answers[too_large].error, NGHTTP2_NO_ERROR);
   EXPECT_EQ(peer.answers[headers].status, 431);
   EXPECT_EQ(peer.answers[good].body, "GET /good  ");
-  EXPECT_EQ(world.server->metrics().buffered_bytes, 0U);
+  EXPECT_TRUE(eventually([&] { return world.server->metrics().buffered_bytes == 0; }));
 }
 
 TEST(h2_session, a_body_that_does_not_come_is_timed_out) {
@@ -63,7 +63,7 @@ TEST(h2_session, a_body_that_does_not_come_is_timed_out) {
   const auto open = peer.ask_open("/");
   ASSERT_TRUE(peer.done(open));
   EXPECT_EQ(peer.answers[open].error, NGHTTP2_CANCEL);
-  EXPECT_EQ(world.server->metrics().timeouts, 1U);
+  EXPECT_TRUE(eventually([&] { return world.server->metrics().timeouts == 1; }));
 }
 
 TEST(h2_session, rapid_resets_end_the_connection) {
@@ -90,7 +90,7 @@ TEST(h2_session, drain_says_goaway_and_lets_streams_finish) {
   h2_peer peer(world.server->port());
   const auto id = peer.ask("GET", "/");
   peer.until([&] { return arrived.wait(std::chrono::milliseconds(1)); });
-  std::thread closer([&] { EXPECT_TRUE(world.server->drain(std::chrono::seconds(5))); });
+  std::thread closer([&] { EXPECT_TRUE(world.server->drain(std::chrono::seconds(20))); });
   EXPECT_TRUE(peer.until([&] { return peer.goaway == NGHTTP2_NO_ERROR; }));
   kept.respond(200, {}, "late");
   EXPECT_TRUE(peer.done(id));

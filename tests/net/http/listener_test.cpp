@@ -52,7 +52,7 @@ TEST(listener_test, more_connections_than_allowed_are_closed) {
   raw_peer second(door->port());
   EXPECT_EQ(second.read(), "");
   EXPECT_TRUE(second.ended());
-  EXPECT_EQ(door->counts().refused, 1u);
+  EXPECT_TRUE(eventually([&] { return door->counts().refused == 1; }));
 }
 
 TEST(listener_test, draining_retires_what_is_there_and_takes_nothing_new) {

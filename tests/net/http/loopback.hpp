@@ -45,7 +45,7 @@ public:
   raw_peer(const raw_peer&) = delete;
   bool send(std::string_view bytes);
   /// Reads until the connection ends or `until` was seen; what came within `limit`.
-  std::string read(std::string_view until = {}, std::chrono::milliseconds limit = std::chrono::seconds(5));
+  std::string read(std::string_view until = {}, std::chrono::milliseconds limit = std::chrono::seconds(20));
   /// One request on its own connection: everything the server says until it closes.
   static std::string ask(std::uint16_t port, std::string_view bytes);
   [[nodiscard]] bool ended() const noexcept { return ended_; }
@@ -61,7 +61,7 @@ private:
 class flag {
 public:
   void set();
-  [[nodiscard]] bool wait(std::chrono::milliseconds limit = std::chrono::seconds(5));
+  [[nodiscard]] bool wait(std::chrono::milliseconds limit = std::chrono::seconds(20));
 
 private:
   std::mutex mutex_;
@@ -71,6 +71,6 @@ private:
 
 /// Polls a condition without a fixed pause longer than a millisecond; false if it did not come true in time.
 [[nodiscard]] bool eventually(const std::function<bool()>& condition,
-                              std::chrono::milliseconds limit = std::chrono::seconds(5));
+                              std::chrono::milliseconds limit = std::chrono::seconds(20));
 
 } // namespace troupe::net::http

@@ -36,6 +36,7 @@ TEST(responder, may_answer_later_from_any_thread) {
   });
   const auto client = world.client();
   for (int i = 0; i < 20; ++i) EXPECT_EQ(client->call({.target = fmt::format("/{}", i)})->body, fmt::format("/{}", i));
+  world.server->stop(); // Its thread adds to `threads`.
   for (auto& each : threads) each.join();
 }
 

@@ -128,7 +128,7 @@ TEST(server, refuses_connections_above_the_limit) {
   raw_peer third(world.server->port());
   third.read();
   EXPECT_TRUE(third.ended());
-  EXPECT_EQ(world.server->metrics().refused, 1U);
+  EXPECT_TRUE(eventually([&] { return world.server->metrics().refused == 1; }));
 }
 
 TEST(server, drain_lets_requests_finish_and_turns_new_ones_away) {
@@ -142,7 +142,7 @@ TEST(server, drain_lets_requests_finish_and_turns_new_ones_away) {
   busy.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
   ASSERT_TRUE(arrived.wait());
   ASSERT_TRUE(eventually([&] { return world.server->metrics().connections == 2; }));
-  std::thread closer([&] { EXPECT_TRUE(world.server->drain(std::chrono::seconds(5))); });
+  std::thread closer([&] { EXPECT_TRUE(world.server->drain(std::chrono::seconds(20))); });
   idle.read();
   EXPECT_TRUE(idle.ended());
   waiting.front().respond(200, {}, "late");

@@ -1,5 +1,6 @@
 #include "net/link/connection.hpp"
 #include "tests/net/link/nodes.hpp"
+#include "tests/support/real_time.hpp"
 #include <boost/asio/read.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
@@ -272,7 +273,7 @@ TEST(connection, close_ends_both_sides) {
   j.expect_both_end_once();
 }
 
-TEST(connection, who_proves_himself_and_comes_to_no_point_is_closed_and_gives_his_place_back) {
+REAL_TIME_TEST(connection, who_proves_himself_and_comes_to_no_point_is_closed_and_gives_his_place_back) {
   ending ended;
   node here(home().node("here")), there(home().node("there"), 10s, 1, 100, 300ms);
   auto to = here.dial(there).value();
@@ -289,7 +290,7 @@ TEST(connection, who_proves_himself_and_comes_to_no_point_is_closed_and_gives_hi
   EXPECT_TRUE(again);
 }
 
-TEST(connection, settled_it_outlives_the_limit_for_a_hello) {
+REAL_TIME_TEST(connection, settled_it_outlives_the_limit_for_a_hello) {
   node here(home().node("here")), there(home().node("there"), 10s, 100, 100, 500ms);
   auto to = here.dial(there).value(), from = there.next();
   ASSERT_TRUE(from);
@@ -311,12 +312,12 @@ struct listened_to {
   descriptor here_end{to->attach(gate, [] {}).value()}, there_end{from->attach(gate, [] {}).value()};
 };
 
-TEST(connection, a_peer_that_falls_silent_is_noticed_within_the_limit) {
+REAL_TIME_TEST(connection, a_peer_that_falls_silent_is_noticed_within_the_limit) {
   constexpr auto silence = 500ms;
   listened_to l(silence);
+  auto since = std::chrono::steady_clock::now();
   l.here_end.write(greeting);
   ASSERT_EQ(l.there_end.read(greeting.size()), greeting);
-  auto since = std::chrono::steady_clock::now();
   EXPECT_TRUE(l.there_end.ends());
   EXPECT_TRUE(l.here_end.ends());
   auto took = std::chrono::steady_clock::now() - since;
@@ -324,7 +325,7 @@ TEST(connection, a_peer_that_falls_silent_is_noticed_within_the_limit) {
   EXPECT_GT(took, silence / 2);
 }
 
-TEST(connection, a_large_message_over_a_slow_line_is_not_silence) {
+REAL_TIME_TEST(connection, a_large_message_over_a_slow_line_is_not_silence) {
   constexpr auto silence = 800ms;
   listened_to l(silence);
   const auto said = greeting + message(5, 0, std::string(60'000, 'x'));
@@ -338,7 +339,7 @@ TEST(connection, a_large_message_over_a_slow_line_is_not_silence) {
   }
 }
 
-TEST(connection, what_the_own_side_does_not_read_is_not_the_silence_of_the_peer) {
+REAL_TIME_TEST(connection, what_the_own_side_does_not_read_is_not_the_silence_of_the_peer) {
   const auto said = greeting + message(5, 0, std::string(16U << 20, 'x')); // More than all buffers hold.
   constexpr auto silence = 500ms;
   listened_to l(silence);

@@ -1,5 +1,6 @@
 #include "net/link/endpoint.hpp"
 #include "tests/net/link/nodes.hpp"
+#include "tests/support/real_time.hpp"
 #include <arpa/inet.h>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
@@ -115,7 +116,7 @@ TEST(endpoint, plain_text_and_random_bytes_are_refused) {
   expect_served(server);
 }
 
-TEST(endpoint, a_handshake_that_stalls_is_closed_after_the_limit_and_keeps_nobody_waiting) {
+REAL_TIME_TEST(endpoint, a_handshake_that_stalls_is_closed_after_the_limit_and_keeps_nobody_waiting) {
   node server(home().node("server"), 1s);
   auto began = std::chrono::steady_clock::now();
   descriptor mute(plain(server.door->port())), half(plain(server.door->port()));
@@ -127,10 +128,10 @@ TEST(endpoint, a_handshake_that_stalls_is_closed_after_the_limit_and_keeps_nobod
 }
 
 /// A client hello, byte by byte, without an end.
-TEST(endpoint, a_handshake_that_trickles_is_closed_after_the_limit) {
+REAL_TIME_TEST(endpoint, a_handshake_that_trickles_is_closed_after_the_limit) {
   node server(home().node("server"), 1s);
-  descriptor slow(plain(server.door->port()));
   auto began = std::chrono::steady_clock::now();
+  descriptor slow(plain(server.door->port()));
   std::string said("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11);
   said.resize(517);
   bool ended = false;
@@ -170,7 +171,7 @@ TEST(endpoint, a_flood_of_strangers_keeps_nobody_out) {
   EXPECT_LE(open_descriptors(), before);
 }
 
-TEST(endpoint, a_dial_that_leads_nowhere_says_why_in_time) {
+REAL_TIME_TEST(endpoint, a_dial_that_leads_nowhere_says_why_in_time) {
   node here(home().node("here"), 300ms);
   auto why = [&](const std::string& address, std::uint16_t port) {
     auto c = here.dial(address, port);

@@ -47,10 +47,8 @@ TEST(process, the_limit_ends_a_program_that_does_not) {
 }
 
 TEST(process, a_child_that_keeps_the_pipes_does_not_hold_the_caller) {
-  auto begin = std::chrono::steady_clock::now();
-  auto done = run({.argv = {"sh", "-c", "sleep 5 & echo hi"}});
+  auto done = run({.argv = {"sh", "-c", "(sleep 20; echo late) & echo hi"}});
   EXPECT_EQ(done.out, "hi\n");
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, 4s);
 }
 
 TEST(process, a_missing_program_is_an_error_with_its_name) {
@@ -95,7 +93,7 @@ TEST(process, a_started_child_is_seen_to_end_through_its_handle) {
   auto started = start({.argv = {"true"}});
   ASSERT_TRUE(started);
   pollfd p{started->handle.number(), POLLIN, 0};
-  EXPECT_EQ(::poll(&p, 1, 5000), 1);
+  EXPECT_EQ(::poll(&p, 1, 60'000), 1);
   EXPECT_EQ(reap(*started), 0);
   EXPECT_EQ(reap(*started), -1);
 }

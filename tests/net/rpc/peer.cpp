@@ -207,7 +207,7 @@ std::variant<service::answerer, status> echo_service::open(int method, std::shar
 
 bool echo_service::closed(int count) {
   std::unique_lock lock(told->mutex);
-  return told->changed.wait_for(lock, std::chrono::seconds(5), [&] { return told->closed == count; });
+  return told->changed.wait_for(lock, std::chrono::seconds(20), [&] { return told->closed == count; });
 }
 
 } // namespace troupe::net::rpc

@@ -30,7 +30,7 @@ public:
   void reset(int stream);
   /// Sends a PING of eight bytes; `pongs` has the answers.
   void ping(std::string_view text);
-  bool until(const std::function<bool()>& condition, std::chrono::milliseconds limit = std::chrono::seconds(5));
+  bool until(const std::function<bool()>& condition, std::chrono::milliseconds limit = std::chrono::seconds(20));
   bool done(int stream) {
     return until([&] { return answers[stream].ended; });
   }

@@ -68,7 +68,7 @@ void pod::exec(const http::request& what, const http::responder& answer) {
              const std::lock_guard lock(mutex);
              failure = why;
            }},
-      std::chrono::milliseconds(300));
+      std::chrono::milliseconds(open_timeout_ms.load()));
   if (!ok) answer.respond(ok.error().status, {{"Content-Type", "text/plain"}}, ok.error().message);
 }
 

@@ -2,6 +2,7 @@
 #include "net/streams/port_forward.hpp"
 #include "net/streams/remote_streams.hpp"
 #include "tests/net/http/loopback.hpp"
+#include <atomic>
 #include <set>
 #include <thread>
 #include <vector>
@@ -20,6 +21,7 @@ inline constexpr std::string_view exit_3 =
 class pod {
 public:
   pod();
+  std::atomic<int> open_timeout_ms{30'000}; ///< For the client to open its streams
   std::mutex mutex;
   std::set<remote_streams_ptr> sessions;   ///< those not over, guarded by mutex
   std::string failure;                     ///< why a session failed to start, guarded by mutex

@@ -180,6 +180,7 @@ TEST(remote_streams, much_output_flows_at_the_clients_pace) {
 TEST(remote_streams, clients_that_do_not_open_their_streams_are_dropped) {
   client c;
   pod p;
+  p.open_timeout_ms = 300;
   over_spdy(p, c, target("cat", "&stdin=true&stdout=true"), {{"error", channel::status}});
   EXPECT_TRUE(c.ended.wait());
   EXPECT_TRUE(http::eventually([&] {

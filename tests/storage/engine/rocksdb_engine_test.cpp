@@ -31,8 +31,9 @@ protected:
   }
   std::vector<fs::path> files(const std::string& extension) const {
     std::vector<fs::path> out;
+    std::error_code deleted; // A compaction can delete a file at any time.
     for (auto& entry : fs::directory_iterator(wanted.path))
-      if (entry.path().extension() == extension && fs::file_size(entry) > 0) out.push_back(entry.path());
+      if (entry.path().extension() == extension && fs::file_size(entry, deleted) > 0) out.push_back(entry.path());
     std::sort(out.begin(), out.end());
     return out;
   }
@@ -83,7 +84,7 @@ TEST_F(rocksdb_engine_test, removals_give_their_space_back_without_further_write
   for (int i = 10; i < 500; ++i) b.remove(0, "key" + std::to_string(1000 + i));
   ASSERT_TRUE((*e)->write(b, durability::sync).has_value());
   ASSERT_TRUE((*e)->flush(true).has_value());
-  auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while ((*e)->size_bytes() > full / 4 && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
   EXPECT_LT((*e)->size_bytes(), full / 4);
   EXPECT_EQ(count(**e), 10);
@@ -110,7 +111,11 @@ TEST_F(rocksdb_engine_test, a_forgetful_one_leaves_nothing_and_finds_nothing) {
     EXPECT_EQ(count(**e), 200);
     EXPECT_EQ((*e)->flushed_sequence(), (*e)->sequence()) << "whoever keeps a log may drop it";
     EXPECT_FALSE(files(".sst").empty());
-    fs::copy(wanted.path, dir.file("copy")); // What a crash would leave.
+    fs::create_directory(dir.file("copy"));
+    std::error_code deleted;
+    for (auto& entry : fs::directory_iterator(wanted.path))
+      fs::copy(entry, dir.file("copy"), deleted); // What a crash would leave.
+    ASSERT_FALSE(fs::is_empty(dir.file("copy")));
   }
   EXPECT_FALSE(fs::exists(wanted.path));
   wanted.path = dir.file("copy");

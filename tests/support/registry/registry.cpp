@@ -79,11 +79,13 @@ registry::registry(manners how, std::optional<net::tls::context> secure)
   ::listen(listener_.number(), 64);
   ::getsockname(listener_.number(), reinterpret_cast<sockaddr*>(&at), &size);
   port_ = ntohs(at.sin_port);
+  const std::lock_guard starting(mutex_);
   threads_.emplace_back([this] {
     while (true) {
       net::process::fd client(::accept4(listener_.number(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
       if (!client) return;
       std::lock_guard guard(mutex_);
+      if (ending_) return; // The destructor is reading `threads_`.
       threads_.emplace_back(
           [this, c = std::make_shared<net::process::fd>(std::move(client))] { serve(std::move(*c)); });
     }

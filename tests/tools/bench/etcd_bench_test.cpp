@@ -26,7 +26,7 @@ protected:
                     .limit = std::chrono::seconds(100)});
     });
     const auto until_it_listens = "until grep -q '127.0.0.1:' " + log + "; do sleep 0.01; done";
-    std::ignore = process::run({.argv = {"/bin/sh", "-c", until_it_listens}, .limit = std::chrono::seconds(10)});
+    std::ignore = process::run({.argv = {"/bin/sh", "-c", until_it_listens}, .limit = std::chrono::seconds(60)});
     std::ifstream in(log);
     for (std::string line; std::getline(in, line);)
       if (const auto at = line.find("127.0.0.1:"); at != std::string::npos)

@@ -52,6 +52,15 @@ struct discovery_test : testing::Test {
     boost::asio::post(*other_context, [this] { other.reset(); });
     other_thread.join();
   }
+  /// The error of a search that lasts long enough to receive the response that `expected` describes.
+  std::string failed_search(std::string_view expected) const {
+    auto brief = how;
+    for (brief.limit = 200ms;; brief.limit *= 4) {
+      const auto found = discover(keys, brief);
+      if (found) return "a cluster was found";
+      if (found.error().find(expected) != std::string::npos || brief.limit > 10s) return found.error();
+    }
+  }
   static discovery::nonce nonce_of(std::string_view query) {
     discovery::nonce n{};
     std::copy_n(query.begin() + 6, n.size(), n.begin());
@@ -77,11 +86,7 @@ TEST_F(discovery_test, who_forges_answers_lures_nobody_and_is_counted) {
   stranger([stolen](std::string_view query) {
     return discovery::encode_answer(nonce_of(query), {std::string(64, 'f'), "trap", {"10.0.0.66:6443"}}, stolen.answer);
   });
-  auto alone = how;
-  alone.limit = 200ms;
-  auto nobody = discover(keys, alone);
-  ASSERT_FALSE(nobody.has_value());
-  EXPECT_THAT(nobody.error(), HasSubstr("different secret"));
+  EXPECT_THAT(failed_search("different secret"), HasSubstr("different secret"));
   cluster('a', {"10.0.0.1:6443"}, keys);
   auto found = discover(keys, how);
   ASSERT_TRUE(found.has_value()) << found.error();
@@ -92,10 +97,7 @@ TEST_F(discovery_test, who_forges_answers_lures_nobody_and_is_counted) {
 TEST_F(discovery_test, an_answer_that_was_overheard_earlier_does_not_count) {
   auto old = discovery::encode_answer({7}, {std::string(64, 'f'), "old", {"10.0.0.66:6443"}}, keys.answer);
   stranger([old](std::string_view) { return old; });
-  how.limit = 200ms;
-  auto found = discover(keys, how);
-  ASSERT_FALSE(found.has_value());
-  EXPECT_THAT(found.error(), HasSubstr("stale or malformed"));
+  EXPECT_THAT(failed_search("stale or malformed"), HasSubstr("stale or malformed"));
 }
 
 TEST_F(discovery_test, two_clusters_with_one_secret_are_told_and_none_is_taken) {

@@ -1,4 +1,5 @@
 #include "tests/actors/cluster/link/stranger.hpp"
+#include "tests/support/real_time.hpp"
 
 namespace troupe::actors::link {
 namespace {
@@ -12,14 +13,14 @@ std::string greeting_after(const std::string& servers) {
   return frame_of(1, own);
 }
 
-TEST(strangers, a_proven_peer_that_gives_signs_of_life_alone_is_put_out) {
+REAL_TIME_TEST(strangers, a_proven_peer_that_gives_signs_of_life_alone_is_put_out) {
   host a(first, {}, 0, 300ms);
   stranger mute(worker, a.outside->port());
   ASSERT_GE(mute.hears().size(), 64U) << "the server speaks first";
   EXPECT_TRUE(mute.put_out());
 }
 
-TEST(strangers, a_handshake_without_a_hello_is_not_enough) {
+REAL_TIME_TEST(strangers, a_handshake_without_a_hello_is_not_enough) {
   host a(first, {}, 0, 300ms);
   stranger shy(worker, a.outside->port());
   auto servers = shy.hears();
@@ -28,7 +29,7 @@ TEST(strangers, a_handshake_without_a_hello_is_not_enough) {
   EXPECT_TRUE(shy.put_out());
 }
 
-TEST(strangers, an_idle_link_lives_on_signs_of_life) {
+REAL_TIME_TEST(strangers, an_idle_link_lives_on_signs_of_life) {
   const auto silence = 3s; // Sanitizers and neighbours may take the processor for a second.
   host a(first, {}, 0, 5s, silence), b(second, {}, 0, 5s, silence);
   a.knows({a.record(), b.record()});
@@ -41,7 +42,7 @@ TEST(strangers, an_idle_link_lives_on_signs_of_life) {
   }
 }
 
-TEST(strangers, one_large_frame_over_a_slow_line_is_life_and_a_halt_in_its_middle_is_not) {
+REAL_TIME_TEST(strangers, one_large_frame_over_a_slow_line_is_life_and_a_halt_in_its_middle_is_not) {
   const auto silence = 2s;
   host a(first, {}, 0, 1h, silence);
   stranger slow(worker, a.outside->port());
@@ -62,7 +63,7 @@ TEST(strangers, one_large_frame_over_a_slow_line_is_life_and_a_halt_in_its_middl
   EXPECT_LT(std::chrono::steady_clock::now() - halt, 4 * silence);
 }
 
-TEST(strangers, who_says_hello_stays_beyond_the_limit_beside_one_who_does_not) {
+REAL_TIME_TEST(strangers, who_says_hello_stays_beyond_the_limit_beside_one_who_does_not) {
   host a(first, {}, 0, 3s), b(second);
   a.knows({a.record(), b.record()});
   b.knows({a.record(), b.record()});

@@ -132,6 +132,7 @@ TEST(scheduling, a_request_overtakes_thousands_of_gradual_starts_and_all_of_them
   spawned.set_value();
   self->receive([&](int before) { EXPECT_LT(before, 300); });
   EXPECT_EQ(all_started.get_future().wait_for(60s), std::future_status::ready);
+  self->await_all_other_actors_done(); // The last one may still be using the promise.
 }
 
 TEST(scheduling, a_long_mailbox_delays_gradual_starts) {

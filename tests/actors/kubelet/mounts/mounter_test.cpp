@@ -22,6 +22,7 @@ struct mounter_test : ::testing::Test {
   environment_ptr env = environment::production();
   directory::directory_actor dir = sys.spawn(directory::directory);
   mounter_actor plugin;
+  seconds timeout{50};
 
   void SetUp() override {
     fs::create_directories(home / "bin");
@@ -39,7 +40,7 @@ struct mounter_test : ::testing::Test {
       std::ifstream in(table());
       return std::string(std::istreambuf_iterator<char>(in), {});
     };
-    m.mount_limit = m.answer_limit = m.unmount_limit = seconds(1);
+    m.mount_limit = m.answer_limit = m.unmount_limit = timeout;
     plugin = sys.spawn(mounter, env, dir, std::move(m));
   }
   void TearDown() override {
@@ -101,7 +102,11 @@ TEST_F(mounter_test, a_share_is_mounted_and_taken_off) {
   EXPECT_FALSE(fs::exists(at));
 }
 
-TEST_F(mounter_test, a_server_that_is_gone_holds_up_nobody) {
+struct mounter_timeout_test : mounter_test {
+  mounter_timeout_test() { timeout = seconds(1); }
+};
+
+TEST_F(mounter_timeout_test, a_server_that_is_gone_holds_up_nobody) {
   program("mount", "sleep 1000");
   auto begun = std::chrono::steady_clock::now();
   caf::scoped_actor other{sys};
@@ -110,7 +115,8 @@ TEST_F(mounter_test, a_server_that_is_gone_holds_up_nobody) {
   waiting.receive([](const std::string&) { ADD_FAILURE(); }, [](caf::error&) {});
   EXPECT_NE(publish(share_spec).find("mount failed: timed out\nMounting command: mount"), std::string::npos);
   program("mount", "for at; do :; done; echo \"1 1 0:9 / $at rw - nfs s rw\" >> " + table());
-  publish(share_spec);
+  for (int tries = 0; publish(share_spec).starts_with("error"); ++tries)
+    ASSERT_LT(tries, 20);
   program("stat", "sleep 1000");
   EXPECT_EQ(publish(share_spec), "error: s:/x did not respond");
   program("umount", "[ $1 = -i ] || sleep 1000; : > " + table());

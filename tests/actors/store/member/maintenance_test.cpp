@@ -78,8 +78,9 @@ TEST_F(maintenance_test, the_memory_of_a_burst_goes_to_the_disk_though_small_wri
   }
   auto in_tables = [&] {
     std::uintmax_t bytes = 0;
+    std::error_code deleted; // A compaction can delete a file at any time.
     for (auto& f : fs::directory_iterator(settings.path + "/state"))
-      if (f.path().extension() == ".sst") bytes += f.file_size();
+      if (const auto size = f.file_size(deleted); !deleted && f.path().extension() == ".sst") bytes += size;
     return bytes;
   };
   for (int i = 0; i < 30; ++i) {
