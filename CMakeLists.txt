@@ -24,6 +24,10 @@ include(Generated)
 # The "hot" libraries have the code that stands out in profiles of `troupe bench api` and `troupe bench hollow`.
 
 troupe_library(text SOURCES policies/text LINKS troupe_abseil isal ZLIB::ZLIB)
+# policies/text/json_equality.cpp replaces the `equal` functions of Boost.JSON.
+foreach(class 5value 5array 6object)
+  target_link_options(text INTERFACE -Wl,--wrap=_ZNK5boost4json${class}5equalERKS1_)
+endforeach()
 
 set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserver/routing
   policies/scheduler)
