@@ -67,7 +67,7 @@ service_tokens::service_tokens(std::string issuer, const certificates::key& sign
 
 void service_tokens::reload(const certificates::key& signer, std::vector<certificates::key> older) {
   older.insert(older.begin(), signer);
-  keys_.set(std::make_shared<const certificates::key_set>(std::move(older)));
+  verifier_.set(std::make_shared<token_verifier>(std::move(older)));
   signer_.set(signer);
 }
 
@@ -113,7 +113,7 @@ std::string service_tokens::keep(const api::object& account, std::string_view se
 
 std::optional<token_identity> service_tokens::verify(std::string_view token, const std::vector<std::string>& audiences,
                                                      api::time_point now) const {
-  auto claims = keys_.get()->verify_token(token);
+  const auto claims = verifier_.get()->verify(token);
   if (claims && api::string_at(*claims, {"iss"}) == kept_issuer)
     return identity_of_kept(*claims, token, audiences, issuer_);
   if (!claims || api::string_at(*claims, {"iss"}) != issuer_ || !certificates::check_times(*claims, now))
@@ -150,7 +150,7 @@ std::optional<token_identity> service_tokens::verify(std::string_view token, con
   return out;
 }
 
-std::string service_tokens::key_set() const { return json::serialize(keys_.get()->document()); }
+std::string service_tokens::key_set() const { return json::serialize(verifier_.get()->keys().document()); }
 
 std::string service_tokens::discovery_document() const {
   auto algorithm = signer_.get().type() == certificates::key::kind::rsa ? "RS256" : "ES256";

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/apiserver/auth/token_verifier.hpp"
 #include "actors/apiserver/context.hpp"
 #include "actors/framework/base/reloadable.hpp"
 #include "net/certificates/jwt.hpp"
@@ -29,7 +30,7 @@ public:
 private:
   std::string issuer_;
   reloadable<net::certificates::key> signer_;
-  reloadable<std::shared_ptr<const net::certificates::key_set>> keys_;
+  reloadable<std::shared_ptr<token_verifier>> verifier_;
   net::certificates::random_source random_;
 };
 
