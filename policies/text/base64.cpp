@@ -1,5 +1,7 @@
 #include "policies/text/base64.hpp"
+#include "policies/text/byte_scan.hpp"
 #include <absl/strings/escaping.h>
+#include <algorithm>
 #include <array>
 #include <cstdint>
 
@@ -26,11 +28,25 @@ struct decoded_prefix {
   std::size_t end = 0; ///< The offset of the first character that is neither a digit nor a line break.
 };
 
+/// Decodes groups of four digits up to the first other character, and returns the number of digits.
+std::size_t decode_groups(std::string_view input, const digit_table& values, char* out) {
+  const auto digit = [&](std::size_t at) -> int { return values[static_cast<unsigned char>(input[at])]; };
+  std::size_t at = 0;
+  for (; at + 4 <= input.size(); at += 4) {
+    const int bits = digit(at) << 18 | digit(at + 1) << 12 | digit(at + 2) << 6 | digit(at + 3);
+    if (bits < 0) break;
+    *out++ = static_cast<char>(bits >> 16);
+    *out++ = static_cast<char>(bits >> 8);
+    *out++ = static_cast<char>(bits);
+  }
+  return at;
+}
+
 decoded_prefix decode_prefix(std::string_view input, const digit_table& values) {
   std::string bytes(input.size() * 3 / 4, '\0');
-  char* out = bytes.data();
+  std::size_t digits = decode_groups(input, values, bytes.data()), at = digits;
+  char* out = bytes.data() + digits / 4 * 3;
   std::uint32_t bits = 0;
-  std::size_t digits = 0, at = 0;
   for (; at < input.size(); ++at) {
     const auto value = values[static_cast<unsigned char>(input[at])];
     if (value < 0) {
@@ -78,10 +94,19 @@ std::optional<std::string> decode_base64url(std::string_view input) {
   return std::move(decoded.bytes);
 }
 
+bool is_canonical_base64(std::string_view input) noexcept {
+  const auto digits = bytes_before(input, [](auto c) {
+    const auto lower = c | 0x20;
+    return ((lower < 'a') | (lower > 'z')) & ((c < '/') | (c > '9')) & (c != '+');
+  });
+  const auto padding = input.substr(digits);
+  if (input.size() % 4 != 0 || !std::string_view("==").starts_with(padding)) return false;
+  const int unused_bits = (1 << 2 * padding.size()) - 1;
+  return padding.empty() || (standard_digits[static_cast<unsigned char>(input[digits - 1])] & unused_bits) == 0;
+}
+
 std::optional<std::string> decode_base64_strict(std::string_view input) {
-  auto bytes = decode_base64(input);
-  if (bytes && encode_base64(*bytes) != input) bytes.reset();
-  return bytes;
+  return is_canonical_base64(input) ? decode_base64(input) : std::nullopt;
 }
 
 std::optional<std::string> decode_base64url_strict(std::string_view input) {
@@ -91,8 +116,8 @@ std::optional<std::string> decode_base64url_strict(std::string_view input) {
 }
 
 std::size_t decoded_size(std::string_view input) noexcept {
-  std::size_t digits = 0;
-  for (char c : input)
+  std::size_t digits = std::min({input.find('='), input.find('\n'), input.find('\r'), input.size()});
+  for (const char c : input.substr(digits))
     digits += c != '=' && c != '\n' && c != '\r';
   return digits * 3 / 4;
 }

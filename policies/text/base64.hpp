@@ -9,6 +9,8 @@ namespace troupe::text {
 [[nodiscard]] std::string encode_base64(std::string_view bytes);
 /// Requires padding and skips line breaks, as Go does. On failure, `error_at` receives the offset that Go reports.
 [[nodiscard]] std::optional<std::string> decode_base64(std::string_view input, std::size_t* error_at = nullptr);
+/// Whether `encode_base64` can return `input`.
+[[nodiscard]] bool is_canonical_base64(std::string_view input) noexcept;
 /// Returns the size that valid input has after decoding.
 [[nodiscard]] std::size_t decoded_size(std::string_view input) noexcept;
 

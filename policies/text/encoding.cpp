@@ -1,7 +1,6 @@
 #include "policies/text/encoding.hpp"
+#include "policies/text/byte_scan.hpp"
 #include "policies/text/strings.hpp"
-#include <cstdint>
-#include <cstring>
 #include <fmt/format.h>
 
 namespace troupe::text {
@@ -14,17 +13,9 @@ std::size_t find_invalid_utf8(std::string_view input) noexcept {
   auto byte = [&](std::size_t i) { return static_cast<unsigned char>(input[i]); };
   std::size_t at = 0;
   while (at < input.size()) {
-    std::uint64_t word = 0;
-    if (at + 8 <= input.size()) {
-      std::memcpy(&word, input.data() + at, 8);
-      if ((word & 0x8080808080808080ull) == 0) {
-        at += 8;
-        continue;
-      }
-    }
-    unsigned char c = byte(at);
+    const unsigned char c = byte(at);
     if (c < 0x80) {
-      ++at;
+      at += bytes_before(input.substr(at), [](auto each) { return each >= 0x80; });
       continue;
     }
     const std::size_t length = c >= 0xc2 && c <= 0xdf ? 2 : (c & 0xf0) == 0xe0 ? 3 : c >= 0xf0 && c <= 0xf4 ? 4 : 0;

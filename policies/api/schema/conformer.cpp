@@ -187,6 +187,10 @@ bool conformer::convert_whole(const node& from, const value_info& to, json::valu
 
 bool conformer::convert_bytes(const node& from, const value_info& to, json::value& out) {
   if (from.is != node::shape::string) return mismatch(from, word_of(from), to.go_type, out);
+  if (text::is_canonical_base64(from.text)) {
+    out.emplace_string() = from.text;
+    return true;
+  }
   std::size_t wrong_at = 0;
   auto bytes = text::decode_base64(from.text, &wrong_at);
   if (bytes) {
@@ -254,12 +258,13 @@ bool conformer::convert_map(const node& from, const value_info& to, json::value&
   auto& members = out.emplace_object();
   members.reserve(from.size);
   for (auto* member = from.first; member; member = member->next) {
-    if (members.contains(member->key)) note_strict("duplicate", member->key, member->order);
+    const auto [added, is_new] = members.emplace(member->key, nullptr);
+    if (!is_new) note_strict("duplicate", member->key, member->order);
     path_.push_back({step::what::key, member->key, 0, nullptr});
     json::value value;
     if (!convert(*member, *to.element, value)) value = zero_element(*to.element);
     path_.pop_back();
-    members.insert_or_assign(member->key, std::move(value));
+    added->value() = std::move(value);
   }
   sort_members(members);
   return true;

@@ -71,6 +71,21 @@ node* read(const json::value& from, document_tree& tree) {
 
 constexpr std::size_t duplicates_max = 100;
 
+bool has_duplicate_key(const node& object) {
+  constexpr std::uint32_t compared_in_pairs_max = 32;
+  std::vector<std::string_view> keys;
+  for (const auto* member = object.first; member; member = member->next) {
+    if (object.size > compared_in_pairs_max) {
+      keys.push_back(member->key);
+      continue;
+    }
+    for (const auto* later = member->next; later; later = later->next)
+      if (later->key == member->key) return true;
+  }
+  std::ranges::sort(keys);
+  return std::ranges::adjacent_find(keys) != keys.end();
+}
+
 void find_duplicates(const node& in, const std::string& path, std::vector<std::string>& out) {
   std::unordered_set<std::string_view> seen;
   std::size_t index = 0;
@@ -93,10 +108,22 @@ std::string_view word_of(const node& value) noexcept {
   return by_shape[static_cast<std::size_t>(value.is)];
 }
 
+bool has_duplicate_members(const node& root) {
+  for (const auto* child = root.first; child; child = child->next)
+    if (child->first && has_duplicate_members(*child)) return true;
+  return root.is == node::shape::object && has_duplicate_key(root);
+}
+
 std::vector<std::string> duplicate_members(const node& root) {
   std::vector<std::string> out;
-  find_duplicates(root, {}, out);
+  if (has_duplicate_members(root)) find_duplicates(root, {}, out);
   return out;
+}
+
+void document_tree::clear() noexcept {
+  root = nullptr;
+  count_ = 0;
+  arena_.release();
 }
 
 std::string_view document_tree::copy(std::string_view from) {

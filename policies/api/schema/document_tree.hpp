@@ -43,6 +43,7 @@ public:
   [[nodiscard]] char* text(std::size_t size) { return static_cast<char*>(arena_.allocate(size ? size : 1, 1)); }
   [[nodiscard]] std::string_view copy(std::string_view from);
   [[nodiscard]] std::uint32_t count() const noexcept { return count_; }
+  void clear() noexcept;
 
   node* root = nullptr;
 
@@ -60,6 +61,8 @@ void read_object(const json::object& from, document_tree& into);
 /// The number in `text` as JSON: an integer where it is one that 64 bits hold, else a double.
 [[nodiscard]] json::value number_to_json(std::string_view text);
 
+/// Whether an object at any depth has a key twice.
+[[nodiscard]] bool has_duplicate_members(const node& root);
 /// `duplicate field "a.b[0].c"` for each member that is there twice, in order of appearance, at most 100.
 [[nodiscard]] std::vector<std::string> duplicate_members(const node& root);
 

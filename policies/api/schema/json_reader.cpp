@@ -1,7 +1,10 @@
 #include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/go_text.hpp"
+#include "policies/api/schema/yaml_scalar.hpp"
+#include "policies/text/byte_scan.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <cmath>
 #include <cstring>
 #include <fmt/format.h>
@@ -26,6 +29,8 @@ public:
     return at_ == end_ || bad("after top-level value");
   }
   std::string error;
+  /// False if YAML gives an escape or a key of the text another meaning, or rejects it.
+  bool same_in_yaml = true;
 
 private:
   void skip_space() {
@@ -77,9 +82,11 @@ private:
     if (at_ != end_ && *at_ == '}') return ++at_, true;
     for (node** tail = &out.first;; tail = &(*tail)->next) {
       if (at_ == end_ || *at_ != '"') return bad("looking for beginning of object key string");
-      ++at_;
+      const char* const key_begin = at_++;
       std::string_view key;
       if (!string(key)) return false;
+      // In YAML, a key and its colon must be on one line and within 1,024 characters.
+      if (at_ - key_begin > 1000 || (at_ != end_ && *at_ != ':')) same_in_yaml = false;
       skip_space();
       if (at_ == end_ || *at_ != ':') return bad("after object key");
       ++at_;
@@ -156,8 +163,7 @@ private:
   /// Reads up to the closing quote; most strings have no escape and need no copy.
   bool string_bytes(std::string_view& out) {
     const char* first = at_;
-    while (at_ != end_ && *at_ != '"' && *at_ != '\\' && static_cast<unsigned char>(*at_) >= 0x20)
-      ++at_;
+    at_ += text::plain_json_prefix({at_, end_});
     if (at_ == end_ || static_cast<unsigned char>(*at_) < 0x20) return bad("in string literal");
     if (*at_ == '"') {
       out = {first, static_cast<std::size_t>(at_++ - first)};
@@ -173,6 +179,8 @@ private:
 
   const char* find_close() const {
     for (const char* p = at_; p != end_; ++p) {
+      p += text::plain_json_prefix({p, end_});
+      if (p == end_) break;
       if (*p == '"') return p;
       if (*p == '\\' && ++p == end_) return nullptr;
     }
@@ -183,13 +191,15 @@ private:
     while (*at_ != '"') {
       if (static_cast<unsigned char>(*at_) < 0x20) return bad("in string literal");
       if (*at_ != '\\') {
-        *to++ = *at_++;
+        const auto plain = text::plain_json_prefix({at_, end_});
+        to = std::copy_n(at_, plain, to);
+        at_ += plain;
         continue;
       }
       ++at_;
       constexpr std::string_view from = "\"\\/bfnrt", meaning = "\"\\/\b\f\n\r\t";
-      if (auto which = from.find(*at_); which != from.npos) {
-        *to++ = meaning[which];
+      if (const auto* found = std::ranges::find(from, *at_); found != from.end()) {
+        *to++ = meaning[static_cast<std::size_t>(found - from.begin())];
         ++at_;
       } else if (*at_ != 'u') {
         return bad("in string escape code");
@@ -217,6 +227,7 @@ private:
   bool code_point(char*& to) {
     std::uint32_t c = 0;
     if (!four_hex(c)) return false;
+    if (c >= 0xd800 && c < 0xe000) same_in_yaml = false;
     if (c >= 0xd800 && c < 0xdc00 && end_ - at_ >= 6 && at_[0] == '\\' && at_[1] == 'u') {
       const char* back = at_;
       ++at_;
@@ -239,7 +250,40 @@ private:
   bool valid_utf8_;
 };
 
+/// Whether YAML rejects a character of the text, or reads it as a line break or a byte-order mark.
+bool has_special_yaml_character(std::string_view bytes) {
+  bool ascii = true;
+  for (auto rest = bytes;; rest.remove_prefix(1)) {
+    rest.remove_prefix(text::bytes_before(rest, [](auto c) { return (c >= 0x7f) | (c == '\t'); }));
+    if (rest.empty()) return !ascii && !text::is_utf8(bytes);
+    ascii = false;
+    const auto next = rest.substr(0, 3);
+    const bool is_control = next[0] == '\t' || next[0] == 0x7f || (next >= "\xc2\x80" && next < "\xc2\xa0");
+    if (is_control || next == "\u2028" || next == "\u2029" || next == "\ufeff") return true;
+    if (next == "\xef\xbf\xbe" || next == "\xef\xbf\xbf") return true;
+  }
+}
+
+/// YAML converts numbers when it reads them, so that `1.0` is an integer.
+bool resolve_yaml_numbers(node& value, document_tree& tree) {
+  if (value.is == node::shape::number) return resolve_yaml_scalar(std::string(value.text), "?", tree, value).empty();
+  for (auto* child = value.first; child; child = child->next)
+    if (!resolve_yaml_numbers(*child, tree)) return false;
+  return true;
+}
+
 } // namespace
+
+bool read_json_as_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into) {
+  if (!bytes.starts_with('{') || has_special_yaml_character(bytes)) return false;
+  // The YAML reader also counts keys as values, and the root as a level.
+  const decode_limits stricter{limits.bytes_max, limits.depth_max - 1, limits.values_max / 2};
+  reader parser(bytes, stricter, into);
+  const bool same = parser.document() && parser.same_in_yaml && !has_duplicate_members(*into.root) &&
+                    resolve_yaml_numbers(*into.root, into);
+  if (!same) into.clear();
+  return same;
+}
 
 tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
   reader read(bytes, limits, into);

@@ -12,4 +12,8 @@ namespace troupe::policies::schema {
 [[nodiscard]] tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits,
                                                         document_tree& into);
 
+/// Reads a YAML document that is a JSON object, as most apply requests are, several times faster than libyaml. Returns
+/// false and leaves the tree empty unless `read_yaml_text` would read the same values without errors or duplicates.
+[[nodiscard]] bool read_json_as_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into);
+
 } // namespace troupe::policies::schema

@@ -1,5 +1,6 @@
 #include "policies/api/schema/yaml_reader.hpp"
 #include "policies/api/schema/go_text.hpp"
+#include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/yaml_events.hpp"
 #include "policies/api/schema/yaml_scalar.hpp"
 #include "policies/text/encoding.hpp"
@@ -292,6 +293,7 @@ tl::expected<void, yaml_fault> read_yaml_text(std::string_view bytes, yaml_readi
 
 tl::expected<void, std::string> read_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into,
                                           std::vector<std::string>& duplicates) {
+  if (read_json_as_yaml(bytes, limits, into)) return {};
   yaml_reading how{limits};
   auto read = read_yaml_text(bytes, how, into);
   for (auto& each : how.duplicates)

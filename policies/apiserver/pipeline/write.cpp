@@ -261,12 +261,13 @@ api::result<void> check_delete(const write_context& ctx, const api::object& curr
 }
 
 json::object to_served(const schema::descriptor& type, const api::object& stored) {
-  json::object body = stored.body();
-  return type.convert ? type.convert->to_served(std::move(body)) : body;
+  if (type.convert) return type.convert->to_served(stored.body());
+  return stored.body();
 }
 
 json::object to_stored(const schema::descriptor& type, json::object served) {
-  return type.convert ? type.convert->to_stored(std::move(served)) : served;
+  if (type.convert) return type.convert->to_stored(std::move(served));
+  return served;
 }
 
 } // namespace troupe::policies::pipeline

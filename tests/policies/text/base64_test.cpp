@@ -33,6 +33,21 @@ TEST(base64, any_bytes_come_back_as_they_were) {
   }
 }
 
+TEST(base64, fast_paths_agree_with_the_bytewise_decoder) {
+  std::mt19937 random(61);
+  for (int i = 0; i < 20'000; ++i) {
+    std::string bytes(1 + random() % 40, '\0');
+    for (auto& byte : bytes)
+      byte = static_cast<char>(random());
+    auto input = encode_base64(bytes);
+    input[random() % input.size()] = static_cast<char>(random());
+    // The fast path ends at the first line break.
+    const auto decoded = decode_base64("\n" + input);
+    ASSERT_EQ(decode_base64(input), decoded) << input;
+    ASSERT_EQ(is_canonical_base64(input), decoded && encode_base64(*decoded) == input) << input;
+  }
+}
+
 TEST(base64, url_alphabet_has_no_padding) {
   EXPECT_EQ(encode_base64url("\xfb\xff"), "-_8");
   EXPECT_EQ(decode_base64url("-_8"), "\xfb\xff");

@@ -1,5 +1,7 @@
+#include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/yaml_reader.hpp"
 #include <gtest/gtest.h>
+#include <random>
 
 namespace troupe::policies::schema {
 namespace {
@@ -28,6 +30,50 @@ TEST(yaml_reader, follows_aliases_and_merge_keys) {
             R"({"base":{"x":1,"w":2},"copy":{"x":1,"w":2},"more":{"w":3,"x":1}})");
   EXPECT_EQ(read("a: {<<: 1}\n"),
             "!error converting YAML to JSON: yaml: map merge requires map or sequence of maps as the value");
+}
+
+std::string random_json_object(std::mt19937& random, int depth) {
+  static const std::vector<std::string> strings{
+      "a",      "b",      "c",      "<<",     "yes",  "",         "é😀",          " # x: ", R"(\/\n\"\\)", R"(\u0000)",
+      "\u00a0", "\u2028", "\u2029", "\ufeff", "\x7f", "\xc2\x85", "\xef\xbf\xbf", "\xff",   R"(\u2028)"};
+  static const std::vector<std::string> rare{R"(\ud83d\ude00)", R"(\udc00)", std::string(1100, 'k')};
+  static const std::vector<std::string> scalars{"1",    "-0",   "1.0", "1e3", "1e-999", "1e999", "99999999999999999999",
+                                                "-2.5", "true", "[]",  "{}",  "null"};
+  static const std::vector<std::string> spaces{" ", "\n", "\r\n  ", "\t"};
+  const auto pick = [&](const auto& from) { return from[random() % from.size()]; };
+  const auto space = [&] { return random() % 8 == 0 ? pick(spaces) : std::string(); };
+  const auto quoted = [&] { return '"' + pick(random() % 16 == 0 ? rare : strings) + '"'; };
+  std::string out = "{";
+  for (auto left = 1 + random() % 2; left > 0; --left) {
+    out.append(space()).append(quoted()).append(space()).append(":").append(space());
+    if (depth > 0 && random() % 3 == 0)
+      out.append("[").append(random_json_object(random, depth - 1)).append("]");
+    else
+      out += random() % 3 == 0 ? quoted() : pick(scalars);
+    out.append(space()).append(left > 1 ? "," : "}");
+  }
+  return out;
+}
+
+TEST(yaml_reader, reads_json_as_libyaml_does) {
+  std::mt19937 random(61);
+  int fast = 0;
+  for (int i = 0; i < 10'000; ++i) {
+    const auto input = random_json_object(random, 2);
+    const decode_limits limits{.depth_max = 2 + i % 5, .values_max = 2 + random() % 30};
+    // The fast path needs a brace as the first byte. Both texts have the same offsets, which errors name.
+    ASSERT_EQ(read("{ " + input.substr(1), limits), read(" " + input, limits)) << input;
+    document_tree tree;
+    fast += read_json_as_yaml(input, limits, tree) ? 1 : 0;
+  }
+  EXPECT_GT(fast, 1000);
+}
+
+TEST(yaml_reader, notes_a_duplicate_key_in_a_large_json_object) {
+  std::string input = R"({"data":{)";
+  for (int i = 0; i < 100; ++i)
+    input += fmt::format(R"("k{}":0,)", i);
+  EXPECT_TRUE(read(input + R"("k7":1}})").ends_with(R"(| line 1: key "k7" already set in map)"));
 }
 
 TEST(yaml_reader, notes_duplicate_keys) {
