@@ -4,6 +4,7 @@
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 #include <set>
+#include <variant>
 #include <vector>
 
 namespace troupe::policies::managed_fields {
@@ -13,15 +14,29 @@ namespace {
 using schema::value_kind;
 
 constexpr std::size_t complaints_max = 100;
-constexpr std::size_t path_bytes_max = 1024; ///< A path is copied for every value below it.
+constexpr std::size_t path_bytes_max = 1024;
+
+/// The path of a value. Its text is needed only for an error.
+struct lazy_path {
+  const lazy_path* parent = nullptr;
+  /// The last step is a member's name, an item's element, or an index.
+  std::variant<std::string_view, const std::string*, std::size_t> step{};
+
+  [[nodiscard]] std::string with_whole_step() const {
+    if (!parent) return {};
+    if (const auto* name = std::get_if<std::string_view>(&step)) return fmt::format("{}.{}", parent->shown(), *name);
+    if (const auto* index = std::get_if<std::size_t>(&step)) return fmt::format("{}[{}]", parent->shown(), *index);
+    return parent->shown() + shown_element(*std::get<const std::string*>(step));
+  }
+  [[nodiscard]] std::string shown() const { return std::string(text::first_bytes(with_whole_step(), path_bytes_max)); }
+};
 
 class checker {
 public:
   std::vector<std::string> found;
 
-  void check(const json::value& value, const shape& declared, const std::string& whole_path) {
+  void check(const json::value& value, const shape& declared, const lazy_path& path) {
     if (value.is_null() || found.size() >= complaints_max) return;
-    const std::string path(text::first_bytes(whole_path, path_bytes_max));
     const auto type = declared.seen_in(value);
     switch (type.is) {
     case shape::form::free:
@@ -34,9 +49,9 @@ public:
     default:
       if (!value.is_object()) return mismatch("map", value, path);
       for (auto& member : value.get_object()) {
-        auto at = path + "." + std::string(member.key());
+        const lazy_path at{&path, std::string_view(member.key())};
         if (type.is == shape::form::record && !type.type->open && !type.declares(member.key()))
-          return complain(at, "field not declared in schema");
+          return complain(at.with_whole_step(), "field not declared in schema");
         check(member.value(), type.member(member.key()), at);
       }
     }
@@ -46,11 +61,12 @@ private:
   void complain(const std::string& path, const std::string& what) {
     found.push_back(path.empty() ? what : path + ": " + what);
   }
-  void mismatch(std::string_view wanted, const json::value& value, const std::string& path) {
+  void complain(const lazy_path& path, const std::string& message) { complain(path.shown(), message); }
+  void mismatch(std::string_view wanted, const json::value& value, const lazy_path& path) {
     complain(path, fmt::format("expected {}, got &{{{}}}", wanted, patch::go_text(value)));
   }
 
-  void check_scalar(const json::value& value, const shape& type, const std::string& path) {
+  void check_scalar(const json::value& value, const shape& type, const lazy_path& path) {
     switch (type.scalar) {
     case value_kind::any:
     case value_kind::int_or_string:
@@ -79,15 +95,18 @@ private:
     }
   }
 
-  void check_items(const json::array& items, const shape& type, const std::string& path) {
+  void check_items(const json::array& items, const shape& type, const lazy_path& path) {
     const auto item = type.item();
     std::set<std::string> seen;
     for (std::size_t i = 0; i < items.size() && found.size() < complaints_max; ++i) {
-      auto element = type.atomic ? fmt::format("i:{}", i) : type.element_of(items[i]);
-      if (element.empty()) return complain(path, fmt::format("element {}: {}", i, why_no_element(items[i], type)));
-      auto shown = shown_element(element);
-      if (!type.atomic && !seen.insert(std::move(element)).second) complain(path, "duplicate entries for key " + shown);
-      check(items[i], item, path + shown);
+      if (type.atomic) {
+        check(items[i], item, {&path, i});
+        continue;
+      }
+      const auto [element, is_new] = seen.insert(type.element_of(items[i]));
+      if (element->empty()) return complain(path, fmt::format("element {}: {}", i, why_no_element(items[i], type)));
+      if (!is_new) complain(path, "duplicate entries for key " + shown_element(*element));
+      check(items[i], item, {&path, &*element});
     }
   }
 

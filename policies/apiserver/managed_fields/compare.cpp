@@ -13,9 +13,9 @@ struct own_path {
 
 own_path compare_values_of(const json::value* before, const json::value* after, const shape& type, differences& below);
 
-void add(differences& to, const std::string& element, own_path self, differences below) {
-  append(to.changed, element, self.changed, std::move(below.changed));
-  append(to.removed, element, self.removed, std::move(below.removed));
+void add(differences& to, std::string element, own_path self, differences below) {
+  if (self.removed || !below.removed.empty()) append(to.removed, element, self.removed, std::move(below.removed));
+  append(to.changed, std::move(element), self.changed, std::move(below.changed));
 }
 
 void compare_member(std::string_view name, const json::value* before, const json::value* after, const shape& type,
@@ -34,6 +34,7 @@ void compare_members(const json::object& before, const json::object& after, cons
     if (at != after.end()) hint = at + 1;
     compare_member(member.key(), &member.value(), at != after.end() ? &at->value() : nullptr, type, out);
   }
+  if (before.empty()) out.changed.nodes.reserve(after.size());
   for (auto& member : after)
     if (!before.contains(member.key())) compare_member(member.key(), nullptr, &member.value(), type, out);
   put_in_order(out.changed);
@@ -60,6 +61,7 @@ std::vector<twins> pair_items(const json::array& before, const json::array& afte
         all.push_back({std::move(element), list == &after, &item});
   std::stable_sort(all.begin(), all.end(), [](auto& a, auto& b) { return a.element < b.element; });
   std::vector<twins> out;
+  out.reserve(std::max(before.size(), after.size()));
   for (auto& each : all) {
     if (out.empty() || out.back().element != each.element) out.push_back({std::move(each.element)});
     (each.is_new ? out.back().after : out.back().before).push_back(each.item);
@@ -95,7 +97,7 @@ void compare_items(const json::array& before, const json::array& after, const sh
     differences below;
     auto self = compare_values_of(each.before.empty() ? nullptr : each.before.front(),
                                   each.after.empty() ? nullptr : each.after.front(), item, below);
-    if (self.changed || self.removed || !below.empty()) add(out, each.element, self, std::move(below));
+    if (self.changed || self.removed || !below.empty()) add(out, std::move(each.element), self, std::move(below));
   }
   put_in_order(out.changed);
   put_in_order(out.removed);
@@ -143,7 +145,7 @@ void collect_items(const json::array& items, const shape& type, field_set& out) 
     field_set below;
     bool unused = false;
     if (each.before.size() == 1) collect(*each.before.front(), item, below, unused);
-    append(out, each.element, true, std::move(below));
+    append(out, std::move(each.element), true, std::move(below));
   }
 }
 
@@ -154,6 +156,7 @@ void collect(const json::value& value, const shape& declared, field_set& out, bo
   } else if (auto* items = value.if_array(); items && type.is == shape::form::list) {
     collect_items(*items, type, out);
   } else if (auto* members = value.if_object()) {
+    out.nodes.reserve(members->size());
     for (auto& member : *members) {
       field_set below;
       auto* inner = member.value().if_object();

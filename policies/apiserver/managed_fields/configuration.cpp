@@ -1,4 +1,5 @@
 #include "policies/apiserver/managed_fields/configuration.hpp"
+#include "policies/api/schema/custom_schema.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/managed_fields/check.hpp"
 #include "policies/apiserver/managed_fields/conflict.hpp"
@@ -71,10 +72,11 @@ api::result<json::object> apply_configuration(const author& by, const schema::de
   const versioned before{seen_without_entries(type, live), type.gvk.api_version()};
   const auto me = identifier(by.manager, true, {}, by.subresource);
   auto all = owners_of(by, type, live);
-  auto done = apply(rules, before, config, all.managers, me, force);
+  auto done = apply(rules, before, config, std::move(all.managers), me, force);
   if (!done && by.manager == annotating_manager) {
     auto left = without_last_applied(done.error(), before, shape::of(*type.type));
-    done = left.empty() ? apply(rules, before, config, all.managers, me, true) : tl::unexpected(std::move(left));
+    if (!left.empty()) return api::failure(conflict_status(left));
+    done = apply(rules, before, config, owners_of(by, type, live).managers, me, true);
   }
   if (!done) return api::failure(conflict_status(done.error()));
   all.managers = std::move(done->managers);
@@ -84,7 +86,9 @@ api::result<json::object> apply_configuration(const author& by, const schema::de
     if (own->second.fields.empty()) all.managers.erase(own);
   }
   if (!done->same) all.times[me] = api::format_time(by.now);
-  auto conformed = schema::conform(done->body, *type.type);
+  auto conformed = type.type->custom && done->body.is_object()
+                       ? type.type->custom->conform(std::move(done->body.get_object()))
+                       : schema::conform(done->body, *type.type);
   if (!conformed)
     return failed(fmt::format("failed to convert new object ({}) to proper version: {}", shown_object(config, type.gvk),
                               conformed.error()));

@@ -1,5 +1,6 @@
 #include "policies/apiserver/managed_fields/fields_text.hpp"
 #include "policies/apiserver/managed_fields/path_element.hpp"
+#include "policies/text/byte_scan.hpp"
 #include <algorithm>
 
 namespace troupe::policies::managed_fields {
@@ -50,13 +51,12 @@ public:
   void skip() noexcept {
     expect('{');
     for (std::size_t depth = 1; depth > 0 && !failed_;) {
-      const auto at = rest_.find_first_of("\"{}");
-      if (at == rest_.npos) return fail();
-      const char c = rest_[at];
-      rest_.remove_prefix(at + 1);
+      if (rest_.empty()) return fail();
+      const char c = rest_.front();
+      rest_.remove_prefix(1);
       if (c == '"')
         rest_.remove_prefix(std::min(end_of_quoted() + 1, rest_.size()));
-      else
+      else if (c == '{' || c == '}')
         depth += c == '{' ? 1 : std::size_t(-1);
     }
   }
@@ -72,6 +72,8 @@ public:
 private:
   std::size_t end_of_quoted() noexcept {
     for (std::size_t i = 0; i < rest_.size(); ++i) {
+      i += text::plain_json_prefix(rest_.substr(i));
+      if (i == rest_.size()) break;
       if (rest_[i] == '"') return i;
       if (rest_[i] == '\\') ++i;
     }

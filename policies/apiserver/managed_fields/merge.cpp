@@ -64,11 +64,19 @@ json::value merge_lists(const json::array& live, const json::array& config, cons
 }
 
 json::value merge_maps(const json::object& live, const json::object& config, const shape& type) {
-  json::object out(live);
-  for (auto& member : config) {
-    auto* old = live.if_contains(member.key());
-    out[member.key()] = merge_values(old, &member.value(), type.member(member.key()));
+  json::object out(live.size());
+  std::size_t in_both = 0;
+  for (const auto& [name, value] : live) {
+    if (const auto* applied = api::member(config, name)) {
+      out.emplace(name, merge_values(&value, applied, type.member(name)));
+      ++in_both;
+    } else {
+      out.emplace(name, value);
+    }
   }
+  if (in_both == config.size()) return out;
+  for (const auto& [name, value] : config)
+    if (!live.contains(name)) out.emplace(name, value);
   return out;
 }
 

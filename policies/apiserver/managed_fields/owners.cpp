@@ -1,5 +1,6 @@
 #include "policies/apiserver/managed_fields/owners.hpp"
 #include "policies/apiserver/managed_fields/merge.hpp"
+#include <algorithm>
 
 namespace troupe::policies::managed_fields {
 
@@ -9,27 +10,31 @@ namespace {
 class version_differences {
 public:
   version_differences(const kind_rules& kind, const versioned& live, const json::value& next)
-      : kind_(kind), live_(live), next_{next, live.version} {}
+      : kind_(kind), live_(live), next_(next) {}
 
   /// Null where the version is not known any more.
   const differences* in(const std::string& version) {
     auto [at, fresh] = all_.try_emplace(version);
-    if (fresh) {
-      auto before = kind_.convert(live_, version), after = kind_.convert(next_, version);
-      if (before && after) {
-        auto found = compare(*before, *after, kind_.shape_in(version));
-        at->second = {kind_.ownable(std::move(found.changed), version),
-                      kind_.ownable(std::move(found.removed), version)};
-      }
+    if (fresh && version == live_.version) {
+      at->second = ownable_differences(live_.body, next_, version);
+    } else if (fresh) {
+      const auto before = kind_.convert(live_, version), after = kind_.convert({next_, live_.version}, version);
+      if (before && after) at->second = ownable_differences(*before, *after, version);
     }
     const auto& known = at->second;
     return known ? &*known : nullptr;
   }
 
 private:
+  [[nodiscard]] differences ownable_differences(const json::value& before, const json::value& after,
+                                                const std::string& version) const {
+    auto found = compare(before, after, kind_.shape_in(version));
+    return {kind_.ownable(std::move(found.changed), version), kind_.ownable(std::move(found.removed), version)};
+  }
+
   const kind_rules& kind_;
   const versioned& live_;
-  versioned next_;
+  const json::value& next_;
   std::map<std::string, std::optional<differences>> all_;
 };
 
@@ -41,8 +46,11 @@ conflicts take_from_others(version_differences& changes, owners& managers, const
     if (name != manager) {
       auto* found = changes.in(have.version);
       if (found) {
-        if (auto lost = common(have.fields, found->changed); !lost.empty()) out.emplace(name, std::move(lost));
-        have.fields = without(without(have.fields, found->changed), found->removed);
+        if (auto lost = common(have.fields, found->changed); !lost.empty()) {
+          have.fields = without(have.fields, lost);
+          out.emplace(name, std::move(lost));
+        }
+        if (!found->removed.empty()) have.fields = without(have.fields, found->removed);
       }
       if (!found) have.fields = {};
     }
@@ -52,11 +60,11 @@ conflicts take_from_others(version_differences& changes, owners& managers, const
 }
 
 void settle(const kind_rules& kind, const versioned& live, owners& managers) {
-  std::map<std::string_view, bool> known; // A conversion copies the whole object.
+  std::map<std::string_view, bool> known{{live.version, true}}; // A conversion copies the whole object.
   for (auto& [name, have] : managers) {
     auto [version, fresh] = known.try_emplace(have.version);
     if (fresh) version->second = kind.convert(live, have.version).has_value();
-    if (version->second) have.fields = settled(have.fields, kind.shape_in(have.version));
+    if (version->second) have.fields = settled(std::move(have.fields), kind.shape_in(have.version));
   }
 }
 
@@ -109,6 +117,19 @@ private:
   const owned& last_;
 };
 
+bool is_subset(const field_set& part, const field_set& whole) {
+  auto other = whole.nodes.begin();
+  return std::ranges::all_of(part.nodes, [&](const field_node& node) {
+    other = std::ranges::find(other, whole.nodes.end(), node.element, &field_node::element);
+    return other != whole.nodes.end() && (other->member || !node.member) && is_subset(node.below, other->below);
+  });
+}
+
+/// Whether the applier still sets every field of its last apply, so that there is nothing to prune.
+bool keeps_all_fields(const owned& last, const owned& next) {
+  return last.fields.empty() || (last.version == next.version && is_subset(last.fields, next.fields));
+}
+
 } // namespace
 
 tl::expected<applied, conflicts> apply(const kind_rules& kind, const versioned& live, const json::value& config,
@@ -118,7 +139,7 @@ tl::expected<applied, conflicts> apply(const kind_rules& kind, const versioned& 
   applied out{merged(live.body, config, type)};
   auto& own = managers[manager];
   const auto last = std::exchange(own, {kind.ownable(fields_of(config, type), live.version), live.version, true});
-  if (!last.fields.empty())
+  if (!keeps_all_fields(last, own))
     if (auto pruned = pruning(kind, managers, last).run({out.body, live.version})) {
       out.body = std::move(*pruned);
       restore_empty(out.body, config, type);
@@ -144,18 +165,14 @@ owners updated(const kind_rules& kind, const versioned& live, const json::value&
   return managers;
 }
 
-field_set settled(const field_set& all, const shape& type) {
-  field_set out;
-  out.nodes.reserve(all.nodes.size());
+field_set settled(field_set all, const shape& type) {
   for (auto& node : all.nodes) {
-    const bool named = node.element[0] == 'f';
-    auto inner = named ? type.member(std::string_view(node.element).substr(2)) : type.item();
-    if (inner.atomic && !node.below.empty())
-      out.nodes.push_back({node.element, true, {}});
-    else
-      out.nodes.push_back({node.element, node.member, settled(node.below, inner)});
+    if (node.below.empty()) continue;
+    const auto inner = node.element[0] == 'f' ? type.member(std::string_view(node.element).substr(2)) : type.item();
+    node.member = node.member || inner.atomic;
+    node.below = inner.atomic ? field_set{} : settled(std::move(node.below), inner);
   }
-  return out;
+  return all;
 }
 
 } // namespace troupe::policies::managed_fields

@@ -53,6 +53,6 @@ struct applied {
                              const std::string& manager);
 
 /// The set as it is where lists and maps that had parts have become atomic since.
-[[nodiscard]] field_set settled(const field_set& all, const shape& type);
+[[nodiscard]] field_set settled(field_set all, const shape& type);
 
 } // namespace troupe::policies::managed_fields

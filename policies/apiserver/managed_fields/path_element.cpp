@@ -1,5 +1,6 @@
 #include "policies/apiserver/managed_fields/path_element.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/text/byte_scan.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -11,6 +12,10 @@ namespace {
 
 void append_scalar(std::string& out, const json::value& value) {
   if (auto* text = value.if_string()) return append_quoted(out, *text);
+  if (value.is_int64()) {
+    out += std::to_string(value.get_int64());
+    return;
+  }
   // 1.0 and 1 are the same item.
   constexpr double whole_max = 9007199254740992.0;
   if (auto* number = value.if_double(); number && std::trunc(*number) == *number && std::abs(*number) <= whole_max)
@@ -98,13 +103,19 @@ int order_of(char kind) noexcept { return kind == 'f' ? 0 : kind == 'k' ? 1 : ki
 } // namespace
 
 void append_quoted(std::string& out, std::string_view text) {
-  auto plain = [](char c) { return static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\' && c != 0x7f; };
-  if (!std::all_of(text.begin(), text.end(), plain)) {
-    out += json::serialize(text);
-    return;
-  }
+  const auto start = out.size();
   out += '"';
-  out += text;
+  for (auto rest = text;;) {
+    const auto plain = troupe::text::plain_json_prefix(rest);
+    out += rest.substr(0, plain);
+    if (plain == rest.size()) break;
+    if (rest[plain] != '"' && rest[plain] != '\\') {
+      out.replace(start, std::string::npos, json::serialize(text));
+      return;
+    }
+    out.append({'\\', rest[plain]});
+    rest.remove_prefix(plain + 1);
+  }
   out += '"';
 }
 

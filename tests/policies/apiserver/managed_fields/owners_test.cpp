@@ -89,6 +89,40 @@ TEST_F(owners_test, change_nothing_when_the_same_is_applied_again) {
   }
 }
 
+void drop_random_members(json::value& value, std::mt19937& random) {
+  if (value.is_array())
+    for (auto& item : value.get_array())
+      drop_random_members(item, random);
+  if (!value.is_object()) return;
+  json::object kept;
+  for (auto& member : value.get_object())
+    if (member.key() == "name" || member.key() == "containerPort" || random() % 12 != 0)
+      drop_random_members(kept[member.key()] = member.value(), random);
+  value = std::move(kept);
+}
+
+TEST_F(owners_test, skip_pruning_only_if_it_would_change_nothing) {
+  kind.shape_in = [](const std::string&) { return shape_of("", "v1", "pods"); };
+  const auto pod = json::parse(R"({"metadata":{"labels":{"a":"1","b":"2"},"finalizers":["x","y"]},"spec":{
+    "volumes":[{"name":"v","emptyDir":{}}],"nodeSelector":{"os":"linux"},"containers":[{"name":"a","args":["1"],
+    "resources":{"limits":{"cpu":"1"}},"ports":[{"containerPort":80,"protocol":"TCP"}]},{"name":"b","image":"i"}]}})");
+  std::mt19937 random(61);
+  for (int i = 0; i < 1000; ++i) {
+    if (random() % 4 == 0) live.body = pod; // Adds fields without an owner, as defaulting does.
+    auto config = pod;
+    drop_random_members(config, random);
+    const std::string manager = random() % 4 == 0 ? "b" : "a";
+    // A field that is in no configuration forces the pruning.
+    auto forced = managers;
+    forced[manager] = {joined(forced[manager].fields, set_of(R"({"f:absent":{}})")), "v1", true};
+    const auto pruned = managed_fields::apply(kind, live, config, forced, manager, true).value();
+    const auto done = managed_fields::apply(kind, live, config, managers, manager, true).value();
+    ASSERT_EQ(json::serialize(done.body), json::serialize(pruned.body)) << config << " on " << live.body;
+    live.body = done.body;
+    managers = done.managers;
+  }
+}
+
 TEST(owners, own_the_whole_of_what_became_atomic) {
   auto type = shape_of("", "v1", "services");
   EXPECT_EQ(to_text(settled(set_of(R"({"f:spec":{"f:selector":{"f:a":{}},"f:type":{}}})"), type)),
