@@ -1,6 +1,6 @@
 #include "net/http/exchange.hpp"
-#include "net/http/gzip.hpp"
 #include "net/http/server_core.hpp"
+#include "policies/text/gzip.hpp"
 
 namespace troupe::net::http {
 
@@ -35,11 +35,9 @@ bool exchange::enter(phase next) {
 bool exchange::respond(int status, headers fields, std::shared_ptr<const std::string> body) {
   if (!enter(phase::answered)) return false;
   if (body && body->size() >= gzip_from && traits_.accepts_gzip && !fields.contains("content-encoding")) {
-    if (auto packed = gzip(*body)) {
-      body = std::make_shared<const std::string>(std::move(*packed));
-      fields.set("Content-Encoding", "gzip");
-      fields.add("Vary", "Accept-Encoding");
-    }
+    body = std::make_shared<const std::string>(text::gzip(*body));
+    fields.set("Content-Encoding", "gzip");
+    fields.add("Vary", "Accept-Encoding");
   }
   return io_->submit({shared_from_this(), verb_respond, std::move(body),
                       std::make_shared<parts>(parts{status, std::move(fields)})});

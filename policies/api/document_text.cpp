@@ -1,57 +1,84 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/text/appender.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <cstring>
 #include <fmt/format.h>
 
 namespace troupe::api {
 
 namespace {
 
-constexpr std::size_t usual_text_size = 1000;
+constexpr char non_ascii = '+';
+/// For each byte, the letter after its backslash, or 0 if it is written as it is.
+constexpr auto escape_letters = [] {
+  std::array<char, 256> letters{};
+  std::fill_n(letters.begin(), ' ', 'u');
+  std::fill(letters.begin() + 0x80, letters.end(), non_ascii);
+  constexpr std::string_view special = "\"\\\b\f\n\r\t", written = "\"\\bfnrt";
+  for (std::size_t i = 0; i < special.size(); ++i)
+    letters[static_cast<unsigned char>(special[i])] = written[i];
+  return letters;
+}();
 
-/// Writes a JSON string. As in Go, each byte that is not valid UTF-8 becomes U+FFFD.
-void append_string(std::string& out, std::string_view text) {
-  static constexpr char non_ascii = '+';
-  static constexpr auto escapes = [] {
-    std::array<char, 256> letters{};
-    std::fill_n(letters.begin(), ' ', 'u');
-    std::fill(letters.begin() + 0x80, letters.end(), non_ascii);
-    constexpr std::string_view special = "\"\\\b\f\n\r\t", written = "\"\\bfnrt";
-    for (std::size_t i = 0; i < special.size(); ++i)
-      letters[static_cast<unsigned char>(special[i])] = written[i];
-    return letters;
-  }();
-  const auto start = out.size();
-  out += '"';
-  bool ascii = true;
-  std::size_t done = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    if (escapes[byte] == 0) continue;
-    if (escapes[byte] == non_ascii) {
-      ascii = false;
-      continue;
-    }
-    out.append(text.substr(done, i - done)).push_back('\\');
-    out += escapes[byte];
-    if (escapes[byte] == 'u') out += fmt::format("{:04x}", byte);
-    done = i + 1;
+/// Copies bytes up to the first one that needs an escape or is not ASCII, and returns their number. `to` must have
+/// room for all of `from`.
+std::size_t copy_plain_prefix(char* to, std::string_view from) {
+  static_assert(std::endian::native == std::endian::little);
+  using block [[gnu::vector_size(16)]] = signed char;
+  std::size_t at = 0;
+  if (from.size() < sizeof(block)) {
+    for (; at < from.size() && escape_letters[static_cast<unsigned char>(from[at])] == 0; ++at)
+      to[at] = from[at];
+    return at;
   }
-  out.append(text.substr(done)).push_back('"');
-  if (ascii || text::is_utf8(text)) return;
-  out.replace(start, out.npos, text::valid_utf8(std::string_view(out).substr(start)));
+  // The last block overlaps the one before it.
+  for (const auto last = from.size() - sizeof(block);; at = std::min(at + sizeof(block), last)) {
+    block bytes;
+    std::memcpy(&bytes, from.data() + at, sizeof bytes);
+    std::memcpy(to + at, &bytes, sizeof bytes);
+    const auto [low, high] =
+        std::bit_cast<std::array<std::uint64_t, 2>>((bytes < ' ') | (bytes == '"') | (bytes == '\\'));
+    if ((low | high) != 0) return at + (low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
+    if (at == last) return from.size();
+  }
 }
 
-void append_key(std::string& out, std::string_view key) {
+/// Writes a JSON string. As in Go, each byte that is not valid UTF-8 becomes U+FFFD.
+void append_string(text::appender& out, std::string_view rest) {
+  out += '"';
+  for (;;) {
+    char* const to = out.reserve(rest.size());
+    const auto plain = copy_plain_prefix(to, rest);
+    out.commit(to + plain);
+    rest.remove_prefix(plain);
+    if (rest.empty()) break;
+    const auto byte = static_cast<unsigned char>(rest.front());
+    if (escape_letters[byte] == non_ascii) {
+      const std::string_view run(rest.begin(), std::ranges::find_if(rest, [](unsigned char c) { return c < 0x80; }));
+      text::is_utf8(run) ? out += run : out += text::valid_utf8(run);
+      rest.remove_prefix(run.size());
+      continue;
+    }
+    out += '\\';
+    out += escape_letters[byte];
+    if (escape_letters[byte] == 'u') out += fmt::format("{:04x}", byte);
+    rest.remove_prefix(1);
+  }
+  out += '"';
+}
+
+void append_key(text::appender& out, std::string_view key) {
   if (out.back() != '{') out += ',';
   append_string(out, key);
   out += ':';
 }
 
 /// Writes the same text as `json::serialize`, which is slower because it can suspend after each byte.
-void append(std::string& out, const json::value& value) {
+void append(text::appender& out, const json::value& value) {
   if (value.is_string()) {
     append_string(out, value.get_string());
   } else if (value.is_object()) {
@@ -79,7 +106,7 @@ void append(std::string& out, const json::value& value) {
 
 /// Writes an object whose member `special` has a writer of its own.
 template <class Writer>
-void append_object(std::string& out, const json::object& object, std::string_view special, Writer write) {
+void append_object(text::appender& out, const json::object& object, std::string_view special, Writer write) {
   out += '{';
   for (auto& member : object) {
     append_key(out, member.key());
@@ -89,7 +116,7 @@ void append_object(std::string& out, const json::object& object, std::string_vie
 }
 
 /// Writes a list of objects; what is none is written as it is.
-template <class Writer> void append_objects(std::string& out, const json::value& list, Writer write) {
+template <class Writer> void append_objects(text::appender& out, const json::value& list, Writer write) {
   if (!list.is_array()) return append(out, list);
   out += '[';
   for (auto& item : list.get_array()) {
@@ -104,30 +131,16 @@ bool is_folded(const json::value& fields) {
   return text && text->starts_with('{') && text->ends_with('}');
 }
 
-void append_document(std::string& out, const json::object& document) {
+void append_metadata(text::appender& out, const json::object& metadata) {
   auto fields = [&](const json::value& value) {
-    is_folded(value) ? void(out += std::string_view(value.get_string())) : append(out, value);
+    is_folded(value) ? out += std::string_view(value.get_string()) : append(out, value);
   };
   auto entry = [&](const json::object& each) { append_object(out, each, "fieldsV1", fields); };
-  auto entries = [&](const json::value& all) { append_objects(out, all, entry); };
-  auto metadata = [&](const json::value& all) {
-    all.is_object() ? append_object(out, all.get_object(), "managedFields", entries) : append(out, all);
-  };
-  append_object(out, document, "metadata", metadata);
+  append_object(out, metadata, "managedFields", [&](const json::value& all) { append_objects(out, all, entry); });
 }
 
-} // namespace
-
-std::string document_text(const json::object& document) {
-  std::string out;
-  out.reserve(usual_text_size);
-  append_document(out, document);
-  return out;
-}
-
-std::string stored_text(const json::object& document) {
-  std::string out;
-  out.reserve(usual_text_size);
+void append_stored_document(std::string& to, const json::object& document) {
+  text::appender out(to);
   append_object(out, document, "metadata", [&](const json::value& metadata) {
     if (!metadata.is_object()) return append(out, metadata);
     out += '{';
@@ -138,17 +151,45 @@ std::string stored_text(const json::object& document) {
     }
     out += '}';
   });
+}
+
+} // namespace
+
+void append_json(std::string& to, const json::value& value) {
+  text::appender out(to);
+  append(out, value);
+}
+
+void append_document(std::string& to, const json::object& document, bool with_kind) {
+  text::appender out(to);
+  out += '{';
+  for (const auto& each : document) {
+    if (!with_kind && (each.key() == "kind" || each.key() == "apiVersion")) continue;
+    append_key(out, each.key());
+    const auto* const metadata = each.key() == "metadata" ? each.value().if_object() : nullptr;
+    metadata ? append_metadata(out, *metadata) : append(out, each.value());
+  }
+  out += '}';
+}
+
+void append_partial_metadata(std::string& to, const json::object& metadata, std::string_view version) {
+  text::appender out(to);
+  out += R"({"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/)";
+  out += version;
+  out += R"(","metadata":)";
+  append_metadata(out, metadata);
+  out += '}';
+}
+
+std::string document_text(const json::object& document) {
+  std::string out;
+  append_document(out, document);
   return out;
 }
 
-std::string table_text(const json::object& table) {
+std::string stored_text(const json::object& document) {
   std::string out;
-  auto object = [&](const json::value& value) {
-    value.is_object() ? append_document(out, value.get_object()) : append(out, value);
-  };
-  auto row = [&](const json::object& each) { append_object(out, each, "object", object); };
-  auto rows = [&](const json::value& all) { append_objects(out, all, row); };
-  append_object(out, table, "rows", rows);
+  append_stored_document(out, document);
   return out;
 }
 

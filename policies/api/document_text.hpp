@@ -11,8 +11,12 @@ namespace troupe::api {
 /// Returns the text for the store. Managed fields stay folded, and the store's revision replaces `resourceVersion`.
 [[nodiscard]] std::string stored_text(const json::object& document);
 
-/// The same for a Table, whose rows have objects in them.
-[[nodiscard]] std::string table_text(const json::object& table);
+/// Appends the text of `document_text`. The items of built-in lists have no `kind` and `apiVersion`.
+void append_document(std::string& to, const json::object& document, bool with_kind = true);
+/// Appends a PartialObjectMetadata of that version of meta.k8s.io.
+void append_partial_metadata(std::string& to, const json::object& metadata, std::string_view version);
+/// Appends the text of `json::serialize`, but faster, and replaces invalid UTF-8.
+void append_json(std::string& to, const json::value& value);
 
 /// Turns the texts in `metadata.managedFields` into objects, for who has to look into them.
 void unfold_managed_fields(json::object& document);

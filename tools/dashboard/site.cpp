@@ -1,6 +1,6 @@
 #include "tools/dashboard/site.hpp"
-#include "net/http/gzip.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/gzip.hpp"
 #include <algorithm>
 #include <string>
 
@@ -29,7 +29,7 @@ void send_file(const file& f, const net::http::request& r, const net::http::resp
   const bool packed = r.fields.has_token("accept-encoding", "gzip");
   if (packed) fields.add("Content-Encoding", "gzip");
   to.respond(200, std::move(fields),
-             packed ? std::string(f.packed) : net::http::gunzip(f.packed, bytes_max).value_or(std::string()));
+             packed ? std::string(f.packed) : text::gunzip(f.packed, bytes_max).value_or(std::string()));
 }
 
 } // namespace

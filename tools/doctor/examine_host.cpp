@@ -8,10 +8,10 @@
 #include "actors/runtime/cri/cri.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/certificates/certificate.hpp"
-#include "net/http/gzip.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/proxy/interface/overlay.hpp"
+#include "policies/text/gzip.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
@@ -43,7 +43,7 @@ rules::kernel_facts read_kernel() {
   const auto read = [](const std::string& path) { return files::read(path).value_or(""); };
   const auto loaded = files::names("/sys/module");
   return {release,
-          net::http::gunzip(read("/proc/config.gz"), text_file_max).value_or(read("/boot/config-" + release)),
+          text::gunzip(read("/proc/config.gz"), text_file_max).value_or(read("/boot/config-" + release)),
           read(modules + "/modules.builtin") + read(modules + "/modules.dep"),
           {loaded.begin(), loaded.end()}};
 }

@@ -12,6 +12,7 @@ struct static_document {
   std::string body;
   std::string content_type;
   std::string etag; ///< with its quotes; empty where clients do not revalidate
+  bool gzipped = false; ///< Whether `body` is compressed.
 };
 using static_document_ptr = std::shared_ptr<const static_document>;
 

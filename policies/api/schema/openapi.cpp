@@ -1,11 +1,15 @@
 #include "policies/api/schema/openapi.hpp"
+#include "policies/api/document_text.hpp"
 #include "policies/api/release.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/schema/openapi_paths.hpp"
 #include "policies/api/schema/openapi_protobuf.hpp"
 #include "policies/api/schema/openapi_schema.hpp"
+#include "policies/text/gzip.hpp"
+#include <algorithm>
 #include <fmt/format.h>
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -27,8 +31,9 @@ std::string hash_of(const registry& types, std::string_view name) {
   return fmt::format("{:016X}", fingerprint(name, hash));
 }
 
-static_document_ptr make(std::string body, std::string_view type, const std::string& hash) {
-  return std::make_shared<static_document>(static_document{std::move(body), std::string(type), "\"" + hash + "\""});
+static_document_ptr make(std::string body, std::string_view type, const std::string& hash, bool gzipped = true) {
+  body.shrink_to_fit();
+  return std::make_shared<static_document>(static_document{std::move(body), std::string(type), "\"" + hash + "\"", gzipped});
 }
 
 group_versions served(const registry& types) {
@@ -56,16 +61,6 @@ std::set<std::string_view> reachable(const registry& types, std::vector<const ty
   return names;
 }
 
-void add_schemas(const registry& types, const std::set<std::string_view>& names, openapi_version version,
-                 json::object& out) {
-  auto versions = served(types);
-  out.reserve(names.size());
-  for (auto name : names) {
-    auto* type = types.type(name);
-    out[name] = type ? openapi_schema(*type, version, versions) : openapi_scalar(name, version);
-  }
-}
-
 /// What every group version refers to.
 constexpr std::string_view common_types[] = {"DeleteOptions", "Status", "WatchEvent"};
 
@@ -88,49 +83,85 @@ std::vector<const type_info*> types_of(const registry& types, std::string_view g
   return out;
 }
 
-/// Its paths, and the schemas that the tables do not have.
-void add_resource(const descriptor& d, const registry& types, openapi_version version, json::object& paths,
-                  json::object& schemas) {
-  if (!d.served) return;
-  add_openapi_paths(d, types, version, paths);
-  if (d.custom) d.custom->publish(version, schemas);
-}
+/// Encodes and compresses a document one resource or type at a time, so that it is never in memory as a whole.
+class document_writer {
+public:
+  document_writer(const registry& types, openapi_version version, bool protobuf)
+      : types_(types), version_(version), protobuf_(protobuf) {}
 
-std::string build_v3(const registry& types, const registry::group_version& gv) {
-  json::monotonic_resource scratch(1024 * 1024);
-  json::value document(json::object_kind, &scratch);
-  auto& out = document.get_object();
-  out["openapi"] = "3.0.0";
-  out["info"] = document_info();
-  json::object paths(&scratch), schemas(&scratch);
-  auto names = reachable(types, types_of(types, gv.group, gv.version));
-  names.insert("io.k8s.apimachinery.pkg.apis.meta.v1.Patch");
-  add_schemas(types, names, openapi_version::v3, schemas);
-  for (auto& d : types.all())
-    if (d.gvk.group == gv.group && d.gvk.version == gv.version)
-      add_resource(d, types, openapi_version::v3, paths, schemas);
-  out["paths"] = std::move(paths);
-  out["components"].emplace_object()["schemas"] = std::move(schemas);
-  return json::serialize(document);
-}
+  /// Describes `only` that group version, or all of them if it is null.
+  std::string write(const registry::group_version* only) {
+    std::vector<const descriptor*> resources;
+    std::vector<const type_info*> roots;
+    const auto is_wanted = [only](const auto& x) { return !only || (x.group == only->group && x.version == only->version); };
+    for (const auto& gv : types_.group_versions())
+      if (is_wanted(gv)) std::ranges::copy(types_of(types_, gv.group, gv.version), std::back_inserter(roots));
+    for (const auto& each : types_.all())
+      if (each.served && is_wanted(each.gvk)) resources.push_back(&each);
+    auto names = reachable(types_, std::move(roots));
+    names.insert("io.k8s.apimachinery.pkg.apis.meta.v1.Patch");
 
-json::value build_v2(const registry& types, json::storage_ptr storage) {
-  json::value document(json::object_kind, std::move(storage));
-  auto& out = document.get_object();
-  out["swagger"] = "2.0";
-  out["info"] = document_info();
-  json::object paths(out.storage()), schemas(out.storage());
-  std::set<std::string_view> names;
-  for (auto& gv : types.group_versions())
-    names.merge(reachable(types, types_of(types, gv.group, gv.version)));
-  names.insert("io.k8s.apimachinery.pkg.apis.meta.v1.Patch");
-  add_schemas(types, names, openapi_version::v2, schemas);
-  for (auto& d : types.all())
-    add_resource(d, types, openapi_version::v2, paths, schemas);
-  out["paths"] = std::move(paths);
-  out["definitions"] = std::move(schemas);
-  return document;
-}
+    const bool v2 = version_ == openapi_version::v2;
+    const json::object head{{v2 ? "swagger" : "openapi", v2 ? "2.0" : "3.0.0"}, {"info", document_info()}};
+    pending_ = protobuf_ ? openapi_to_protobuf(head) : json::serialize(head);
+    if (!protobuf_) pending_.pop_back();
+    start_section("paths", R"(,"paths":{)");
+    for (const auto* each : resources)
+      add([&](json::object& out) { add_openapi_paths(*each, types_, version_, out); }, {});
+    start_section("definitions", v2 ? R"(},"definitions":{)" : R"(},"components":{"schemas":{)");
+    const auto versions = served(types_);
+    for (const auto name : names) {
+      const auto* type = types_.type(name);
+      add([&](json::object& out) { out[name] = type ? openapi_schema(*type, version_, versions) : openapi_scalar(name, version_); }, {});
+    }
+    for (const auto* each : resources) {
+      json::monotonic_resource scratch(64 << 10);
+      if (each->custom) add([&](json::object& out) { each->custom->publish(version_, out); }, &scratch);
+    }
+    if (!protobuf_) pending_ += v2 ? "}}" : "}}}";
+    return std::move(compressed_) + gzip_.write(pending_, true);
+  }
+
+private:
+  void start_section(std::string_view name, std::string_view opening) {
+    section_ = name;
+    keys_.clear();
+    if (!protobuf_) pending_ += opening;
+  }
+
+  /// Adds the members that `fill` creates to the current section.
+  void add(const std::function<void(json::object&)>& fill, json::storage_ptr memory) {
+    constexpr std::size_t part_bytes = 256 << 10;
+    json::object part(std::move(memory));
+    auto& members = part[section_].emplace_object();
+    fill(members);
+    for (auto* each = members.begin(); each != members.end();) {
+      // The schema of a CRD can have the same name as a built-in one.
+      if (!keys_.emplace(each->key()).second) {
+        each = members.erase(each);
+        continue;
+      }
+      if (!protobuf_) {
+        pending_.append(keys_.size() > 1 ? "," : "").append(json::serialize(each->key())) += ':';
+        api::append_json(pending_, each->value());
+      }
+      ++each;
+    }
+    // A protobuf parser merges concatenated messages.
+    if (protobuf_) pending_ += openapi_to_protobuf(part);
+    if (pending_.size() < part_bytes) return;
+    compressed_ += gzip_.write(pending_, false);
+    pending_.clear();
+  }
+
+  const registry& types_;
+  openapi_version version_;
+  bool protobuf_;
+  std::string_view section_;
+  std::set<std::string> keys_; ///< Of the current section.
+  std::string pending_, compressed_;
+  text::gzip_writer gzip_;
+};
 
 bool asks_for_protobuf(std::string_view accept) {
   auto json_at = accept.find("json"), protobuf_at = accept.find("proto-openapi");
@@ -154,20 +185,18 @@ openapi::openapi(const registry& types) : types_(types) {
   documents_.try_emplace(std::string(v2_path));
   documents_.try_emplace(std::string(v2_protobuf_slot));
   index_ =
-      make(json::serialize(json::object{{"paths", std::move(paths)}}), "application/json", hash_of(types, v3_path));
+      make(json::serialize(json::object{{"paths", std::move(paths)}}), "application/json", hash_of(types, v3_path), false);
 }
 
 static_document_ptr openapi::build(std::string_view path) const {
   if (path == v2_path || path == v2_protobuf_slot) {
-    json::monotonic_resource scratch(2 * 1024 * 1024);
-    auto document = build_v2(types_, &scratch);
-    return path == v2_path
-               ? make(json::serialize(document), "application/json", hash_of(types_, path))
-               : make(openapi_to_protobuf(document.get_object()), openapi_protobuf_type, hash_of(types_, path));
+    const bool protobuf = path == v2_protobuf_slot;
+    return make(document_writer(types_, openapi_version::v2, protobuf).write(nullptr),
+                protobuf ? openapi_protobuf_type : "application/json", hash_of(types_, path));
   }
   for (auto& gv : types_.group_versions())
     if (auto name = name_of(gv); path == fmt::format("{}/{}", v3_path, name))
-      return make(build_v3(types_, gv), "application/json", hash_of(types_, name));
+      return make(document_writer(types_, openapi_version::v3, false).write(&gv), "application/json", hash_of(types_, name));
   return nullptr;
 }
 

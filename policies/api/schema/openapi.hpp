@@ -9,8 +9,8 @@
 namespace troupe::policies::schema {
 
 /// `/openapi/v3`, `/openapi/v3/api/v1`, `/openapi/v3/apis/<group>/<version>` and `/openapi/v2`, generated from the
-/// registry. A document is built at the first request for it and kept. Safe to call from all threads; two that ask for
-/// the same document at the same time may both build it.
+/// registry. A document is built at the first request for it and kept compressed. Safe to call from all threads; two
+/// that ask for the same document at the same time may both build it.
 class openapi {
 public:
   explicit openapi(const registry& types);

@@ -141,16 +141,22 @@ std::string path_item(const json::object& from) {
 std::string openapi_to_protobuf(const json::object& document) {
   std::string out, info, paths, definitions;
   wire_writer to(out);
-  to.bytes(1, text_of(document, "swagger"));
-  put_text(info, 1, document.at("info").get_object(), "title");
-  put_text(info, 2, document.at("info").get_object(), "version");
-  to.bytes(2, info);
-  for (auto& member : document.at("paths").get_object())
-    wire_writer(paths).bytes(2, named(member.key(), path_item(member.value().get_object())));
-  to.bytes(8, paths);
-  for (auto& member : document.at("definitions").get_object())
-    wire_writer(definitions).bytes(1, named(member.key(), schema(member.value().get_object())));
-  to.bytes(9, definitions);
+  put_text(out, 1, document, "swagger");
+  if (const auto* members = api::object_at(document, {"info"})) {
+    put_text(info, 1, *members, "title");
+    put_text(info, 2, *members, "version");
+    to.bytes(2, info);
+  }
+  if (const auto* members = api::object_at(document, {"paths"})) {
+    for (const auto& member : *members)
+      wire_writer(paths).bytes(2, named(member.key(), path_item(member.value().get_object())));
+    to.bytes(8, paths);
+  }
+  if (const auto* members = api::object_at(document, {"definitions"})) {
+    for (const auto& member : *members)
+      wire_writer(definitions).bytes(1, named(member.key(), schema(member.value().get_object())));
+    to.bytes(9, definitions);
+  }
   return out;
 }
 

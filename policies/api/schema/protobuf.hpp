@@ -10,6 +10,7 @@
 namespace troupe::policies::schema {
 
 inline constexpr std::string_view protobuf_media_type = "application/vnd.kubernetes.protobuf";
+inline constexpr std::string_view protobuf_prefix{"k8s\0", 4};
 
 /// The envelope `runtime.Unknown` behind the four bytes `k8s\0`.
 struct protobuf_envelope {
@@ -28,7 +29,10 @@ struct protobuf_envelope {
 
 /// Encodes a document of a type as a message. Members that the type does not have, or of another shape, are left out.
 [[nodiscard]] std::string encode_message(const json::object& body, const type_info& type);
+/// Appends that message as the field `number` of an outer one.
+void append_message_field(std::string& out, std::uint32_t number, const json::object& body, const type_info& type);
 
+[[nodiscard]] std::string in_envelope(std::string_view api_version, std::string_view kind, std::string_view message);
 /// A whole body with envelope; `apiVersion` and `kind` come from the document.
 [[nodiscard]] std::string encode_protobuf(const json::object& body, const type_info& type);
 

@@ -79,7 +79,7 @@ void publish_schemas(const json::object& declared, const api::group_version_kind
                      openapi_version version, json::object& schemas) {
   auto* given = api::object_at(declared, {"schema", "openAPIV3Schema"});
   const bool opaque = !given || (version == openapi_version::v2 && is_left_open(*given));
-  json::object own = opaque ? json::object{{"type", "object"}} : json::object(*given, json::storage_ptr());
+  json::object own = opaque ? json::object{{"type", "object"}} : json::object(*given, schemas.storage());
   if (!opaque) {
     if (version == openapi_version::v2) reduce_to_v2(own);
     complete_embedded(own, version);

@@ -1,4 +1,5 @@
 #include "policies/apiserver/printing/table.hpp"
+#include "policies/api/document_text.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/apiserver/printing/cells.hpp"
 #include <fmt/format.h>
@@ -28,46 +29,14 @@ json::array column_definitions(columns shown) {
 }
 
 /// Kubernetes marks the rows of finished pods, so that clients can tell them apart.
-void add_conditions(const json::object& body, json::object& row_document) {
-  auto phase = api::string_at(body, {"status", "phase"});
+void append_conditions(std::string& out, const json::object& body) {
+  const auto phase = api::string_at(body, {"status", "phase"});
   if (phase != "Succeeded" && phase != "Failed") return;
-  auto message = phase == "Succeeded" ? "The pod has completed successfully." : "The pod failed.";
-  row_document["conditions"] = json::array{
-    json::object{{"type", "Completed"}, {"status", "True"}, {"reason", phase}, {"message", message}}};
-}
-
-json::object one_row(columns shown, bool is_pod, const json::object& body, const table_request& request) {
-  row context{body, request.now};
-  json::array cells = request.cells ? request.cells(context) : json::array();
-  cells.reserve(shown.size());
-  if (!request.cells)
-    for (auto& c : shown) cells.push_back(c.cell(context));
-  json::object out{{"cells", std::move(cells)}};
-  if (is_pod) add_conditions(body, out);
-  switch (request.include) {
-    case include_object::none: out["object"] = nullptr; break;
-    case include_object::object: out["object"] = body; break;
-    case include_object::metadata: {
-      auto* metadata = body.if_contains("metadata");
-      out["object"] = json::object{{"kind", "PartialObjectMetadata"},
-                                   {"apiVersion", "meta.k8s.io/" + request.version},
-                                   {"metadata", metadata ? *metadata : json::value(json::object())}};
-    }
-  }
-  return out;
+  out += fmt::format(R"(,"conditions":[{{"type":"Completed","status":"True","reason":"{}","message":"{}"}}])", phase,
+                     phase == "Succeeded" ? "The pod has completed successfully." : "The pod failed.");
 }
 
 columns columns_of(const table_request& request) { return request.shown ? *request.shown : default_columns(); }
-
-bool is_pod(const api::group_version_kind& kind) { return kind.group.empty() && kind.kind == "Pod"; }
-
-json::object document(json::object metadata, json::value definitions, json::array rows, const table_request& request) {
-  return {{"kind", "Table"},
-          {"apiVersion", "meta.k8s.io/" + request.version},
-          {"metadata", std::move(metadata)},
-          {"columnDefinitions", std::move(definitions)},
-          {"rows", std::move(rows)}};
-}
 
 json::object metadata_of(const json::object& body) {
   json::object out;
@@ -89,25 +58,37 @@ api::result<include_object> parse_include_object(std::string_view query_value) {
                                                    api::quote_string(query_value))));
 }
 
-json::object table_of_list(const api::group_version_kind& kind, std::span<const api::object_ptr> objects,
-                           const list_metadata& list, const table_request& request) {
-  auto shown = columns_of(request);
-  json::array rows;
-  rows.reserve(objects.size());
-  for (auto& o : objects) rows.push_back(one_row(shown, is_pod(kind), o->body(), request));
-  json::object metadata;
-  if (!list.resource_version.empty()) metadata["resourceVersion"] = list.resource_version;
-  if (!list.continue_token.empty()) metadata["continue"] = list.continue_token;
-  if (list.remaining > 0) metadata["remainingItemCount"] = list.remaining;
-  return document(std::move(metadata), column_definitions(shown), std::move(rows), request);
+std::string table_head(const json::object& metadata, const table_request& request, head columns_wanted) {
+  return fmt::format(R"({{"kind":"Table","apiVersion":"meta.k8s.io/{}","metadata":{},"columnDefinitions":{},"rows":[)",
+                     request.version, json::serialize(metadata),
+                     columns_wanted == head::with_columns ? json::serialize(column_definitions(columns_of(request))) : "null");
 }
 
-json::object table_of_event(const api::group_version_kind& kind, const json::object& body, const table_request& request,
+void append_row(std::string& out, const api::group_version_kind& kind, const json::object& body, const table_request& request) {
+  const row context{body, request.now};
+  json::array cells = request.cells ? request.cells(context) : json::array();
+  cells.reserve(columns_of(request).size());
+  if (!request.cells)
+    for (const auto& each : columns_of(request)) cells.push_back(each.cell(context));
+  out += R"({"cells":)";
+  api::append_json(out, json::value(std::move(cells)));
+  if (kind.group.empty() && kind.kind == "Pod") append_conditions(out, body);
+  out += R"(,"object":)";
+  if (request.include == include_object::metadata)
+    api::append_partial_metadata(out, api::object_or_empty(body, {"metadata"}), request.version);
+  else if (request.include == include_object::object)
+    api::append_document(out, body);
+  else
+    out += "null";
+  out += '}';
+}
+
+std::string table_of_event(const api::group_version_kind& kind, const json::object& body, const table_request& request,
                             head columns_wanted) {
-  auto shown = columns_of(request);
-  json::array rows{one_row(shown, is_pod(kind), body, request)};
-  auto definitions = columns_wanted == head::with_columns ? json::value(column_definitions(shown)) : json::value();
-  return document(metadata_of(body), std::move(definitions), std::move(rows), request);
+  auto out = table_head(metadata_of(body), request, columns_wanted);
+  append_row(out, kind, body, request);
+  out += "]}";
+  return out;
 }
 
 } // namespace troupe::policies::printing

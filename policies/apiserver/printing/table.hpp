@@ -28,19 +28,14 @@ struct table_request {
   std::function<json::array(const row&)> cells{}; ///< where the columns have no functions for them
 };
 
-/// `metadata` of a list, as far as it goes into a table.
-struct list_metadata {
-  std::string resource_version;
-  std::string continue_token;
-  std::int64_t remaining = 0; ///< 0 leaves the member out
-};
-
-/// Table of a list. The objects are all of the kind.
-[[nodiscard]] json::object table_of_list(const api::group_version_kind& kind, std::span<const api::object_ptr> objects,
-                                         const list_metadata& list, const table_request& request);
-/// The `object` of a watch event. Kubernetes sends the columns with the first event only.
+/// Kubernetes sends the columns only with the first event of a watch.
 enum class head : std::uint8_t { with_columns, without_columns };
-[[nodiscard]] json::object table_of_event(const api::group_version_kind& kind, const json::object& body,
-                                          const table_request& request, head columns);
+
+/// Returns the JSON of a Table up to its first row.
+[[nodiscard]] std::string table_head(const json::object& metadata, const table_request& request, head columns_wanted);
+void append_row(std::string& out, const api::group_version_kind& kind, const json::object& body, const table_request& request);
+/// Returns the JSON of a Table with one row.
+[[nodiscard]] std::string table_of_event(const api::group_version_kind& kind, const json::object& body,
+                                          const table_request& request, head columns_wanted);
 
 } // namespace troupe::policies::printing

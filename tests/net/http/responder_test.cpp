@@ -1,5 +1,5 @@
+#include "policies/text/gzip.hpp"
 #include "tests/net/http/loopback.hpp"
-#include "net/http/gzip.hpp"
 #include <fmt/format.h>
 #include <thread>
 
@@ -81,7 +81,7 @@ TEST(responder, large_answers_are_compressed_for_those_who_want_it) {
   const auto packed = client->call({.fields = {{"Accept-Encoding", "deflate, gzip;q=1.0"}}});
   EXPECT_EQ(packed->fields.find("content-encoding"), "gzip");
   EXPECT_LT(packed->body.size(), 2000U);
-  EXPECT_EQ(gunzip(packed->body, 1 << 20), large);
+  EXPECT_EQ(text::gunzip(packed->body, 1 << 20), large);
   EXPECT_EQ(client->call({})->body, large);
 }
 

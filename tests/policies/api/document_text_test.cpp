@@ -1,6 +1,8 @@
 #include "policies/api/document_text.hpp"
+#include "policies/text/encoding.hpp"
 #include "tests/support/random_json.hpp"
 #include <gtest/gtest.h>
+#include <random>
 
 namespace troupe::api {
 namespace {
@@ -21,12 +23,25 @@ TEST(document_text, shows_managed_fields_as_objects) {
     EXPECT_EQ(document_text(parse(odd)), odd);
 }
 
-TEST(document_text, shows_them_in_the_rows_of_tables) {
-  auto table = [](std::string_view object) {
-    return R"({"kind":"Table","rows":[{"cells":["a",1],"object":)" + std::string(object) +
-           R"(},{"cells":[],"object":null}]})";
-  };
-  EXPECT_EQ(table_text(parse(table(folded))), table(unfolded));
+TEST(document_text, appends_list_items_and_partial_metadata) {
+  std::string out = "[";
+  append_document(out, parse(R"({"kind":"A","spec":{"kind":"B"},"apiVersion":"v1"})"), false);
+  append_partial_metadata(out, parse(folded).at("metadata").as_object(), "v1");
+  EXPECT_EQ(out, R"([{"spec":{"kind":"B"}}{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/v1","metadata":)"
+                 R"({"name":"a","managedFields":[{"manager":"m","fieldsV1":{"f:data":{}}}]}})");
+}
+
+TEST(document_text, escapes_and_repairs_bytes_at_any_position) {
+  const std::string_view pieces[] = {"\"", "\\",   "\n", "\x1f", " ",        "\x7f",
+                                     "é",  "日本", "😀", "\xff", "\xe6\x97", "\x80"};
+  std::mt19937 random(1);
+  for (int round = 0; round < 20'000; ++round) {
+    std::string value(random() % 70, 'a'), out;
+    for (auto count = random() % 4; count > 0; --count)
+      value.insert(random() % (value.size() + 1), pieces[random() % std::size(pieces)]);
+    append_json(out, json::value(value));
+    ASSERT_EQ(out, json::serialize(json::value(text::valid_utf8(value))));
+  }
 }
 
 TEST(document_text, unfolds_for_who_looks_into_them) {

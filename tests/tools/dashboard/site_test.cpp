@@ -1,7 +1,7 @@
 #include "net/http/client.hpp"
-#include "net/http/gzip.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/server.hpp"
+#include "policies/text/gzip.hpp"
 #include "tools/dashboard/site.hpp"
 #include <gmock/gmock.h>
 #include <regex>
@@ -47,7 +47,7 @@ TEST_F(site_test, no_script_from_elsewhere_runs_in_it) {
 TEST_F(site_test, pages_are_compressed_for_who_accepts_it) {
   auto packed = *client->call({.target = "/dashboard/", .fields = {{"Accept-Encoding", "gzip, br"}}});
   EXPECT_EQ(packed.fields.find("content-encoding"), "gzip");
-  EXPECT_EQ(net::http::gunzip(packed.body, 1 << 20), ask("/dashboard/").body);
+  EXPECT_EQ(text::gunzip(packed.body, 1 << 20), ask("/dashboard/").body);
 }
 
 TEST(site, the_token_of_a_browsers_socket_becomes_the_bearer_token) {

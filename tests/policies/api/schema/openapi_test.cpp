@@ -1,9 +1,14 @@
 #include "policies/api/schema/openapi.hpp"
 #include "policies/api/schema/openapi_protobuf.hpp"
+#include "policies/text/gzip.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {
 namespace {
+
+std::string plain_body(const static_document& document) {
+  return document.gzipped ? text::gunzip(document.body, SIZE_MAX).value() : document.body;
+}
 
 const openapi& documents() {
   static const openapi all(registry::builtin());
@@ -12,7 +17,7 @@ const openapi& documents() {
 
 json::object get(std::string_view path) {
   auto document = documents().answer(path, "application/json");
-  return document ? json::parse(document->body).get_object() : json::object();
+  return document ? json::parse(plain_body(*document)).get_object() : json::object();
 }
 
 /// Every `$ref` of a document leads somewhere.
@@ -115,7 +120,7 @@ TEST(openapi, v2_is_whole_in_both_encodings) {
   check_references(document, document.at("definitions").get_object(), "#/definitions/");
   auto binary = documents().answer("/openapi/v2", "application/com.github.proto-openapi.spec.v2@v1.0+protobuf");
   EXPECT_EQ(binary->content_type, "application/com.github.proto-openapi.spec.v2.v1.0+protobuf");
-  EXPECT_TRUE(binary->body.starts_with("\x0a\x03"
+  EXPECT_TRUE(plain_body(*binary).starts_with("\x0a\x03"
                                        "2.0"));
   EXPECT_EQ(binary, documents().answer("/openapi/v2", "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"));
 }

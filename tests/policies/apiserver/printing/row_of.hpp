@@ -9,7 +9,7 @@ namespace troupe::policies::printing {
 
 inline json::object table_row(const api::group_version_kind& kind, const json::object& body,
                               const table_request& request) {
-  return table_of_event(kind, body, request, head::without_columns).at("rows").at(0).as_object();
+  return json::parse(table_of_event(kind, body, request, head::without_columns)).at("rows").at(0).as_object();
 }
 
 /// All tables of these tests are made at this instant.

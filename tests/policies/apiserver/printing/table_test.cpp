@@ -15,9 +15,10 @@ api::object_ptr some_map() {
 }
 
 TEST(table, of_a_list) {
-  std::vector<api::object_ptr> objects{some_map()};
-  auto out =
-      table_of_list(config_map, objects, {"7", "token", 3}, {.now = noon(), .shown = kinds::of(config_map).columns});
+  const table_request request{.now = noon(), .shown = kinds::of(config_map).columns};
+  auto text = table_head({{"resourceVersion", "7"}, {"continue", "token"}, {"remainingItemCount", 3}}, request, head::with_columns);
+  append_row(text, config_map, some_map()->body(), request);
+  const auto out = json::parse(text + "]}");
   EXPECT_EQ(out.at("kind"), "Table");
   EXPECT_EQ(out.at("apiVersion"), "meta.k8s.io/v1");
   EXPECT_EQ(json::serialize(out.at("metadata")),
@@ -37,21 +38,28 @@ TEST(table, rows_carry_what_was_asked_for) {
   EXPECT_EQ(table_row(config_map, object->body(), {.include = include_object::none}).at("object"), nullptr);
   EXPECT_EQ(table_row(config_map, object->body(), {.include = include_object::object}).at("object"),
             json::value(object->body()));
-  auto beta = table_of_event(config_map, object->body(), {.version = "v1beta1"}, head::with_columns);
+  auto beta = json::parse(table_of_event(config_map, object->body(), {.version = "v1beta1"}, head::with_columns));
   EXPECT_EQ(beta.at("apiVersion"), "meta.k8s.io/v1beta1");
   EXPECT_EQ(beta.at("rows").at(0).at("object").at("apiVersion"), "meta.k8s.io/v1beta1");
   EXPECT_EQ(beta.at("metadata").at("resourceVersion"), "5");
 }
 
+TEST(table, rows_show_managed_fields_as_objects) {
+  const auto body = json::parse(R"({"metadata":{"managedFields":[{"fieldsV1":"{\"f:data\":{}}"}]}})").as_object();
+  for (const auto include : {include_object::metadata, include_object::object})
+    EXPECT_EQ(json::serialize(table_row(config_map, body, {.include = include}).at("object").at("metadata")),
+              R"({"managedFields":[{"fieldsV1":{"f:data":{}}}]})");
+}
+
 TEST(table, later_events_come_without_columns) {
   auto object = some_map();
-  EXPECT_EQ(table_of_event(config_map, object->body(), {.shown = kinds::of(config_map).columns}, head::with_columns)
+  EXPECT_EQ(json::parse(table_of_event(config_map, object->body(), {.shown = kinds::of(config_map).columns}, head::with_columns))
                 .at("columnDefinitions")
                 .as_array()
                 .size(),
             3u);
   EXPECT_TRUE(
-      table_of_event(config_map, object->body(), {}, head::without_columns).at("columnDefinitions").is_null());
+      json::parse(table_of_event(config_map, object->body(), {}, head::without_columns)).at("columnDefinitions").is_null());
 }
 
 TEST(table, finished_pods_are_marked) {
