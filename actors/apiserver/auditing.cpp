@@ -2,6 +2,7 @@
 #include "actors/apiserver/auth/authorize.hpp"
 #include "actors/apiserver/interface/extension.hpp"
 #include "actors/apiserver/interface/render.hpp"
+#include "actors/apiserver/object_source.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/framework/settings_objects.hpp"
@@ -155,7 +156,9 @@ void end_trail(const server_context& context, const audit::trail_ptr& trail, con
   auto type = type_of(context, what.group, what.version, what.resource);
   const bool is_list = r.ok() && what.what == verb::list;
   // The response to a new leader's fence has no object.
-  if (trail->level() == log::level::request_response && (r.object || (is_list && type)))
+  if (is_list && !fits_in(r.items, audit::trail::list_bytes_max))
+    trail->omit_response();
+  else if (trail->level() == log::level::request_response && (r.object || (is_list && type)))
     trail->about().response = render(r, type.get(), is_list, {}, context.env->now());
   const bool status = r.object && api::string_at(r.object->body(), {"kind"}) == "Status";
   trail->complete(r.code, status ? r.object->encoded() : nullptr);

@@ -7,6 +7,7 @@
 #include "policies/api/schema/description.hpp"
 #include "policies/apiserver/authentication/providers.hpp"
 #include "policies/apiserver/strategy/service_allocator.hpp"
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -54,6 +55,13 @@ public:
   [[nodiscard]] virtual std::string discovery_document() const = 0; ///< of OpenID Connect
 };
 
+/// The buffers of the lists that one API server is streaming.
+struct list_buffers {
+  std::atomic<std::size_t> bytes{0};
+  std::atomic<int> waiting{0}; ///< The number of lists that wait for memory.
+  memory_account account{"list_responses"};
+};
+
 /// What all workers of one API server share, immutable once they run.
 struct server_context {
   environment_ptr env;
@@ -77,6 +85,7 @@ struct server_context {
   /// Validates the ConfigMap or the Secret with the cluster's settings. May be null.
   api::result<void> (*validate_settings)(const api::json::object& object, bool is_secret) = nullptr;
   bool lacks_settings = false; ///< The policies are unknown, so the server only lets administrators repair them.
+  std::shared_ptr<list_buffers> lists = std::make_shared<list_buffers>();
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

@@ -6,6 +6,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/store/interface/quorum_problem.hpp"
 #include "net/http/target.hpp"
+#include "policies/api/schema/protobuf.hpp"
 #include "policies/apiserver/authorization/product_path.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/response_text.hpp"
@@ -25,11 +26,25 @@ using policies::schema::descriptor_ptr;
 constexpr std::size_t short_response_max = 64 << 10;
 constexpr auto send_timeout = std::chrono::seconds(1);
 
-bool is_streamed(const reply& list, const rendering& how, const audit::trail* trail) {
-  const bool is_logged = trail && trail->level() == policies::audit::level::request_response;
-  const bool is_indented = how.pretty && how.form.bytes != representation::encoding::protobuf;
-  return list.code == 200 && list.items.size() > buffered_items_max && how.form.what == representation::shape::object &&
-         !is_indented && !is_logged;
+/// Loads and converts the items of a list for a component, which receives them in one message.
+task<> load_items(actor_core& caller, object_source source, verb request, reply list, std::function<void(reply)> done) {
+  // A deletion must not fail after it has happened, and no component reads the objects that it has deleted.
+  if (request == verb::remove_collection && !is_servable(*source.type, list.items)) list.items.clear();
+  const auto bytes_max = source.context->env->memory()->share(32, 4 << 20, 256 << 20);
+  std::size_t bytes = 0;
+  for (const auto& item : list.items)
+    bytes += item->is_partial() ? item->text_bytes() : 0;
+  if (bytes > bytes_max)
+    co_return done(failed(
+        api::bad_request(fmt::format("the list is larger than {} MiB; request it with a limit", bytes_max >> 20))));
+  for (std::span rest(list.items); !rest.empty();) {
+    const auto batch = first_batch(rest);
+    const auto loaded = co_await source.load(caller, batch);
+    if (!loaded) co_return done(failed(loaded.error()));
+    std::ranges::copy(*loaded, rest.begin());
+    rest = rest.subspan(batch.size());
+  }
+  done(std::move(list));
 }
 
 api::status timed_out() { return api::timeout("request did not complete within the allotted timeout"); }
@@ -53,9 +68,10 @@ api::result<void> negotiate_custom_encoding(http_call& c, const policies::schema
   auto& form = c.how.form;
   if (!type || !type->custom || form.bytes != representation::encoding::protobuf) return {};
   if (form.what == representation::shape::partial_metadata) return {};
-  form.bytes =
-      accept.find("application/yaml") == accept.npos ? representation::encoding::json : representation::encoding::yaml;
-  if (form.bytes == representation::encoding::yaml || accept.find("/*") != accept.npos) return {};
+  const auto accepts = [accept](std::string_view media) { return accept.find(media) != accept.npos; };
+  const bool yaml = accepts("application/yaml") && !accepts("application/json");
+  form.bytes = yaml ? representation::encoding::yaml : representation::encoding::json;
+  if (yaml || accepts("application/json") || accepts("/*")) return {};
   return api::failure(
       api::not_acceptable("only the following media types are accepted: application/json, application/yaml"));
 }
@@ -175,7 +191,15 @@ caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
   };
   if (auto ok = authorizer_.allow(attributes_of(*request)); !ok) return audited(failed(ok.error()));
   auto promise = env_.self()->make_promise<shared<reply>>();
-  registry_.execute(request, [=](reply result) { promise.deliver(audited(std::move(result))); }, false, trail);
+  const auto deliver = [=](reply result) { promise.deliver(audited(std::move(result))); };
+  const bool is_list = request->what == verb::list || request->what == verb::remove_collection;
+  const auto type = is_list ? type_of(env_.config(), request->group, request->version, request->resource) : nullptr;
+  auto respond = [this, deliver, type, what = request->what](reply result) {
+    if (!type || result.items.empty()) return deliver(std::move(result));
+    auto source = registry_.reader().source_of(type, result.revision);
+    start_task(load_items(env_.core(), std::move(source), what, std::move(result), deliver));
+  };
+  registry_.execute(request, std::move(respond), false, trail);
   return promise;
 }
 
@@ -274,14 +298,21 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
     if (release_seats) name_flow(fields, flow);
     if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
     if (release_seats && is_list && r.ok()) gate_.note_length(list_key(*what), r.items.size());
-    if (is_list && is_streamed(r, how, x->trail.get())) {
+    if (is_list && !(fits_in(r.items, batch_bytes) && is_servable(*type, r.items))) {
       auto seats = release_seats ? release_when_sent(std::make_shared<std::string>(), release_seats) : nullptr;
+      auto encoder = encoder_of(r, *type, how, env_.now());
       env_.self()->spawn(list_session, std::make_shared<list_response>(list_response{
-                                           x, std::move(fields), encoder_of(r, *type, how), std::move(seats)}));
+                                           x, std::move(fields), registry_.reader().source_of(type, r.revision),
+                                           std::move(r.items), std::move(encoder), how.pretty, std::move(seats)}));
       return;
     }
-    auto body = render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, env_.now());
-    if (!r.ok() || how.form.bytes != representation::encoding::protobuf) body = json_body(std::move(body), how.pretty);
+    for (auto& item : r.items)
+      item = served(*type, item);
+    auto body = render(r, type.get(), is_list && r.ok(), how, env_.now());
+    const bool protobuf = body->starts_with(policies::schema::protobuf_prefix);
+    if (how.form.bytes == representation::encoding::protobuf)
+      fields.set("Content-Type", protobuf ? policies::schema::protobuf_media_type : "application/json");
+    if (!protobuf) body = json_body(std::move(body), how.pretty);
     const bool is_long = release_seats && body->size() > short_response_max;
     x->responder.respond(r.code, std::move(fields), is_long ? release_when_sent(body, release_seats) : std::move(body));
     if (release_seats && !is_long) release_seats();

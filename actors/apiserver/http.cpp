@@ -9,6 +9,7 @@
 #include "policies/apiserver/printing/table.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/gzip.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {
@@ -69,7 +70,8 @@ std::string json_text(const http_call& c, std::string_view compact) {
   return c.how.pretty ? policies::routing::indent_json(compact) : std::string(compact);
 }
 
-void answer_document(const http_call& c, const http_exchange& x, const policies::schema::static_document& document) {
+void answer_document(const http_call& c, const http_exchange& x, const policies::schema::static_document_ptr& found) {
+  const auto& document = *found;
   if (!document.etag.empty() && x.request.fields.find("if-none-match") == document.etag) {
     auto fields = answer_headers(document.content_type);
     fields.set("ETag", document.etag);
@@ -79,11 +81,19 @@ void answer_document(const http_call& c, const http_exchange& x, const policies:
   auto fields = answer_headers(document.content_type);
   fields.set("Vary", "Accept");
   if (!document.etag.empty()) fields.set("ETag", document.etag);
+  if (document.gzipped) {
+    fields.add("Vary", "Accept-Encoding");
+    if (!x.request.fields.has_token("accept-encoding", "gzip")) {
+      x.responder.respond(200, std::move(fields), text::gunzip(document.body, SIZE_MAX).value());
+      return;
+    }
+    fields.set("Content-Encoding", "gzip");
+  }
   // As in Kubernetes, discovery documents are indented, but the much larger OpenAPI documents are not.
   if (c.how.pretty && c.raw_path.starts_with("/api"))
     x.responder.respond(200, std::move(fields), json_text(c, document.body));
   else
-    x.responder.respond(200, std::move(fields), document.body);
+    x.responder.respond(200, std::move(fields), std::shared_ptr<const std::string>(found, &document.body));
 }
 
 std::string trimmed(std::string_view path) {
@@ -139,15 +149,11 @@ api::result<http_call> read_request(http_exchange& x, user who) {
   auto form = policies::routing::negotiate(accept, !review);
   if (!form && c.what != verb::connect) return api::failure(form.error());
   if (form) out.how.form = *form;
-  // JSON is encoded once per object for all clients; every client that lists it takes it.
-  if (out.how.form.bytes == policies::routing::representation::encoding::protobuf &&
-      out.how.form.what == policies::routing::representation::shape::object &&
-      accept.find("application/json") != std::string_view::npos)
-    out.how.form.bytes = policies::routing::representation::encoding::json;
-  if (auto include = c.query.find("includeObject"); include != c.query.end()) out.how.include_object = include->second;
-  if (out.how.form.what == policies::routing::representation::shape::table)
-    if (auto known = policies::printing::parse_include_object(out.how.include_object); !known)
-      return api::failure(known.error());
+  if (out.how.form.what == policies::routing::representation::shape::table) {
+    const auto include = policies::printing::parse_include_object(query(c, "includeObject"));
+    if (!include) return api::failure(include.error());
+    out.how.include_object = *include;
+  }
   return out;
 }
 
@@ -156,7 +162,7 @@ bool answer_static(const http_call& c, const http_exchange& x, const server_cont
   auto accept = x.request.fields.find("accept");
   auto types = context.env->types();
   if (auto document = context.description->answer(types, c.raw_path, accept))
-    return answer_document(c, x, *document), true;
+    return answer_document(c, x, document), true;
   if (!policies::routing::health_endpoint_of(c.raw_path).empty()) {
     auto page = health_page(c.raw_path, x.request.query, health);
     return respond_text(c, x, page.code, std::move(page.text)), true;
@@ -193,10 +199,12 @@ bool answer_static(const http_call& c, const http_exchange& x, const server_cont
 void respond_error(const http_exchange& x, const api::status& error) {
   call c;
   read_query(x.request.query, c);
-  if (!wants_indented(c, x.request.fields)) return respond_status(x.responder, error);
-  auto fields = answer_headers("application/json");
+  const auto form = policies::routing::negotiate(x.request.fields.find("accept"));
+  const bool protobuf = form && form->bytes == policies::routing::representation::encoding::protobuf && error.code != 406;
+  if (!protobuf && !wants_indented(c, x.request.fields)) return respond_status(x.responder, error);
+  auto fields = answer_headers(protobuf ? form->content_type() : "application/json");
   set_retry_after(fields, error.code, error.details.retry_after_seconds);
-  x.responder.respond(error.code, std::move(fields),
+  x.responder.respond(error.code, std::move(fields), protobuf ? *render(failed(error), nullptr, false, {*form}, {}) :
                       policies::routing::indent_json(api::json::serialize(error.document())));
 }
 

@@ -26,7 +26,7 @@ struct http_call {
 [[nodiscard]] bool answer_static(const http_call& c, const http_exchange& exchange, const server_context& context,
                                  const policies::routing::server_health& health);
 
-/// Responds with a Status, which is indented if the client wants that.
+/// Responds with a Status, as protobuf or indented if the client wants that.
 void respond_error(const http_exchange& exchange, const api::status& error);
 
 } // namespace troupe::actors::apiserver

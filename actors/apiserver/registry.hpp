@@ -26,6 +26,7 @@ public:
   [[nodiscard]] bool has_store() const { return static_cast<bool>(stores_.first()); }
   [[nodiscard]] const admitter_view& admitters() const { return admission_.admitters(); }
   [[nodiscard]] const operation_queue& operations() const { return operations_; }
+  [[nodiscard]] const object_reader& reader() const { return reader_; }
   [[nodiscard]] const write_pipeline& writes() const { return writes_; }
 
 private:

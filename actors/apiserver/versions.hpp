@@ -13,7 +13,7 @@ inline constexpr std::chrono::seconds conversion_timeout{30};
 [[nodiscard]] inline bool needs_webhook(const policies::schema::descriptor& to,
                                         std::span<const object_handle> objects) {
   return to.custom && std::ranges::any_of(objects, [&](auto& one) {
-           return one && policies::custom_resources::needs_webhook(to, one->body());
+           return one && policies::custom_resources::needs_webhook(to, one->resident_fields());
          });
 }
 

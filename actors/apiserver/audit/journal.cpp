@@ -2,6 +2,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/send.hpp"
 #include "net/certificates/random.hpp"
+#include "policies/api/schema/protobuf.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::audit {
@@ -16,6 +17,12 @@ std::size_t size_of(const policies::audit::event& e) {
 }
 
 using policies::audit::stage;
+
+bool is_status(std::string_view body) {
+  if (!body.starts_with(policies::schema::protobuf_prefix)) return body.starts_with(R"({"kind":"Status")");
+  const auto envelope = policies::schema::open_envelope(body);
+  return envelope && envelope->kind == "Status";
+}
 
 /// Ids must be unique, and are not secret.
 std::string next_id() {
@@ -95,7 +102,7 @@ void trail::complete(int code, std::shared_ptr<const std::string> status) {
 
 void trail::answered(int code, net::http::headers& fields, const std::shared_ptr<const std::string>& body) {
   fields.set("Audit-Id", about_.id);
-  const bool has_status = body && (code >= 400 || body->starts_with(R"({"kind":"Status")"));
+  const bool has_status = body && (code >= 400 || is_status(*body));
   if (about_.at == policies::audit::level::request_response && about_.object) about_.response = body;
   complete(code, has_status ? body : nullptr);
 }
@@ -105,7 +112,13 @@ void trail::begun(int code, net::http::headers& fields) {
   auto expected = phase::open;
   if (!phase_.compare_exchange_strong(expected, phase::begun)) return;
   about_.code = code;
-  note(stage::response_started);
+  // As in Kubernetes, a list has no ResponseStarted event.
+  const bool is_list = about_.verb == "list" || about_.verb == "deletecollection";
+  is_list ? omit_response() : note(stage::response_started);
+}
+
+void trail::omit_response() {
+  if (about_.at == policies::audit::level::request_response) about_.annotations["audit.k8s.io/truncated"] = "true";
 }
 
 } // namespace troupe::actors::audit

@@ -58,6 +58,9 @@ public:
   [[nodiscard]] policies::audit::level level() const noexcept { return about_.at; }
   /// The members of the events to come. Only before the answer.
   [[nodiscard]] policies::audit::event& about() noexcept { return about_; }
+  /// Records that the response is a list of more than about `list_bytes_max`, which the log leaves out.
+  void omit_response();
+  static constexpr std::size_t list_bytes_max = 2 << 20;
   /// A request without an HTTP answer is done.
   void complete(int code, std::shared_ptr<const std::string> status);
 

@@ -1,7 +1,7 @@
 #include "actors/apiserver/handlers/read.hpp"
-#include "actors/apiserver/versions.hpp"
 #include "actors/framework/base/error.hpp"
-#include "policies/apiserver/custom_resources/version_conversion.hpp"
+#include "policies/api/object_pool.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <algorithm>
@@ -17,29 +17,6 @@ namespace {
 void end_page(reply& page, std::int64_t following) {
   page.continue_token = policies::pipeline::encode_continue({page.revision, page.items.back()->key(), following});
   page.remaining = std::max<std::int64_t>(following, 0);
-}
-
-/// `items` stand for those of `found`.
-reply page_of(const operation& op, const policies::pipeline::list_filter& filter, const watch_cache::list_result& found,
-              const std::vector<object_handle>& items) {
-  const auto limit = policies::pipeline::limit_of(op.what->query);
-  reply r;
-  r.revision = found.revision;
-  std::size_t given = 0; ///< where the last item of the page stands
-  bool more = found.beyond > 0;
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    auto item = served(*op.type, items[i]);
-    if (!filter.matches(*op.type, *item)) continue;
-    if (limit > 0 && static_cast<std::int64_t>(r.items.size()) == limit) {
-      more = true;
-      break;
-    }
-    r.items.push_back(std::move(item));
-    given = i + 1;
-  }
-  if (more)
-    end_page(r, filter.selects_everything() ? static_cast<std::int64_t>(items.size() + found.beyond - given) : -1);
-  return r;
 }
 
 /// `start` is the last key of the previous page, if there was one.
@@ -70,6 +47,34 @@ std::vector<object_handle> decode_objects(const shards::cipher_ptr& cipher, cons
 
 } // namespace
 
+object_source object_reader::source_of(const policies::schema::descriptor_ptr& type, std::int64_t revision) const {
+  object_source out{env_.shared_config(), type, {}, remote_.handle(), revision};
+  if (const auto found = caches_.all().find(type->storage.text()); found != caches_.all().end()) out.cache = found->second;
+  return out;
+}
+
+task<api::result<bool>> object_reader::select(const operation& op, const policies::pipeline::list_filter& filter, std::span<const object_handle> objects, reply& page) {
+  const auto limit = policies::pipeline::limit_of(op.what->query);
+  const bool all = filter.selects_everything();
+  std::vector<object_handle> loaded; // The served form of the objects from `loaded_from` on.
+  std::size_t loaded_from = 0;
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    const bool needs_load = !all && !filter.can_match_stored(*op.type, *objects[i]);
+    if (needs_load && i >= loaded_from + loaded.size()) {
+      const auto source = source_of(op.type, page.revision);
+      const auto batch = first_batch(objects.subspan(i));
+      auto result = co_await source.load(env_.core(), batch);
+      if (!result) co_return api::failure(result.error());
+      loaded = std::move(*result);
+      loaded_from = i;
+    }
+    if (!all && !filter.matches(*op.type, needs_load ? *loaded[i - loaded_from] : *objects[i])) continue;
+    if (limit > 0 && std::ssize(page.items) == limit) co_return true;
+    page.items.push_back(objects[i]);
+  }
+  co_return false;
+}
+
 /// Serves a list at an old revision. Reads chunks until the page is full.
 task<> object_reader::list_from_store(operation_ptr op, policies::pipeline::list_plan plan,
                                       policies::pipeline::list_filter filter) {
@@ -82,7 +87,12 @@ task<> object_reader::list_from_store(operation_ptr op, policies::pipeline::list
   reply page;
   page.revision = plan.revision;
   const auto is_full = [&page, limit] { return limit > 0 && std::ssize(page.items) == limit; };
+  // Beyond this size, the page drops the bodies, and they are read again as the client receives them.
+  const auto kept_bytes_max = env_.config().env->memory()->share(512, batch_bytes, 8 << 20);
+  std::size_t page_bytes = 0;
+  api::object_pool pool;
   store::mvcc::range_request range;
+  range.bytes_max = 2 * batch_bytes;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(type, op->ns()));
   // The token names the last key that was returned. Appending a zero byte gives the next possible key.
   if (!plan.start.empty()) range.keys.key = api::storage_prefix(type) + plan.start + '\0';
@@ -100,17 +110,15 @@ task<> object_reader::list_from_store(operation_ptr op, policies::pipeline::list
       co_return op->finish(continue_token_expired(plan.start));
     if (!response) co_return op->fail(status_of(response.error()));
     const auto& chunk = **response;
-    auto stored = decode_objects(env_.config().cipher, chunk);
-    auto items = co_await convert(op->type, std::move(stored));
-    if (!items) co_return op->fail(items.error());
+    const auto stored = decode_objects(env_.config().cipher, chunk);
     if (page.revision == 0) page.revision = chunk.header_revision;
     if (total < 0 && all) total = chunk.count;
-    bool overflows = false;
-    for (auto& item : *items) {
-      if (!filter.matches(*op->type, *item)) continue;
-      overflows = is_full();
-      if (overflows) break;
-      page.items.push_back(std::move(item));
+    const auto known = page.items.size();
+    auto selected = co_await select(*op, filter, stored, page);
+    const bool overflows = value_or_throw(std::move(selected));
+    for (auto& item : std::span(page.items).subspan(known)) {
+      page_bytes += item->text_bytes();
+      if (page_bytes > kept_bytes_max) item = api::partial_copy(*item, &pool);
     }
     const auto following = total - std::ssize(page.items);
     if (overflows || (is_full() && all && following > 0)) end_page(page, all ? following : -1);
@@ -138,19 +146,8 @@ task<api::result<object_handle>> object_reader::fetch(operation& op, std::int64_
 
 task<api::result<std::vector<object_handle>>> object_reader::convert(policies::schema::descriptor_ptr to,
                                                                      std::vector<object_handle> objects) {
-  if (needs_webhook(*to, objects)) {
-    const policies::custom_resources::conversion_review review(
-        to, std::vector<api::object_ptr>(objects.begin(), objects.end()),
-        policies::strategy::random_uuid(env_.random()));
-    auto request = outbound::review(review.destination(), review.request(), conversion_timeout);
-    const auto response = co_await remote_.send(std::move(request));
-    const auto converted = review.objects(response.success());
-    if (!converted) co_return api::failure(converted.error());
-    objects.assign(converted->begin(), converted->end());
-  }
-  for (auto& one : objects)
-    one = served(*to, one);
-  co_return std::move(objects);
+  const auto source = source_of(to, 0);
+  co_return co_await source.load(env_.core(), objects);
 }
 
 task<> object_reader::get(operation_ptr op) {
@@ -170,6 +167,7 @@ task<> object_reader::list(operation_ptr op) {
   const auto& cache = caches_[op->type->storage.text()];
   if (!cache) co_return op->fail(cache_not_ready(op->type->resource.text()));
   watch_cache::list_query wanted{{op->ns(), op->what->name}, plan->revision};
+  wanted.accepts_partial = true;
   if (wanted.where.name.empty()) wanted.where.name = filter->name();
   // With selectors, the number of objects needed to fill a page is unknown.
   if (filter->selects_everything())
@@ -177,9 +175,13 @@ task<> object_reader::list(operation_ptr op) {
   const auto response = co_await caches_.list(cache, std::move(wanted)).or_error();
   if (!response) co_return op->fail(status_of(response.error()));
   const auto& found = **response;
-  if (!needs_webhook(*op->type, found.items)) co_return op->finish(page_of(*op, *filter, found, found.items));
-  const auto items = co_await convert(op->type, found.items);
-  items ? op->finish(page_of(*op, *filter, found, *items)) : op->fail(items.error());
+  reply page;
+  page.revision = found.revision;
+  const auto overflows = co_await select(*op, *filter, found.items, page);
+  if (!overflows) co_return op->fail(overflows.error());
+  const auto following = static_cast<std::int64_t>(found.items.size() + found.beyond - page.items.size());
+  if (*overflows || found.beyond > 0) end_page(page, filter->selects_everything() ? following : -1);
+  op->finish(std::move(page));
 }
 
 } // namespace troupe::actors::apiserver

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/cache_client.hpp"
+#include "actors/apiserver/object_source.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/store_client.hpp"
@@ -16,7 +17,9 @@ public:
 
   // The public tasks do not throw, so frequent requests can do without the frame of `run_task`.
   task<> get(operation_ptr op);
+  /// The items of the reply are stored objects, which `source_of` loads and converts.
   task<> list(operation_ptr op);
+  [[nodiscard]] object_source source_of(const policies::schema::descriptor_ptr& type, std::int64_t revision) const;
 
   /// Reads the operation's object. The result is null if it does not exist.
   task<api::result<object_handle>> fetch(operation& op, std::int64_t at_least = -1);
@@ -25,6 +28,9 @@ public:
                                                         std::vector<object_handle> objects);
 
 private:
+  /// Adds the matching objects to the page, up to the limit. Returns whether another one matches.
+  task<api::result<bool>> select(const operation& op, const policies::pipeline::list_filter& filter,
+                                 std::span<const object_handle> objects, reply& page);
   task<> list_from_store(operation_ptr op, policies::pipeline::list_plan plan, policies::pipeline::list_filter filter);
 
   worker_env& env_;

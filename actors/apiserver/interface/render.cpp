@@ -4,7 +4,6 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/printing/table.hpp"
 #include "policies/apiserver/registry/kind.hpp"
-#include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
 
@@ -23,80 +22,61 @@ api::json::object list_metadata(const reply& r) {
   return out;
 }
 
-api::json::object metadata_only(const api::object& object, bool beta) {
-  return {{"kind", "PartialObjectMetadata"}, {"apiVersion", beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1"},
-          {"metadata", object.metadata()}};
-}
-
-std::shared_ptr<const std::string> table_of(const reply& r, bool is_list, const policies::schema::descriptor& type,
-                                            const rendering& how, api::time_point now) {
+policies::printing::table_request table_request_of(const policies::schema::descriptor& type, const rendering& how, api::time_point now) {
   namespace printing = policies::printing;
-  auto include = printing::parse_include_object(how.include_object);
-  if (!include) return bytes(api::json::serialize(include.error().document()));
-  printing::table_request request{how.form.beta ? "v1beta1" : "v1", *include, now,
-                                  policies::kinds::of(type.gvk).columns};
+  if (how.form.what != representation::shape::table) return {};
+  printing::table_request request{how.form.beta ? "v1beta1" : "v1", how.include_object, now, policies::kinds::of(type.gvk).columns};
   if (type.custom) {
     auto& own = policies::custom_resources::version_of(type).columns();
     request.shown = &own.heads();
     request.cells = [&own](const printing::row& of) { return own.cells(of); };
   }
-  const auto head = how.columns ? printing::head::with_columns : printing::head::without_columns;
-  if (!is_list) return bytes(api::table_text(printing::table_of_event(type.gvk, r.object->body(), request, head)));
-  std::vector<api::object_ptr> objects(r.items.begin(), r.items.end());
-  return bytes(api::table_text(printing::table_of_list(
-    type.gvk, objects, {std::to_string(r.revision), r.continue_token, r.remaining}, request)));
+  return request;
 }
 
-std::shared_ptr<const std::string> metadata_list(const reply& r, const rendering& how) {
-  auto out = fmt::format(R"({{"kind":"PartialObjectMetadataList","apiVersion":"meta.k8s.io/{}","metadata":{},"items":[)",
-                         how.form.beta ? "v1beta1" : "v1", api::json::serialize(list_metadata(r)));
-  for (auto& item : r.items) {
-    if (&item != r.items.data()) out += ',';
-    out += api::document_text(metadata_only(*item, how.form.beta));
+std::string whole_list(policies::routing::list_encoder encoder, const std::vector<object_handle>& items) {
+  std::string out;
+  for (const auto& item : items) encoder.append(out, *item);
+  out.insert(0, encoder.head(out.size()));
+  out += encoder.tail();
+  return out;
+}
+
+std::string partial_metadata(const api::object& object, const representation& form) {
+  namespace schema = policies::schema;
+  if (form.bytes == representation::encoding::protobuf) {
+    static const auto& type = *schema::registry::builtin().type({"meta.k8s.io", "v1", "PartialObjectMetadata"});
+    return schema::in_envelope("meta.k8s.io/v1", type.kind, schema::encode_message(object.body(), type));
   }
-  return bytes(std::move(out) + "]}\n");
-}
-
-std::shared_ptr<const std::string> metadata_protobuf(const reply& r, bool is_list) {
-  api::json::array items;
-  for (auto& item : r.items) items.push_back(metadata_only(*item, false));
-  const auto document = is_list ? api::json::object{{"kind", "PartialObjectMetadataList"},
-                                                    {"apiVersion", "meta.k8s.io/v1"},
-                                                    {"metadata", list_metadata(r)},
-                                                    {"items", std::move(items)}}
-                                : metadata_only(*r.object, false);
-  const auto name = fmt::format("io.k8s.apimachinery.pkg.apis.meta.v1.{}", api::string_at(document, {"kind"}));
-  return bytes(policies::schema::encode_protobuf(document, *policies::schema::registry::builtin().type(name)));
+  std::string out;
+  api::append_partial_metadata(out, object.metadata(), form.beta ? "v1beta1" : "v1");
+  return out;
 }
 
 } // namespace
 
 policies::routing::list_encoder encoder_of(const reply& r, const policies::schema::descriptor& type,
-                                           const rendering& how) {
-  return {
-      type, how.form.bytes == representation::encoding::protobuf, list_metadata(r), {r.items.begin(), r.items.end()}};
+                                           const rendering& how, api::time_point now) {
+  return {type, how.form, list_metadata(r), table_request_of(type, how, now)};
 }
 
 std::shared_ptr<const std::string> render(const reply& r, const policies::schema::descriptor* type, bool is_list,
                                           const rendering& how, api::time_point now) {
-  bool protobuf = how.form.bytes == representation::encoding::protobuf;
-  if (!r.ok() || !type || (r.object && r.object->kind() == "Status"))
-    return protobuf ? bytes(policies::schema::encode_protobuf(
-                          r.object->body(), *policies::schema::registry::builtin().type({"", "v1", "Status"})))
-                    : r.object->encoded();
-  if (how.form.what == representation::shape::table && (is_list || r.object->kind() == type->gvk.kind))
-    return table_of(r, is_list, *type, how, now);
-  if (how.form.what == representation::shape::partial_metadata) {
-    if (protobuf) return metadata_protobuf(r, is_list);
-    if (is_list) return metadata_list(r, how);
-    return bytes(api::document_text(metadata_only(*r.object, how.form.beta)));
+  namespace schema = policies::schema;
+  if (r.ok() && type && !(r.object && r.object->kind() == "Status" && r.object->api_version() == "v1")) {
+    using policies::printing::head;
+    if (is_list) return bytes(whole_list(encoder_of(r, *type, how, now), r.items));
+    if (how.form.what == representation::shape::partial_metadata) return bytes(partial_metadata(*r.object, how.form));
+    if (how.form.what == representation::shape::table && r.object->kind() == type->gvk.kind)
+      return bytes(policies::printing::table_of_event(type->gvk, r.object->body(), table_request_of(*type, how, now),
+                                  how.columns ? head::with_columns : head::without_columns));
   }
-  if (is_list) return bytes(encoder_of(r, *type, how).all());
-  if (!protobuf) return r.object->encoded();
-  auto& types = policies::schema::registry::builtin();
-  auto kind = api::group_version_kind::parse(r.object->api_version(), r.object->kind());
-  auto* object_type = types.type(kind);
-  return object_type ? bytes(policies::schema::encode_protobuf(r.object->body(), *object_type)) : r.object->encoded();
+  const auto& object = *r.object;
+  if (how.form.bytes != representation::encoding::protobuf) return object.encoded();
+  const auto* fields = schema::registry::builtin().type(api::group_version_kind::parse(object.api_version(), object.kind()));
+  if (!fields) return object.encoded();
+  const auto message = object.encoded_message([&] { return schema::encode_message(object.body(), *fields); });
+  return bytes(schema::in_envelope(object.api_version(), object.kind(), *message));
 }
 
 std::shared_ptr<const std::string> render_event_object(const object_handle& object,

@@ -13,17 +13,17 @@ namespace troupe::actors::apiserver {
 /// How one client wants its answers.
 struct rendering {
   policies::routing::representation form;
-  std::string include_object; ///< of a Table: "None", "Metadata", "Object", empty for the default
+  policies::printing::include_object include_object = policies::printing::include_object::metadata; ///< For a Table.
   bool pretty = false;
   bool columns = true; ///< A watch sends the column definitions of a Table only with its first event.
 };
 
-/// The bytes of a reply. `type` is null for what is no resource.
+/// Encodes a reply whose objects are complete and converted. `type` may be null for a Status.
 [[nodiscard]] std::shared_ptr<const std::string> render(const reply& r, const policies::schema::descriptor* type,
                                                         bool is_list, const rendering& how, api::time_point now);
-/// Returns the encoder for a successful list of whole objects.
+/// Returns the encoder for a successful list.
 [[nodiscard]] policies::routing::list_encoder encoder_of(const reply& r, const policies::schema::descriptor& type,
-                                                         const rendering& how);
+                                                         const rendering& how, api::time_point now);
 /// One object as a watch event shows it: a Table of one row, its metadata, or itself.
 [[nodiscard]] std::shared_ptr<const std::string> render_event_object(const object_handle& object,
                                                                      const policies::schema::descriptor& type,

@@ -20,15 +20,15 @@ void session_factory::spawn_watch(http_call c, const http_exchange_ptr& x) {
   watch_config config;
   config.type = type_of(env_.config(), c.what.group, c.what.version, c.what.resource);
   if (!config.type || !config.type->verbs.has(policies::schema::verb::watch))
-    return respond_status(x->responder, api::unknown_resource());
+    return respond_error(*x, api::unknown_resource());
   auto& cache = caches_[config.type->storage.text()];
-  if (!cache) return respond_status(x->responder, api::service_unavailable("the cache is not ready"));
+  if (!cache) return respond_error(*x, api::service_unavailable("the cache is not ready"));
   if (auto ok = policies::pipeline::check_list_query(c.what.query, true); !ok)
-    return respond_status(x->responder, ok.error());
+    return respond_error(*x, ok.error());
   auto filter = policies::pipeline::list_filter::parse(*config.type, c.what.query);
-  if (!filter) return respond_status(x->responder, filter.error());
+  if (!filter) return respond_error(*x, filter.error());
   auto after = policies::pipeline::parse_resource_version(c.what.query["resourceVersion"]);
-  if (!after) return respond_status(x->responder, after.error());
+  if (!after) return respond_error(*x, after.error());
   config.filter = std::move(*filter);
   config.after = *after;
   if (c.what.query.contains("sendInitialEvents"))

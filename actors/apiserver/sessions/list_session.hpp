@@ -1,39 +1,60 @@
 #pragma once
 #include "actors/apiserver/interface/http_exchange.hpp"
+#include "actors/apiserver/object_source.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "net/http/gzip.hpp"
 #include "policies/apiserver/interface/list_encoder.hpp"
+#include "policies/text/gzip.hpp"
 #include <optional>
 
 namespace troupe::actors::apiserver {
 
-/// Lists with more items than this are streamed.
-inline constexpr std::size_t buffered_items_max = 4096;
-
 struct list_response {
   http_exchange_ptr exchange;
   net::http::headers fields;
+  object_source source;
+  std::vector<object_handle> items; ///< Stored objects. There is at least one.
   policies::routing::list_encoder encoder;
-  std::shared_ptr<const void> seats; ///< Released with the session.
+  bool indented = false;
+  std::shared_ptr<const void> seats{}; ///< Released with the session.
 };
 
-/// Sends one long list, and encodes each part only when the client has read the previous one.
+/// Sends one list. It loads and encodes each part only when the client has read the previous one.
 struct list_session_state {
   static inline const char* name = "list";
   /// A client that reads nothing for this long is disconnected, because the session keeps old objects in memory.
   static constexpr caf::timespan stall_timeout = std::chrono::minutes(1);
+  /// This timeout applies while other lists wait for memory.
+  static constexpr caf::timespan short_stall_timeout = std::chrono::seconds(10);
   using self_pointer = stateful<list_session_state>*;
   explicit list_session_state(self_pointer s) : self(s) {}
+  ~list_session_state();
 
   void open(std::shared_ptr<list_response> wanted);
-  void send_next();
+  /// Starts the next step, unless the session has to wait. Each step is one message, so other actors run in between.
+  void resume();
   void check_progress();
 
   self_pointer self;
-  std::shared_ptr<list_response> response;
-  std::optional<net::http::gzip_writer> gzip;
   net::http::stream_writer stream;
-  std::size_t parts = 0, parts_at_last_check = 0;
+  std::size_t parts = 0;
+  bool waits_for_memory = false;
+
+private:
+  [[nodiscard]] bool reserve_for(std::span<const object_handle> batch);
+  void set_reserved(std::size_t bytes);
+  task<> step(std::span<const object_handle> batch);
+  void encode(const std::vector<object_handle>& objects);
+  void send_part(bool last);
+  void fail(const api::status& error);
+
+  std::shared_ptr<list_response> response_;
+  std::optional<text::gzip_writer> gzip_;
+  std::string part_;
+  std::size_t measured_ = 0, measured_bytes_ = 0, encoded_ = 0, encoded_bytes_ = 0; ///< Items and their size.
+  std::size_t reserved_ = 0;
+  std::pair<std::size_t, std::size_t> last_progress_; ///< Parts and unsent bytes at the last check.
+  caf::timespan stalled_{};
+  bool busy_ = false;
 };
 
 caf::behavior list_session(list_session_state::self_pointer self, std::shared_ptr<list_response> response);

@@ -1,11 +1,11 @@
 #include "actors/apiserver/sessions/watch_session.hpp"
+#include "actors/apiserver/object_source.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/sessions/client_end.hpp"
-#include "actors/apiserver/versions.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/watch/body_client.hpp"
 #include "policies/api/schema/custom_schema.hpp"
-#include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/routing/watch_frame.hpp"
 
 namespace troupe::actors::apiserver {
@@ -56,13 +56,14 @@ task<> watch_session_state::open() {
   watch_cache::list_query query;
   query.where = {config.type->namespaced ? config.request.what.ns : "", config.request.what.name};
   query.at_least = config.after;
+  query.accepts_partial = true;
   const bool from_now = !config.send_initial.value_or(true);
   if (from_now) query.limit = 1; // Only the revision is wanted.
   const auto response = co_await cache().list(share(std::move(query))).or_error();
   if (!response) {
     const auto cause = text_of(response.error());
     const bool unreadable = code_of(response.error()) == errc::storage_failed;
-    respond_status(config.exchange->responder, unreadable ? api::internal_error(cause) : api::timeout(cause, 1));
+    respond_error(*config.exchange, unreadable ? api::internal_error(cause) : api::timeout(cause, 1));
     co_return self->quit();
   }
   const auto& found = *response;
@@ -81,12 +82,13 @@ void watch_session_state::follow(std::int64_t after) {
   query.after = after;
   query.credit = batches_max;
   query.for_client = true;
+  query.accepts_partial = true;
   cache()
       .watch(share(std::move(query)))
       .then([this](std::int64_t) { open_stream(); },
             [this](caf::error& e) {
               if (!stream && code_of(e) == errc::unavailable) {
-                respond_status(config.exchange->responder, api::service_unavailable(text_of(e)));
+                respond_error(*config.exchange, api::service_unavailable(text_of(e)));
                 return self->quit();
               }
               if (!open_stream()) return;
@@ -98,20 +100,21 @@ void watch_session_state::follow(std::int64_t after) {
 }
 
 void watch_session_state::go_on() {
-  while (!over && flush() && (initial || !batches.empty()) && (!config.type->custom || prepare_next()))
+  while (!over && flush() && (initial || !batches.empty()) && prepare_next())
     initial ? next_initial() : next_event();
 }
 
 void watch_session_state::next_initial() {
   if (told < initial->items.size()) {
-    auto object = shown(initial->items[told++]);
+    const auto& stored = initial->items[told++];
+    if (!may_match(stored)) return;
+    const auto object = shown(stored);
     if (config.filter.matches(*config.type, *object)) write_object(event_type::added, object);
     return;
   }
   auto revision = initial->revision;
   initial = {};
-  told = 0;
-  prepared = false;
+  restart_at(0);
   if (config.send_initial && config.bookmarks) bookmark(revision, true);
 }
 
@@ -120,10 +123,13 @@ void watch_session_state::next_event() {
   if (batch->ended == watch_cache::event_batch::end::closed) return close();
   if (batch->ended != watch_cache::event_batch::end::open)
     return error(api::expired("The resourceVersion for the provided watch is too old."));
-  if (told < batch->events.size()) return event(*batch->events[told++]);
+  if (told < batch->events.size()) {
+    const auto& next = batch->events[told++];
+    const auto loaded = completed.find(next.get());
+    return event(loaded == completed.end() ? *next : *loaded->second);
+  }
   batches.pop_front();
-  told = 0;
-  prepared = false;
+  restart_at(0);
   if (batch->events.empty()) return bookmark(batch->revision, false);
   if (auto credit = used.taken()) cache().grant(watch_number, credit);
 }
@@ -197,7 +203,10 @@ std::shared_ptr<const std::string> watch_session_state::encode(std::string_view 
 void watch_session_state::event(const watch_cache::cached_event& e) {
   auto& type = *config.type;
   bool all = config.filter.selects_everything();
-  auto in = [&](const object_handle& o) { return o && (all || config.filter.matches(type, *shown(o))); };
+  auto in = [&](const object_handle& o) { 
+    if (all) return true;
+    return o && config.filter.matches(type, config.filter.can_match_stored(type, *o) ? *o : *shown(o));
+  };
   bool was = e.type != event_type::added && in(e.before);
   bool is = e.type != event_type::removed && in(e.after);
   if (!was && !is) return;
@@ -304,48 +313,75 @@ caf::behavior watch_session(watch_session_state::self_pointer self, watch_config
   };
 }
 
-// What a watch of a custom resource does besides: it follows the definition, and waits for its webhook.
-
 object_handle watch_session_state::shown(const object_handle& stored) const {
   auto found = converted.find(stored.pointer().get());
   return found == converted.end() ? served(*config.type, stored) : found->second;
 }
 
+bool watch_session_state::may_match(const object_handle& stored) const {
+  return stored && (!config.filter.can_match_stored(*config.type, *stored) || config.filter.matches(*config.type, *stored));
+}
+
+void watch_session_state::restart_at(std::size_t position) {
+  told = prepared_until = position;
+  converted.clear();
+  completed.clear();
+}
+
 bool watch_session_state::prepare_next() {
-  if (prepared || converting) return prepared;
-  auto& type = *config.type;
-  // The client comes back and meets the new schema. Of a type that is gone it hears the last removals.
-  auto now = type_of(*config.context, type.gvk.group, type.gvk.version, type.resource.resource);
+  if (loading || told < prepared_until) return !loading;
+  const auto& type = *config.type;
+  // The client reconnects and gets the new schema. If the type is gone, it still receives the last deletions.
+  const auto now = type.custom && told == 0 ? type_of(*config.context, type.gvk.group, type.gvk.version, type.resource.resource) : nullptr;
   if (now && now->custom && now->custom->identity() != type.custom->identity()) {
     close();
     return false;
   }
-  converted.clear();
-  std::vector<object_handle> objects = initial ? initial->items : std::vector<object_handle>();
-  if (!initial)
-    for (auto& e : batches.front()->events) {
-      objects.push_back(e->after);
-      if (!config.filter.selects_everything()) objects.push_back(e->before);
+  restart_at(told);
+  const auto needs_load = [&](const object_handle& object) { return !is_servable(type, {&object, 1}); };
+  const auto count = initial ? initial->items.size() : batches.front()->events.size();
+  std::vector<object_handle> objects;
+  std::vector<watch_cache::cached_event_ptr> events;
+  for (std::size_t bytes = 0; prepared_until < count && bytes < batch_bytes; ++prepared_until) {
+    if (initial) {
+      const auto& object = initial->items[prepared_until];
+      if (needs_load(object) && may_match(object)) bytes += objects.emplace_back(object)->text_bytes();
+      continue;
     }
-  if (!needs_webhook(type, objects)) return prepared = true;
-  converting = true;
-  start_task(convert(std::move(objects)));
+    const auto& next = batches.front()->events[prepared_until];
+    const auto before = config.filter.selects_everything() ? object_handle() : next->before;
+    if (!(needs_load(next->after) || needs_load(before)) || !(may_match(next->after) || may_match(before))) continue;
+    events.push_back(next);
+    bytes += next->after->text_bytes() + (before ? before->text_bytes() : 0);
+  }
+  if (objects.empty() && events.empty()) return true;
+  loading = true;
+  start_task(load(std::move(objects), std::move(events)));
   return false;
 }
 
-task<> watch_session_state::convert(std::vector<object_handle> objects) {
-  auto draw = config.context->env->random();
-  const policies::custom_resources::conversion_review review(
-      config.type, std::vector<api::object_ptr>(objects.begin(), objects.end()),
-      policies::strategy::random_uuid(std::ref(draw)));
-  auto request = outbound::review(review.destination(), review.request(), conversion_timeout);
-  const auto response = co_await outbound::client(self->core(), config.outside).send(std::move(request));
-  const auto all = review.objects(response.success());
-  if (!all) co_return error(all.error());
-  for (std::size_t i = 0; i < objects.size(); ++i)
-    converted.emplace(objects[i].pointer().get(), (*all)[i]);
-  converting = false;
-  prepared = true;
+// A failure must be an ERROR event. After a plain end, the client would resume and miss the remaining initial objects.
+task<> watch_session_state::load(std::vector<object_handle> objects, std::vector<watch_cache::cached_event_ptr> events) {
+  const bool with_before = !config.filter.selects_everything();
+  const watch_cache::body_client bodies(self->core(), config.cache, config.context->store_timeout);
+  try {
+    for (const auto& stored : events) {
+      auto whole = stored;
+      if (watch_cache::has_partial(*stored)) whole = co_await watch_cache::complete_event(bodies, stored, with_before);
+      completed.emplace(stored.get(), whole);
+      objects.push_back(whole->after);
+      if (with_before) objects.push_back(whole->before);
+    }
+  } catch (const request_error& failure) {
+    error(status_of(failure.cause()));
+    co_return;
+  }
+  const auto revision = initial ? initial->revision : 0;
+  const object_source source{config.context, config.type, config.cache, config.outside, revision};
+  const auto loaded = co_await source.load(self->core(), objects);
+  if (!loaded) co_return error(loaded.error());
+  for (std::size_t i = 0; i < objects.size(); ++i) converted.emplace(objects[i].pointer().get(), (*loaded)[i]);
+  loading = false;
   go_on();
 }
 

@@ -43,9 +43,13 @@ struct watch_session_state {
   void follow(std::int64_t after);
   /// Tells what is there to be told until the client has enough of it.
   void go_on();
-  /// Of a custom resource: whether what is told next can be shown now. If not, the watch goes on when it can, or ends.
+  /// Returns whether the next object or event is loaded and converted. If not, the watch continues later, or ends.
   [[nodiscard]] bool prepare_next();
-  task<> convert(std::vector<object_handle> objects);
+  task<> load(std::vector<object_handle> objects, std::vector<watch_cache::cached_event_ptr> events);
+  /// Drops the loaded objects, and continues at that position of the initial list or the first batch.
+  void restart_at(std::size_t position);
+  /// False if the selectors exclude the stored object, which then need not be loaded.
+  [[nodiscard]] bool may_match(const object_handle& stored) const;
   /// As the client's version has it.
   [[nodiscard]] object_handle shown(const object_handle& stored) const;
   void next_initial();
@@ -77,8 +81,11 @@ struct watch_session_state {
   std::size_t told = 0;                                 ///< of `initial`, then of the first of `batches`
   std::shared_ptr<const std::string> frame;             ///< waits for the client
   std::shared_ptr<std::atomic<bool>> waits = std::make_shared<std::atomic<bool>>(false); ///< to hear when it has read
-  std::map<const api::object*, object_handle> converted; ///< by a webhook, of `initial` or of the first of `batches`
-  bool converting = false, prepared = false;             ///< of these
+  /// The objects and events from `told` to `prepared_until` that needed the store or a webhook.
+  std::map<const api::object*, object_handle> converted;
+  std::map<const watch_cache::cached_event*, watch_cache::cached_event_ptr> completed;
+  std::size_t prepared_until = 0;
+  bool loading = false;
   bool looking = false, over = false;                                                    ///< its timer runs; it ends
   std::uint64_t written = 0, taken = 0; ///< bytes; `taken`: as last seen
   std::chrono::seconds idle{0};         ///< since the client took something

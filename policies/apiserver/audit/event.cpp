@@ -1,5 +1,6 @@
 #include "policies/apiserver/audit/event.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/api/schema/protobuf.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/ip.hpp"
@@ -46,7 +47,11 @@ json::value read(const request_body& from) {
 }
 
 json::value parse(const std::shared_ptr<const std::string>& text) {
-  return text ? api::parse_stored(*text) : json::value();
+  if (!text) return {};
+  if (!text->starts_with(schema::protobuf_prefix)) return api::parse_stored(*text);
+  auto decoded = schema::decode_any(schema::body_format::protobuf, *text, schema::field_validation::ignore,
+                                    {.bytes_max = text->size(), .values_max = SIZE_MAX / 2});
+  return decoded ? json::value(std::move(decoded->body)) : json::value();
 }
 
 void forget_managed_fields(json::value& v) {

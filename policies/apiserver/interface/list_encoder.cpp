@@ -1,70 +1,75 @@
 #include "policies/apiserver/interface/list_encoder.hpp"
+#include "policies/api/document_text.hpp"
 #include "policies/api/schema/protobuf.hpp"
-#include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/registry.hpp"
-#include "policies/apiserver/interface/response_text.hpp"
+#include <bit>
 #include <fmt/format.h>
 
 namespace troupe::policies::routing {
 
-list_encoder::list_encoder(const schema::descriptor& type, bool protobuf, const api::json::object& metadata,
-                           std::vector<api::object_ptr> items)
-    : api_version_(type.gvk.api_version()), kind_(type.list_kind), items_have_kind_(type.custom != nullptr),
-      items_(std::move(items)) {
-  const auto& types = schema::registry::builtin();
-  const auto* const list_type = protobuf ? types.type({type.gvk.group, type.gvk.version, type.list_kind}) : nullptr;
-  if (list_type) item_type_ = types.type(type.gvk);
-  metadata_ =
-      item_type_ ? schema::encode_message({{"metadata", metadata}}, *list_type) : api::json::serialize(metadata);
+namespace {
+
+constexpr std::uint32_t items_field = 2;
+
+/// Adds the tag and the length.
+std::size_t item_size(std::size_t message_bytes) {
+  return 1 + (std::bit_width(message_bytes | 1U) + 6) / 7 + message_bytes;
+}
+
+} // namespace
+
+list_encoder::list_encoder(const schema::descriptor& type, representation form, api::json::object metadata,
+                           printing::table_request table)
+    : type_(&type), form_(form), metadata_(std::move(metadata)), table_(std::move(table)),
+      list_kind_{type.gvk.group, type.gvk.version, type.list_kind} {
+  if (form.what == representation::shape::partial_metadata)
+    list_kind_ = {"meta.k8s.io", std::string(meta_version()), "PartialObjectMetadataList"};
+  if (form.bytes == representation::encoding::protobuf) list_type_ = schema::registry::builtin().type(list_kind_);
+  if (list_type_) item_type_ = list_type_->find("items")->value.element->type;
+}
+
+bool list_encoder::encodes_stored_objects() const {
+  return form_.what == representation::shape::object && !type_->convert;
+}
+
+std::size_t list_encoder::measure(const api::object& item, const api::object& stored) const {
+  const auto bytes = schema::encode_message(item.body(), *item_type_).size();
+  if (encodes_stored_objects())
+    stored.protobuf_bytes.store(static_cast<std::uint32_t>(bytes), std::memory_order_relaxed);
+  return item_size(bytes);
+}
+
+std::size_t list_encoder::known_size(const api::object& stored) const {
+  const auto bytes = stored.protobuf_bytes.load(std::memory_order_relaxed);
+  return bytes > 0 && encodes_stored_objects() ? item_size(bytes) : 0;
 }
 
 std::string list_encoder::head(std::size_t item_bytes) const {
-  if (item_type_) return schema::envelope_head(api_version_, kind_, metadata_.size() + item_bytes) + metadata_;
-  return fmt::format(R"({{"kind":"{}","apiVersion":"{}","metadata":{},"items":[)", kind_, api_version_, metadata_);
-}
-
-std::string list_encoder::tail() const { return item_type_ ? schema::envelope_tail() : "]}\n"; }
-
-void list_encoder::append_item(std::string& out, std::size_t index) const {
-  constexpr std::uint32_t items_field = 2;
-  const auto& item = *items_[index];
-  if (item_type_) return schema::wire_writer(out).bytes(items_field, schema::encode_message(item.body(), *item_type_));
-  if (index > 0) out += ',';
-  if (items_have_kind_)
-    out += *item.encoded();
-  else
-    append_list_item(out, *item.encoded());
-}
-
-void list_encoder::measure(std::size_t bytes) {
-  std::string discarded;
-  while (measured_ < items_.size() && discarded.size() < bytes)
-    append_item(discarded, measured_++);
-  measured_bytes_ += discarded.size();
-}
-
-std::string list_encoder::next(std::size_t bytes) {
-  if (item_type_ && measured_ < items_.size()) {
-    measure(bytes);
-    return {};
+  if (list_type_) {
+    const auto metadata = schema::encode_message({{"metadata", metadata_}}, *list_type_);
+    return schema::envelope_head(list_kind_.api_version(), list_kind_.kind, metadata.size() + item_bytes) + metadata;
   }
-  auto out = written_ == 0 ? head(measured_bytes_) : std::string();
-  for (const auto limit = out.size() + bytes; written_ < items_.size() && out.size() < limit; ++written_) {
-    append_item(out, written_);
-    items_[written_] = nullptr;
-  }
-  done_ = written_ == items_.size();
-  if (done_) out += tail();
-  return out;
+  if (form_.what == representation::shape::table)
+    return printing::table_head(metadata_, table_, printing::head::with_columns);
+  return fmt::format(R"({{"kind":"{}","apiVersion":"{}","metadata":{},"items":[)", list_kind_.kind,
+                     list_kind_.api_version(), api::json::serialize(metadata_));
 }
 
-std::string list_encoder::all() {
-  if (!item_type_) return next(SIZE_MAX / 2);
-  std::string items;
-  for (std::size_t i = 0; i < items_.size(); ++i)
-    append_item(items, i);
-  done_ = true;
-  return head(items.size()) + items + tail();
+// Lists bypass the cache of encodings, because a long one would only displace it.
+void list_encoder::append(std::string& out, const api::object& item) {
+  if (list_type_) return schema::append_message_field(out, items_field, item.body(), *item_type_);
+  if (has_items_) out += ',';
+  has_items_ = true;
+  switch (form_.what) {
+  case representation::shape::object:
+    return api::append_document(out, item.body(), type_->custom != nullptr);
+  case representation::shape::table:
+    return printing::append_row(out, type_->gvk, item.body(), table_);
+  case representation::shape::partial_metadata:
+    return api::append_partial_metadata(out, api::object_or_empty(item.body(), {"metadata"}), meta_version());
+  }
 }
+
+std::string list_encoder::tail() const { return list_type_ ? schema::envelope_tail() : "]}\n"; }
 
 } // namespace troupe::policies::routing

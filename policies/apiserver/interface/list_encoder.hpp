@@ -1,37 +1,42 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/schema/descriptor.hpp"
+#include "policies/apiserver/interface/negotiation.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include <string>
-#include <vector>
 
 namespace troupe::policies::routing {
 
-/// Encodes a list of objects in parts, so that the whole text need not be in memory.
+/// Encodes a list of objects, of their metadata or of table rows, one item at a time. Items must be complete, and in
+/// the version of the type.
 class list_encoder {
 public:
-  /// Types without a protobuf schema are encoded as JSON.
-  list_encoder(const schema::descriptor& type, bool protobuf, const api::json::object& metadata,
-               std::vector<api::object_ptr> items);
+  /// `type` must outlive the encoder.
+  list_encoder(const schema::descriptor& type, representation form, api::json::object metadata,
+               printing::table_request table = {});
 
-  [[nodiscard]] bool done() const noexcept { return done_; }
-  /// Returns about `bytes` more. Protobuf begins with its length, so the first parts are empty while that is computed.
-  [[nodiscard]] std::string next(std::size_t bytes);
-  /// Returns the whole list from a new encoder.
-  [[nodiscard]] std::string all();
+  /// A protobuf list begins with its length, so `head` needs the total size of the items.
+  [[nodiscard]] bool is_protobuf() const noexcept { return list_type_ != nullptr; }
+  /// Returns the size of a protobuf item, and remembers it in the object that the item was loaded from.
+  [[nodiscard]] std::size_t measure(const api::object& item, const api::object& stored) const;
+  /// Returns the remembered size, or 0.
+  [[nodiscard]] std::size_t known_size(const api::object& stored) const;
 
-private:
-  void append_item(std::string& out, std::size_t index) const;
-  void measure(std::size_t bytes);
   [[nodiscard]] std::string head(std::size_t item_bytes) const;
+  void append(std::string& out, const api::object& item);
   [[nodiscard]] std::string tail() const;
 
-  std::string api_version_, kind_;
-  bool items_have_kind_;
-  const schema::type_info* item_type_ = nullptr; ///< Null for JSON.
-  std::string metadata_;                         ///< Encoded.
-  std::vector<api::object_ptr> items_;
-  std::size_t measured_ = 0, measured_bytes_ = 0, written_ = 0;
-  bool done_ = false;
+private:
+  [[nodiscard]] bool encodes_stored_objects() const;
+  [[nodiscard]] std::string_view meta_version() const { return form_.beta ? "v1beta1" : "v1"; }
+
+  const schema::descriptor* type_;
+  representation form_;
+  api::json::object metadata_;
+  printing::table_request table_;
+  api::group_version_kind list_kind_;
+  const schema::type_info *list_type_ = nullptr, *item_type_ = nullptr; ///< Null for JSON.
+  bool has_items_ = false;
 };
 
 } // namespace troupe::policies::routing

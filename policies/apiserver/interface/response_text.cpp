@@ -1,6 +1,4 @@
 #include "policies/apiserver/interface/response_text.hpp"
-#include "policies/api/json.hpp"
-#include "policies/api/stored_json.hpp"
 #include <algorithm>
 
 namespace troupe::policies::routing {
@@ -15,18 +13,6 @@ std::size_t string_length(std::string_view text) {
   return std::min(at + 1, text.size());
 }
 
-/// Removes a leading `"kind":"...",` or `"apiVersion":"...",`.
-bool skip_type_member(std::string_view& members) {
-  for (const std::string_view key : {R"("kind":")", R"("apiVersion":")"}) {
-    if (!members.starts_with(key)) continue;
-    const auto end = key.size() - 1 + string_length(members.substr(key.size() - 1));
-    if (members.substr(end, 1) != ",") return false;
-    members.remove_prefix(end + 1);
-    return true;
-  }
-  return false;
-}
-
 } // namespace
 
 bool wants_indented(std::string_view pretty, std::string_view user_agent) {
@@ -35,11 +21,10 @@ bool wants_indented(std::string_view pretty, std::string_view user_agent) {
   return user_agent.starts_with("curl") || user_agent.starts_with("Wget") || user_agent.starts_with("Mozilla/5.0");
 }
 
-std::string indent_json(std::string_view compact) {
+std::string indent_json(std::string_view compact, std::size_t depth) {
   const auto size_max = 8 * compact.size() + (64U << 10);
   std::string out;
   out.reserve(2 * compact.size());
-  std::size_t depth = 0;
   const auto break_line = [&] { out.append(1, '\n').append(2 * depth, ' '); };
   for (auto rest = compact; !rest.empty();) {
     if (out.size() > size_max) return std::string(compact);
@@ -58,25 +43,8 @@ std::string indent_json(std::string_view compact) {
     if (opens || c == ',') break_line();
     rest.remove_prefix(length);
   }
-  out += '\n';
+  if (depth == 0) out += '\n';
   return out;
-}
-
-void append_list_item(std::string& out, std::string_view encoded) {
-  // Stored objects begin with these two members, so their cached text can be reused.
-  if (auto members = encoded.substr(1); skip_type_member(members) && skip_type_member(members)) {
-    out.append(1, '{').append(members);
-    return;
-  }
-  auto document = api::parse_stored(encoded);
-  auto* members = document.if_object();
-  if (!members) {
-    out += encoded;
-    return;
-  }
-  members->stable_erase("kind");
-  members->stable_erase("apiVersion");
-  out += api::json::serialize(document);
 }
 
 } // namespace troupe::policies::routing

@@ -8,9 +8,7 @@ namespace troupe::policies::routing {
 [[nodiscard]] bool wants_indented(std::string_view pretty, std::string_view user_agent);
 
 /// Indents valid JSON by two spaces per level. Text that would grow too much, by deep nesting, is returned unchanged.
-[[nodiscard]] std::string indent_json(std::string_view compact);
-
-/// Appends an encoded object as an item of a built-in list type, which has no `kind` and `apiVersion`.
-void append_list_item(std::string& out, std::string_view encoded);
+/// A part of a longer text must begin and end between values, and `depth` is its level at the beginning.
+[[nodiscard]] std::string indent_json(std::string_view compact, std::size_t depth = 0);
 
 } // namespace troupe::policies::routing

@@ -1,7 +1,9 @@
 #include "policies/apiserver/pipeline/paging.hpp"
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <fmt/format.h>
@@ -141,7 +143,14 @@ std::string_view list_filter::name() const noexcept {
 
 bool list_filter::matches(const schema::descriptor& type, const api::object& object) const {
   return (labels_.selects_everything() || labels_.matches(object.labels())) &&
-         (fields_.selects_everything() || type.matches(object.body(), fields_));
+         (fields_.selects_everything() || type.matches(object.resident_fields(), fields_));
+}
+
+bool list_filter::can_match_stored(const schema::descriptor& type, const api::object& stored) const {
+  // A conversion webhook may change labels.
+  if (!labels_.selects_everything() && custom_resources::needs_webhook(type, stored.resident_fields())) return false;
+  if (!type.custom && !type.convert && (!stored.is_partial() || type.gvk.kind == "Secret")) return true;
+  return std::ranges::all_of(fields_.terms(), [](const auto& term) { return term.field == "metadata.name" || term.field == "metadata.namespace"; });
 }
 
 } // namespace troupe::policies::pipeline

@@ -52,6 +52,8 @@ class list_filter {
 public:
   [[nodiscard]] static api::result<list_filter> parse(const schema::descriptor& type, const query_map& query);
   [[nodiscard]] bool matches(const schema::descriptor& type, const api::object& object) const;
+  /// Whether `matches` gives the same result for a stored object, which may be partial, as for its served form.
+  [[nodiscard]] bool can_match_stored(const schema::descriptor& type, const api::object& stored) const;
   [[nodiscard]] bool selects_everything() const noexcept {
     return labels_.selects_everything() && fields_.selects_everything();
   }

@@ -1,4 +1,5 @@
 #include "actors/apiserver/sessions/list_session.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include "tests/support/offline.hpp"
@@ -21,8 +22,10 @@ struct list_session_test : actor_fixture {
         api::object::make({{"kind", "ConfigMap"}, {"apiVersion", "v1"}, {"data", std::string(item_bytes, 'x')}});
     listed = item;
     const auto type = registry::hold(registry::shared_builtin(), "", "v1", "configmaps");
-    policies::routing::list_encoder encoder(*type, false, {}, std::vector(count, item));
-    sys.spawn(list_session, std::make_shared<list_response>(list_response{exchange, {}, std::move(encoder), nullptr}));
+    std::vector<object_handle> items(count, item);
+    if (unreadable < count) items[unreadable] = api::partial_copy(*item);
+    sys.spawn(list_session, std::make_shared<list_response>(
+                                list_response{exchange, {}, {context, type}, std::move(items), {*type, {}, {}}}));
     settle();
   }
   void settle() {
@@ -38,6 +41,8 @@ struct list_session_test : actor_fixture {
   }
   static std::size_t items_in(std::string_view text) { return api::json::parse(text).at("items").as_array().size(); }
 
+  context_ptr context = std::make_shared<server_context>(server_context{.env = env});
+  std::size_t unreadable = count; ///< The position of an item whose body cannot be loaded.
   offline clients;
   offline::call client;
   std::weak_ptr<const api::object> listed;
@@ -56,7 +61,7 @@ TEST_F(list_session_test, compresses_for_a_client_that_accepts_gzip) {
   start("gzip");
   read_all();
   EXPECT_EQ(client.got->fields.find("Content-Encoding"), "gzip");
-  EXPECT_EQ(items_in(net::http::gunzip(client.got->body, 2 * count * item_bytes).value_or("")), count);
+  EXPECT_EQ(items_in(text::gunzip(client.got->body, 2 * count * item_bytes).value_or("")), count);
 }
 
 TEST_F(list_session_test, aborts_if_the_client_stops_reading) {
@@ -65,6 +70,39 @@ TEST_F(list_session_test, aborts_if_the_client_stops_reading) {
   settle();
   EXPECT_TRUE(client.got->aborted);
   EXPECT_TRUE(listed.expired());
+}
+
+TEST_F(list_session_test, reports_a_failure_before_the_first_part) {
+  unreadable = 0;
+  start();
+  EXPECT_EQ(client.got->status, 503);
+}
+
+TEST_F(list_session_test, aborts_after_a_later_failure) {
+  unreadable = 4;
+  start();
+  clients.read(client);
+  settle();
+  EXPECT_TRUE(client.got->aborted);
+  EXPECT_EQ(context->lists->bytes, 0U);
+}
+
+TEST_F(list_session_test, waits_for_memory_until_stalled_clients_are_disconnected) {
+  env->memory()->set_limit(128 << 20, "setting");
+  std::vector<offline::call> all;
+  while (context->lists->waiting == 0 && all.size() < 20) {
+    start();
+    all.push_back(client);
+  }
+  EXPECT_EQ(client.got->status, 0);
+  pass(2 * list_session_state::short_stall_timeout + std::chrono::seconds(1));
+  settle();
+  EXPECT_TRUE(all.front().got->aborted);
+  read_all();
+  for (const auto& each : all)
+    clients.hang_up(each);
+  settle();
+  EXPECT_EQ(context->lists->bytes, 0U);
 }
 
 TEST_F(list_session_test, releases_the_objects_when_the_client_leaves) {

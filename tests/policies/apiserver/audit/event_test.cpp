@@ -1,3 +1,4 @@
+#include "policies/api/schema/protobuf.hpp"
 #include "policies/apiserver/audit/event.hpp"
 #include <gtest/gtest.h>
 
@@ -40,6 +41,18 @@ TEST(audit_event, is_a_line_with_the_members_of_kubernetes_in_their_order) {
 }
 
 api::json::object parsed(const event& e) { return api::json::parse(log_line(e)).as_object(); }
+
+TEST(audit_event, shows_protobuf_responses_as_json) {
+  const auto protobuf = [](const api::json::object& body) {
+    const api::group_version_kind kind{"", "v1", std::string(api::string_at(body, {"kind"}))};
+    return std::make_shared<const std::string>(schema::encode_protobuf(body, *schema::registry::builtin().type(kind)));
+  };
+  auto e = create_of_config_map(level::request_response);
+  e.response = protobuf({{"kind", "ConfigMap"}, {"apiVersion", "v1"}, {"data", {{"k", "v"}}}});
+  e.status = protobuf(api::bad_request("no").document());
+  EXPECT_EQ(api::string_at(parsed(e), {"responseObject", "data", "k"}), "v");
+  EXPECT_EQ(api::string_at(parsed(e), {"responseStatus", "reason"}), "BadRequest");
+}
 
 TEST(audit_event, has_bodies_by_its_level) {
   auto request = parsed(create_of_config_map(level::request));

@@ -11,43 +11,52 @@ using schema::registry;
 
 const json::object metadata{{"resourceVersion", "7"}, {"continue", "token"}};
 
-json::object config_map(std::size_t number) {
-  return {{"metadata", {{"name", "c" + std::to_string(number)}}}, {"data", {{"key", std::string(100, 'x')}}}};
-}
-
-list_encoder encoder(std::size_t count, bool protobuf) {
-  std::vector<api::object_ptr> items;
-  for (std::size_t i = 0; i < count; ++i) {
-    json::object stored{{"kind", "ConfigMap"}, {"apiVersion", "v1"}};
-    for (const auto& [name, value] : config_map(i))
-      stored[name] = value;
-    items.push_back(api::object::make(std::move(stored)));
-  }
-  return {*registry::hold(registry::shared_builtin(), "", "v1", "configmaps"), protobuf, metadata, std::move(items)};
-}
-
-/// The encoding of the list as one document.
-std::string expected(std::size_t count, bool protobuf) {
+/// Returns the encoder's output, and the encoding of the same list as one document.
+std::pair<std::string, std::string> both_encodings(std::size_t count, representation form) {
+  const bool whole = form.what == representation::shape::object;
+  const auto type = registry::hold(registry::shared_builtin(), "", "v1", "configmaps");
+  list_encoder encoder(*type, form, metadata);
   json::array items;
-  for (std::size_t i = 0; i < count; ++i)
-    items.push_back(config_map(i));
-  const json::object list{{"kind", "ConfigMapList"}, {"apiVersion", "v1"}, {"metadata", metadata}, {"items", items}};
-  if (!protobuf) return json::serialize(list) + "\n";
-  return schema::encode_protobuf(list, *registry::builtin().type({"", "v1", "ConfigMapList"}));
+  std::string encoded;
+  std::size_t size = 0;
+  for (std::size_t i = 0; i < count; ++i) {
+    const json::object named{{"name", std::to_string(i)}}, data{{"key", std::string(i * i, 'x')}};
+    const auto item =
+        api::object::make({{"kind", "ConfigMap"}, {"apiVersion", "v1"}, {"metadata", named}, {"data", data}});
+    items.push_back(
+        whole ? json::object{{"metadata", named}, {"data", data}}
+              : json::object{{"kind", "PartialObjectMetadata"}, {"apiVersion", "meta.k8s.io/v1"}, {"metadata", named}});
+    encoder.append(encoded, *item);
+    if (!encoder.is_protobuf()) continue;
+    const auto bytes = encoder.measure(*item, *item);
+    EXPECT_EQ(encoder.known_size(*item), whole ? bytes : 0);
+    size += bytes;
+  }
+  const api::group_version_kind kind{whole ? "" : "meta.k8s.io", "v1",
+                                     whole ? "ConfigMapList" : "PartialObjectMetadataList"};
+  const json::object list{
+      {"kind", kind.kind}, {"apiVersion", kind.api_version()}, {"metadata", metadata}, {"items", items}};
+  return {encoder.head(size) + encoded + encoder.tail(),
+          form.bytes == representation::encoding::json
+              ? json::serialize(list) + "\n"
+              : schema::encode_protobuf(list, *registry::builtin().type(kind))};
 }
 
-TEST(list_encoder, parts_of_bounded_size_make_the_whole_list) {
-  for (const bool protobuf : {false, true})
-    for (const std::size_t count : {0, 1, 20, 200}) {
-      EXPECT_EQ(encoder(count, protobuf).all(), expected(count, protobuf));
-      std::string joined;
-      for (auto parts = encoder(count, protobuf); !parts.done();) {
-        const auto part = parts.next(1000);
-        EXPECT_LT(part.size(), 1400U);
-        joined += part;
+TEST(list_encoder, items_make_the_same_bytes_as_the_whole_list) {
+  for (const auto bytes : {representation::encoding::json, representation::encoding::protobuf})
+    for (const auto shape : {representation::shape::object, representation::shape::partial_metadata})
+      for (const std::size_t count : {0, 1, 20, 200}) {
+        const auto [actual, expected] = both_encodings(count, {bytes, shape});
+        EXPECT_TRUE(actual == expected) << count;
       }
-      EXPECT_EQ(joined, expected(count, protobuf));
-    }
+}
+
+TEST(list_encoder, has_protobuf_for_every_built_in_list) {
+  for (const auto& type : registry::builtin().all()) {
+    if (!type.verbs.has(schema::verb::list)) continue;
+    ASSERT_TRUE(list_encoder(type, {representation::encoding::protobuf}, {}).is_protobuf()) << type.list_kind;
+    EXPECT_EQ(registry::builtin().type({type.gvk.group, type.gvk.version, type.list_kind})->find("items")->number, 2);
+  }
 }
 
 } // namespace

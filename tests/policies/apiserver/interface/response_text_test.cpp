@@ -33,14 +33,9 @@ TEST(response_text, leaves_deeply_nested_json_compact) {
   EXPECT_EQ(indent_json(deep), deep);
 }
 
-TEST(response_text, list_items_lose_only_their_own_kind) {
-  for (const auto* encoded : {R"({"kind":"Pod","apiVersion":"v1","spec":{"kind":"x"}})",
-                              R"({"apiVersion":"v1","kind":"Pod","spec":{"kind":"x"}})",
-                              R"({"kind":"Pod","spec":{"kind":"x"},"apiVersion":"v1"})"}) {
-    std::string out = "[";
-    append_list_item(out, encoded);
-    EXPECT_EQ(out, R"([{"spec":{"kind":"x"}})") << encoded;
-  }
+TEST(response_text, indents_a_list_in_parts) {
+  EXPECT_EQ(indent_json(R"({"items":[{"a":1})") + indent_json(R"(,{"b":[2]})", 2) + indent_json(",{}]}\n", 2),
+            indent_json(R"({"items":[{"a":1},{"b":[2]},{}]})"));
 }
 
 } // namespace
