@@ -1,9 +1,10 @@
 #include "policies/api/object.hpp"
 #include "policies/api/document_memory.hpp"
 #include "policies/api/document_text.hpp"
+#include "policies/api/encoding_cache.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/text/strings.hpp"
-#include <array>
+#include <stdexcept>
 
 namespace troupe::api {
 
@@ -40,19 +41,31 @@ std::size_t memory_of(std::string_view text) {
   return (rest < mostly_long_strings ? rest * 25 / 8 + 64 : rest + 2 * mostly_long_strings) + folded;
 }
 
-/// Replaces the oldest entry of the objects whose encoding is cached, and returns that object if it still exists.
-object_ptr admit_encoding(std::weak_ptr<const object> encoded) {
-  static auto& ring = *new std::array<std::atomic<std::weak_ptr<const object>>, object::encodings_kept>;
-  static std::atomic<std::size_t> next;
-  return ring[next.fetch_add(1, std::memory_order_relaxed) % ring.size()].exchange(std::move(encoded)).lock();
+std::size_t estimated_text(const json::object& members) noexcept;
+
+std::size_t estimated_text(const json::value& value) noexcept {
+  constexpr std::size_t punctuation = 3, scalar = 6;
+  if (value.is_object()) return estimated_text(value.get_object());
+  if (value.is_string()) return value.get_string().size() + punctuation;
+  if (!value.is_array()) return scalar;
+  auto out = punctuation;
+  for (const auto& each : value.get_array()) out += estimated_text(each);
+  return out;
+}
+
+std::size_t estimated_text(const json::object& members) noexcept {
+  constexpr std::size_t punctuation = 3;
+  auto out = punctuation;
+  for (const auto& each : members) out += each.key().size() + punctuation + estimated_text(each.value());
+  return out;
 }
 
 std::int64_t parse_revision(std::string_view text) { return text::parse_integer<std::int64_t>(text).value_or(0); }
 
 } // namespace
 
-object::object(json::object&& body, std::int64_t revision, std::unique_ptr<document_memory> memory)
-    : memory_(std::move(memory)), body_(std::move(body)) {
+object::object(json::object&& body, std::int64_t revision, std::unique_ptr<document_memory> memory, source_text source)
+    : source_(source), memory_(std::move(memory)), body_(std::move(body)) {
   if (revision != 0)
     ensure_object(body_, {"metadata"})["resourceVersion"] = std::to_string(revision);
   metadata_ = member_or_none(body_, "metadata");
@@ -66,6 +79,8 @@ object::object(json::object&& body, std::int64_t revision, std::unique_ptr<docum
 }
 
 object::~object() {
+  clear_encoding(encoded_);
+  clear_encoding(encoded_message_);
   if (!memory_) body_.~object();
 }
 
@@ -78,7 +93,8 @@ object_ptr object::parse(std::string_view bytes, std::int64_t revision) {
   const document_memory::filling here(*memory);
   auto value = parse_stored(bytes, document_memory::resource());
   auto* body = value.if_object();
-  return body ? std::make_shared<object>(std::move(*body), revision, std::move(memory)) : nullptr;
+  const source_text source{static_cast<std::uint32_t>(bytes.size()), false};
+  return body ? std::make_shared<object>(std::move(*body), revision, std::move(memory), source) : nullptr;
 }
 
 const json::object* object::controller_owner() const noexcept {
@@ -87,18 +103,35 @@ const json::object* object::controller_owner() const noexcept {
   return nullptr;
 }
 
+void object::reject_partial() const {
+  throw std::logic_error("the body of " + std::string(kind()) + " " + key().text() + " was used but not loaded");
+}
+
+std::size_t object::text_bytes() const noexcept { return source_.bytes > 0 ? source_.bytes : estimated_text(body_); }
+
+std::size_t object::memory_bytes() const noexcept {
+  if (memory_) return sizeof(object) + sizeof(document_memory) + memory_->size();
+  return sizeof(object) + 3 * (is_partial() ? estimated_text(body_) : text_bytes());
+}
+
 std::shared_ptr<const std::string> object::encoded() const {
-  // Large objects, such as definitions with their schemas, are seldom read: their text would only take memory.
-  constexpr std::size_t kept_bytes_max = 32 << 10;
   if (auto kept = encoded_.load(std::memory_order_acquire)) return kept;
-  auto text = document_text(body_);
-  const bool keep = text.size() <= kept_bytes_max;
-  if (keep) text.shrink_to_fit();
+  return cache_encoding(encoded_, document_text(body()));
+}
+
+std::shared_ptr<const std::string> object::encoded_message(const std::function<std::string()>& encode) const {
+  if (is_partial()) reject_partial();
+  if (auto kept = encoded_message_.load(std::memory_order_acquire)) return kept;
+  return cache_encoding(encoded_message_, encode());
+}
+
+std::shared_ptr<const std::string> object::cache_encoding(encoding_slot& slot, std::string text) const {
+  // Large objects, such as CRDs, are rarely read, so their text would only displace others.
+  constexpr std::size_t kept_bytes_max = 32 << 10;
+  const auto owner = text.size() <= kept_bytes_max ? weak_from_this().lock() : nullptr;
+  if (owner) text.shrink_to_fit();
   auto bytes = std::make_shared<const std::string>(std::move(text));
-  // Two threads may both encode; either result serves.
-  if (!keep) return bytes;
-  if (const auto oldest = admit_encoding(weak_from_this())) oldest->encoded_.store(nullptr);
-  encoded_.store(bytes, std::memory_order_release);
+  if (owner) admit_encoding({owner, &slot}, bytes);
   return bytes;
 }
 

@@ -19,7 +19,7 @@ using object_ptr = std::shared_ptr<const object>;
 /// from all threads. The document always has `apiVersion`, `kind` and `metadata`.
 ///
 /// Watch caches and informers hold some objects only in part (partial_object.hpp). For those, `body`, `spec`, `status`,
-/// `annotations` and the encodings throw `invariant_violation`, so missing data is never taken for empty data.
+/// `annotations` and the encodings throw `std::logic_error`, so missing data is never taken for empty data.
 class object : public std::enable_shared_from_this<object> {
 public:
   /// Takes over `body`. A `metadata.resourceVersion` is set to `revision` unless that is 0.

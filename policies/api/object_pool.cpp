@@ -22,11 +22,11 @@ bool is_version_of(const object& model, const json::object& document) {
 }
 
 /// Without a model, the copy is complete.
-object_ptr copy_of(const json::object& draft, std::size_t bytes, const object_ptr& model) {
+object_ptr copy_of(const json::object& draft, std::size_t bytes, const object_ptr& model, object::source_text source) {
   auto memory = std::make_unique<document_memory>(bytes, model);
   const document_memory::filling here(*memory);
-  auto body = model ? copy_own_values(draft, model->body()) : json::object(draft, document_memory::resource());
-  return std::make_shared<object>(std::move(body), 0, std::move(memory));
+  auto body = model ? copy_own_values(draft, model->resident_fields()) : json::object(draft, document_memory::resource());
+  return std::make_shared<object>(std::move(body), 0, std::move(memory), source);
 }
 
 } // namespace
@@ -58,13 +58,23 @@ object_ptr object_pool::parse(std::string_view text, std::int64_t revision) {
   if (!parsed.is_object()) return nullptr;
   auto& draft = parsed.get_object();
   if (revision != 0) ensure_object(draft, {"metadata"})["resourceVersion"] = std::to_string(revision);
+  return from_draft(draft, {static_cast<std::uint32_t>(text.size()), false});
+}
 
-  auto& similar = group_of(draft, text.size());
+object_ptr object_pool::copy(const json::object& document, object::source_text source) {
+  if (!shares_) return std::make_shared<object>(json::object(document, json::storage_ptr()), 0, nullptr, source);
+  json::monotonic_resource scratch;
+  json::object draft(document, &scratch);
+  return from_draft(draft, source);
+}
+
+object_ptr object_pool::from_draft(json::object& draft, object::source_text source) {
+  auto& similar = group_of(draft, source.partial ? 1 : source.bytes);
   auto model = similar.model.lock();
   if (model && is_version_of(*model, draft)) model = nullptr;
-  const auto [whole, own] = borrow_values(draft, model ? &model->body() : nullptr);
-  if (model && similar.admits(whole, own)) return copy_of(draft, own, model);
-  auto complete = copy_of(draft, whole, nullptr);
+  const auto [whole, own] = borrow_values(draft, model ? &model->resident_fields() : nullptr);
+  if (model && similar.admits(whole, own)) return copy_of(draft, own, model, source);
+  auto complete = copy_of(draft, whole, nullptr, source);
   similar = {.model = complete};
   return complete;
 }

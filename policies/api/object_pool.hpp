@@ -18,6 +18,8 @@ public:
 
   /// Returns the same as `object::parse`.
   [[nodiscard]] object_ptr parse(std::string_view text, std::int64_t revision);
+  /// Returns an object with a copy of `document`.
+  [[nodiscard]] object_ptr copy(const json::object& document, object::source_text source);
   [[nodiscard]] std::size_t groups() const noexcept { return groups_.size(); }
 
 private:
@@ -29,6 +31,8 @@ private:
     /// Records an object, and returns whether it should borrow. If not, it should replace the model.
     [[nodiscard]] bool admits(std::size_t whole, std::size_t own);
   };
+  /// `draft` must be in a monotonic resource.
+  object_ptr from_draft(json::object& draft, object::source_text source);
   group& group_of(const json::object& document, std::size_t text_size);
 
   std::unordered_map<std::size_t, group> groups_; ///< By a hash. A collision only reduces sharing.

@@ -1,7 +1,6 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "policies/framework/tunable.hpp"
 
 namespace troupe::actors::watch_cache {
 
@@ -14,6 +13,7 @@ api::json::object describe(const watch_cache_state& s) {
           {"revision", s.data.revision()},
           {"resumableFrom", s.data.oldest()},
           {"objects", s.data.size()},
+          {"partialObjects", s.data.partial_objects()},
           {"events", s.data.events()},
           {"readsWaiting", s.waiting.size() + s.unanchored.size()},
           {"watches", s.watches.describe()}};
@@ -24,7 +24,9 @@ api::json::object describe(const watch_cache_state& s) {
 watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer self, watch_cache_config config,
                                              directory::directory_actor directory) {
   auto& s = self->state;
-  s.data = history(config.type, tunable("watch_cache.history_events", config.history_capacity), config.cipher);
+  s.object_memory = memory_account("watch_cache", config.type.text());
+  s.event_memory = memory_account("watch_history", config.type.text());
+  s.body_memory = memory_account("recent_bodies", config.type.text());
   s.health = health::reporter(*self);
   s.config = std::move(config);
   s.directory = directory;
@@ -67,6 +69,7 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
       },
       [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
       [=](tick_atom) { self->state.tick(); },
+      [=](load_atom, const shared<body_query>& query) { return self->respond_with(self->state.read_bodies(query)); },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
       [=](retry_atom, std::uint64_t of) { self->state.retry(of); },
       [=](run_atom) { start_task(self->state.check_consistency()); },

@@ -1,8 +1,10 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/api/schema/registry.hpp"
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
+#include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -14,6 +16,7 @@ namespace troupe::actors::watch_cache {
 namespace {
 constexpr auto store_unreachable = "CacheStale", object_unreadable = "ObjectUnreadable";
 constexpr auto check_failing = "CacheCheckFailing";
+constexpr std::size_t page_keys_max = 1000, page_bytes_max = 1 << 20;
 } // namespace
 
 void watch_cache_state::store_changed() {
@@ -37,7 +40,6 @@ void watch_cache_state::load() {
   if (store) start_task(load_pages(++feed));
 }
 
-/// Reads in pages, because all objects of a type may not fit into one frame of a link.
 task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_request& options,
                                                  const page_handler& handle) {
   const auto member = member_client();
@@ -45,7 +47,10 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
   auto range = options;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   range.skip_count = true;
-  range.limit = tunable("watch_cache.page_keys", 1000);
+  // The store passes over the values even if it returns only keys, and `bytes_max` does not count those.
+  const auto value_bytes = range.keys_only ? data.largest_value() : 0;
+  range.limit = static_cast<std::int64_t>(std::clamp<std::size_t>(16 * page_bytes_max / (value_bytes + 1), 1, tunable("watch_cache.page_keys", page_keys_max)));
+  range.bytes_max = tunable("watch_cache.page_bytes", page_bytes_max);
   while (attempt == feed) {
     const auto page = co_await member.range(range);
     if (range.at == 0) range.at = page->header_revision;
@@ -56,15 +61,20 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
   co_return range.at;
 }
 
+bool watch_cache_state::allows_partial() const {
+  const auto types = config.env ? config.env->types() : policies::schema::registry::shared_builtin();
+  return policies::residency::allows_partial(config.type, *types);
+}
+
 task<> watch_cache_state::load_pages(std::uint64_t attempt) {
-  store::mvcc::range_response all{};
+  data.stop_counting();
+  history fresh(config.type, tunable("watch_cache.history_events", config.history_capacity), config.cipher,
+                config.env ? config.env->memory() : nullptr, allows_partial());
   const store::mvcc::range_request newest{};
-  const page_handler append = [&all](const store::mvcc::range_response& page) {
-    all.kvs.insert(all.kvs.end(), page.kvs.begin(), page.kvs.end());
-  };
+  const page_handler add = [this, &fresh](const store::mvcc::range_response& page) { fresh.load_page(page.kvs, data); };
+  std::int64_t revision = 0;
   try {
-    const auto revision = co_await read_pages(newest, append);
-    all.header_revision = revision;
+    revision = co_await read_pages(newest, add);
     if (attempt == feed && config.sharded) {
       // An old map may have named a shard that has forgotten the type since.
       const auto place = co_await confirm_place();
@@ -73,7 +83,7 @@ task<> watch_cache_state::load_pages(std::uint64_t attempt) {
   } catch (const request_error& error) {
     co_return load_failed(attempt, error.cause());
   }
-  if (attempt == feed) loaded_at(all);
+  if (attempt == feed) loaded_at(std::move(fresh), revision);
 }
 
 void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) {
@@ -95,6 +105,7 @@ void watch_cache_state::report_contents() {
   constexpr std::size_t reported_max = 10;
   const auto& unreadable = data.unreadable();
   objects->store(static_cast<std::int64_t>(data.size() + unreadable.size()), std::memory_order_relaxed);
+  report_memory();
   auto resolved = std::exchange(reported_unreadable, {});
   for (const auto& [key, object] : unreadable) {
     if (reported_unreadable.size() == reported_max) break;
@@ -107,9 +118,16 @@ void watch_cache_state::report_contents() {
   for (const auto& subject : resolved) health.clear(object_unreadable, subject);
 }
 
-void watch_cache_state::loaded_at(const store::mvcc::range_response& found) {
+void watch_cache_state::report_memory() {
+  object_memory.set(data.object_bytes(), data.size());
+  event_memory.set(data.event_bytes(), data.events());
+  body_memory.set(data.recent().bytes(), data.recent().size());
+}
+
+void watch_cache_state::loaded_at(history fresh, std::int64_t revision) {
   invariant(watches.empty(), "no watch continues across a reload of its cache");
-  data.load(found.kvs, capped(found.header_revision));
+  fresh.finish_load(capped(revision));
+  data = std::move(fresh);
   report_contents();
   ages.clear();
   start_task(begin_watch());
@@ -121,7 +139,7 @@ task<> watch_cache_state::begin_watch() {
   watch.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   watch.from = data.revision() + 1;
   watch.credit = tunable("watch_cache.credit", watch.credit, 2);
-  taken = credit_portions(watch.credit / 2);
+  owed = {0, watch.credit / 2, 0};
   const auto attempt = ++feed;
   const auto opened = co_await member_client().watch(std::move(watch)).or_error();
   if (!opened)
@@ -165,10 +183,19 @@ void watch_cache_state::events(const store::event_batch& batch) {
   // A member that has stopped is replaced by the directory, and the watch resumes there.
   if (batch.ended == store::event_batch::end::closed) return;
   if (batch.ended != store::event_batch::end::open) return lose_store();
-  if (auto credit = taken.taken()) self->send(store, credit_atom::value, batch.watch, credit);
+  return_credit(batch);
   serve_ready();
   watches.send_to_all();
   follow_type();
+}
+
+/// Returns credit in portions, to save messages. The store also limits the bytes under way, so large batches end one.
+void watch_cache_state::return_credit(const store::event_batch& batch) {
+  for (const auto& event : batch.events)
+    owed.bytes += event.kv->key.size() + (event.kv->value ? event.kv->value->size() : 0);
+  if (++owed.batches < owed.batches_max && owed.bytes < page_bytes_max / 2) return;
+  owed.bytes = 0;
+  member_client().grant(batch.watch, std::exchange(owed.batches, 0));
 }
 
 void watch_cache_state::schedule_check() {

@@ -1,7 +1,9 @@
 #include "actors/apiserver/watch_cache/history.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 
@@ -10,27 +12,87 @@ namespace troupe::actors::watch_cache {
 namespace mvcc = storage::mvcc;
 using policies::mutations::bug;
 
-void history::load(const std::vector<mvcc::key_value_ptr>& kvs, std::int64_t revision) {
-  objects_.clear();
-  sizes_.clear();
-  unreadable_.clear();
-  has_gap_ = false;
-  for (auto& kv : kvs) {
-    auto key = api::parse_storage_key(type_, kv->key);
-    if (auto object = shards::object_of(cipher_, *kv, &pool_))
-      objects_.insert_or_assign(objects_.end(), std::move(key), stored{{std::move(*object)}, kv->value->size()});
-    else if (!active(bug::unreadable_write))
-      unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error())};
+namespace {
+
+/// Returns how much memory one type may use for its events, and as much again for objects that could be partial.
+std::size_t share_of_type(const memory_budget& budget) {
+  constexpr std::size_t divisor = 64, least = 1 << 20, most = 128 << 20, pressure_divisor = 8;
+  const auto usual = budget.share(divisor, least, most);
+  return budget.pressure() == memory_budget::pressure_level::none ? usual : usual / pressure_divisor;
+}
+
+bool is_same_version(const api::object& a, const api::object& b) {
+  return a.revision() == b.revision() && a.is_partial() == b.is_partial() && a.resident_fields() == b.resident_fields();
+}
+
+} // namespace
+
+history::history(api::group_resource type, std::size_t capacity, shards::cipher_ptr cipher,
+                 std::shared_ptr<memory_budget> budget, bool allows_partial)
+    : type_(std::move(type)), capacity_(capacity), cipher_(std::move(cipher)),
+      budget_(budget ? std::move(budget) : std::make_shared<memory_budget>()), allows_partial_(allows_partial),
+      usage_(std::make_unique<type_usage>(budget_, type_.text())) {}
+
+tl::expected<api::object_ptr, std::string> history::decode(const api::object_key& key, const mvcc::key_value& kv, bool is_new) {
+  namespace residency = policies::residency;
+  const auto is_crowded = [this] {
+    return object_bytes_ > share_of_type(*budget_) || budget_->pressure() >= memory_budget::pressure_level::full;
+  };
+  if (allows_partial_ && kv.value && residency::is_large(kv.value->size(), is_crowded())) {
+    auto whole = shards::object_of(cipher_, kv);
+    // The body is found by the object's name, which a client of the etcd API may have written differently.
+    if (!whole || (*whole)->key() != key) return whole;
+    if (!residency::is_pinned(type_, **whole)) {
+      if (is_new) recent_.add(*whole);
+      return api::partial_copy(**whole, &pool_);
+    }
   }
-  for (auto& each : objects_) ++sizes_[each.first.ns];
+  return shards::object_of(cipher_, kv, &pool_);
+}
+
+void history::count(std::string_view ns, const stored& entry, bool added) {
+  constexpr std::size_t map_node_bytes = 160, usual_metadata_bytes = 4 << 10;
+  const auto memory = entry.object->memory_bytes() + map_node_bytes;
+  const std::size_t partial = entry.object->is_partial() ? 1 : 0;
+  // An object can consist of labels, and then a partial one is no smaller.
+  const bool resident = partial == 0 || memory > usual_metadata_bytes;
+  if (added) {
+    object_bytes_ += memory;
+    partial_objects_ += partial;
+    largest_value_ = std::max(largest_value_, entry.bytes);
+    if (usage_) usage_->add(ns, entry.bytes, resident);
+  } else {
+    object_bytes_ -= memory;
+    partial_objects_ -= partial;
+    if (usage_) usage_->remove(ns, entry.bytes, resident);
+  }
+}
+
+void history::load_page(const std::vector<mvcc::key_value_ptr>& kvs, const history& previous) {
+  for (const auto& kv : kvs) {
+    auto key = api::parse_storage_key(type_, kv->key);
+    auto object = decode(key, *kv, false);
+    if (!object) {
+      if (!active(bug::unreadable_write)) unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error())};
+      continue;
+    }
+    stored entry{previous.find(key), kv->value->size()};
+    if (!entry.object || !is_same_version(*entry.object, **object)) entry.object = std::move(*object);
+    count(key.ns, entry, true);
+    objects_.insert_or_assign(objects_.end(), std::move(key), std::move(entry));
+  }
+}
+
+void history::finish_load(std::int64_t revision) {
+  for (const auto& each : objects_) ++sizes_[each.first.ns];
   revision_ = revision;
   restart_after(revision);
 }
 
 void history::apply(const std::vector<mvcc::event>& events, std::int64_t revision) {
   // The limits spare the new events, so that watchers that keep up receive all of them.
-  const auto bytes_max = tunable("watch_cache.history_bytes", earlier_bytes_max);
-  while (earlier_bytes_ > bytes_max && events_.size() > events_spared) drop_oldest();
+  const auto bytes_max = tunable("watch_cache.history_bytes", share_of_type(*budget_), 16 << 10);
+  while (event_bytes_ > bytes_max && events_.size() > 1) drop_oldest();
   for (auto& e : events) apply_one(e);
   revision_ = std::max(revision_, revision);
   const auto kept = active(bug::skipped_events) ? capacity_ : std::max(capacity_, events.size());
@@ -39,7 +101,7 @@ void history::apply(const std::vector<mvcc::event>& events, std::int64_t revisio
 
 void history::restart_after(std::int64_t revision) {
   events_.clear();
-  earlier_bytes_ = 0;
+  event_bytes_ = 0;
   oldest_ = revision;
 }
 
@@ -47,6 +109,7 @@ void history::erase(std::map<api::object_key, stored>::iterator at) {
   const auto size = sizes_.find(at->first.ns);
   invariant(size != sizes_.end(), "every cached object is counted in its namespace");
   if (--size->second == 0) sizes_.erase(size);
+  count(at->first.ns, at->second, false);
   objects_.erase(at);
 }
 
@@ -54,21 +117,25 @@ void history::forget(std::int64_t revision) {
   while (!events_.empty() && events_.front().event->revision <= revision) drop_oldest();
 }
 
-void history::keep(cached_event_ptr event, std::size_t earlier_bytes) {
-  earlier_bytes_ += earlier_bytes;
-  events_.push_back({std::move(event), earlier_bytes});
+void history::keep(event_type type, object_handle before, object_handle after, std::int64_t revision) {
+  auto bytes = sizeof(cached_event);
+  if (before) bytes += before->memory_bytes();
+  if (type == event_type::removed) bytes += after->memory_bytes();
+  if (!after->is_partial()) bytes += after->text_bytes(); // For the frame that watchers cache.
+  event_bytes_ += bytes;
+  events_.push_back({std::make_shared<const cached_event>(type, std::move(before), std::move(after), revision), bytes});
 }
 
 void history::drop_oldest() {
   oldest_ = events_.front().event->revision;
-  earlier_bytes_ -= events_.front().earlier_bytes;
+  event_bytes_ -= events_.front().bytes;
   events_.pop_front();
 }
 
 void history::apply_one(const mvcc::event& e) {
   auto key = api::parse_storage_key(type_, e.kv->key);
   auto at = objects_.find(key);
-  auto [before, bytes_before] = at == objects_.end() ? stored{} : at->second;
+  auto before = at == objects_.end() ? object_handle() : at->second.object;
   const bool was_unreadable = unreadable_.erase(key) > 0;
   if (was_unreadable) restart_after(e.kv->mod_revision);
   if (e.kv->mod_revision <= revision_) has_gap_ = true;
@@ -76,14 +143,11 @@ void history::apply_one(const mvcc::event& e) {
     if (!before && !was_unreadable) has_gap_ = true;
     if (!before) return;
     // Watchers see the last state under the revision of its removal (API concepts, watch).
-    object_handle last{api::object::make(api::json::object(before->body()), e.kv->mod_revision)};
+    object_handle last{api::at_revision(*before, e.kv->mod_revision)};
     erase(at);
-    keep(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last),
-                                              e.kv->mod_revision),
-         2 * bytes_before);
-    return;
+    return keep(event_type::removed, std::move(before), std::move(last), e.kv->mod_revision);
   }
-  auto decoded = shards::object_of(cipher_, *e.kv, &pool_);
+  auto decoded = decode(key, *e.kv, true);
   if (!decoded) {
     if (active(bug::unreadable_write)) return;
     if (before) erase(at);
@@ -94,12 +158,13 @@ void history::apply_one(const mvcc::event& e) {
   auto kind = before ? event_type::modified : event_type::added;
   if (at == objects_.end()) {
     ++sizes_[key.ns];
-    objects_.emplace(std::move(key), stored{after, e.kv->value->size()});
+    at = objects_.try_emplace(std::move(key)).first;
   } else {
-    at->second = {after, e.kv->value->size()};
+    count(key.ns, at->second, false);
   }
-  keep(std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision),
-       bytes_before);
+  at->second = {after, e.kv->value->size()};
+  count(at->first.ns, at->second, true);
+  keep(kind, std::move(before), std::move(after), e.kv->mod_revision);
 }
 
 const history::unreadable_object* history::unreadable_in(const scope& where) const {
@@ -168,7 +233,7 @@ std::vector<cached_event_ptr> history::after(std::int64_t& revision, const scope
     revision = at->event->revision;
     if (!where.contains(*at->event->after)) continue;
     out.push_back(at->event);
-    if (bytes_max > 0) bytes += at->event->after->encoded()->size();
+    if (bytes_max > 0) bytes += at->event->after->text_bytes();
   }
   revision = std::max(revision, revision_);
   return out;

@@ -1,4 +1,6 @@
 #pragma once
+#include "actors/apiserver/watch_cache/recent_bodies.hpp"
+#include "actors/framework/base/memory.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "actors/store/interface/values.hpp"
 #include <deque>
@@ -11,10 +13,6 @@ namespace troupe::actors::watch_cache {
 /// The objects of one type as the store's events build them, and the latest of these events. Knows no actor.
 class history {
 public:
-  /// The limit on earlier versions that only events keep, as stored text; in memory they take about three times as
-  /// much. It spares the latest events, so that watchers of large objects need not list again and again.
-  static constexpr std::size_t earlier_bytes_max = 32 << 20, events_spared = 32;
-
   /// A stored value that cannot be decrypted or decoded.
   struct unreadable_object {
     std::int64_t revision = 0;
@@ -22,16 +20,21 @@ public:
   };
   using unreadable_map = std::map<api::object_key, unreadable_object>;
 
-  /// Keeps `capacity` events, or all of the latest batch if that is longer.
-  explicit history(api::group_resource type, std::size_t capacity, shards::cipher_ptr cipher = nullptr)
-    : type_(std::move(type)), capacity_(capacity), cipher_(std::move(cipher)) {}
+  /// Keeps up to `capacity` events within a share of the budget, and all of the latest batch. With `allows_partial`,
+  /// the bodies of large objects stay in the store.
+  explicit history(api::group_resource type, std::size_t capacity, shards::cipher_ptr cipher = nullptr,
+                   std::shared_ptr<memory_budget> budget = nullptr, bool allows_partial = false);
 
-  /// Starts anew from a range read at `revision`: older events are forgotten.
-  void load(const std::vector<storage::mvcc::key_value_ptr>& kvs, std::int64_t revision);
+  /// Adds a page of a range read to a new history. It shares unchanged objects with `previous`, and so with informers.
+  void load_page(const std::vector<storage::mvcc::key_value_ptr>& kvs, const history& previous);
+  /// Follows the last page.
+  void finish_load(std::int64_t revision);
+  /// Removes the objects from the budget's totals, because another history is about to count them.
+  void stop_counting() { usage_.reset(); }
   /// Applies the store's events up to `revision`, in order. No event can describe a change to or from an unreadable
   /// value, so the history restarts after it.
   void apply(const std::vector<storage::mvcc::event>& events, std::int64_t revision);
-  /// Whether an event since the last `load` was out of order or deleted an unknown object.
+  /// Whether an event was out of order or deleted an unknown object.
   [[nodiscard]] bool has_gap() const noexcept { return has_gap_; }
 
   /// `find`, `list` and `size` do not include these.
@@ -52,6 +55,18 @@ public:
   [[nodiscard]] std::int64_t oldest() const noexcept { return oldest_; }
   [[nodiscard]] std::size_t size() const noexcept { return objects_.size(); }
   [[nodiscard]] std::size_t events() const noexcept { return events_.size(); }
+  [[nodiscard]] const api::group_resource& type() const noexcept { return type_; }
+  [[nodiscard]] const shards::cipher_ptr& cipher() const noexcept { return cipher_; }
+  [[nodiscard]] recent_bodies& recent() noexcept { return recent_; }
+  [[nodiscard]] std::size_t partial_objects() const noexcept { return partial_objects_; }
+  /// Applies to later versions. Objects that are partial stay so.
+  void allow_partial(bool allowed) noexcept { allows_partial_ = allowed; }
+  /// The approximate memory of the current objects, and of what only the events keep.
+  [[nodiscard]] std::size_t object_bytes() const noexcept { return object_bytes_; }
+  [[nodiscard]] std::size_t event_bytes() const noexcept { return event_bytes_; }
+  /// The size of the largest stored value so far.
+  [[nodiscard]] std::size_t largest_value() const noexcept { return largest_value_; }
+  /// Like the objects of lists and events, the result may be partial.
   [[nodiscard]] object_handle find(const api::object_key& key) const;
   /// At most `limit` objects in order, 0 for all, and how many more there are.
   [[nodiscard]] std::pair<std::vector<object_handle>, std::size_t> list(const scope& where,
@@ -68,11 +83,14 @@ private:
   };
   struct kept_event {
     cached_event_ptr event;
-    std::size_t earlier_bytes = 0;
+    std::size_t bytes = 0;
   };
 
   void apply_one(const storage::mvcc::event& e);
-  void keep(cached_event_ptr event, std::size_t earlier_bytes);
+  /// Returns the object to cache. If that is partial and `is_new` is set, its body is added to the recent ones.
+  tl::expected<api::object_ptr, std::string> decode(const api::object_key& key, const storage::mvcc::key_value& kv, bool is_new);
+  void count(std::string_view ns, const stored& entry, bool added);
+  void keep(event_type type, object_handle before, object_handle after, std::int64_t revision);
   void drop_oldest();
   void erase(std::map<api::object_key, stored>::iterator at);
   void restart_after(std::int64_t revision);
@@ -80,11 +98,15 @@ private:
   api::group_resource type_;
   std::size_t capacity_;
   shards::cipher_ptr cipher_;
+  std::shared_ptr<memory_budget> budget_;
+  bool allows_partial_;
+  std::unique_ptr<type_usage> usage_;
+  recent_bodies recent_;
   api::object_pool pool_;
   std::map<api::object_key, stored> objects_;
   std::map<std::string, std::size_t, std::less<>> sizes_; ///< objects by namespace
   std::deque<kept_event> events_; ///< by revision
-  std::size_t earlier_bytes_ = 0; ///< of all events
+  std::size_t event_bytes_ = 0, object_bytes_ = 0, partial_objects_ = 0, largest_value_ = 0;
   std::int64_t revision_ = 0;
   std::int64_t oldest_ = 0;
   unreadable_map unreadable_;

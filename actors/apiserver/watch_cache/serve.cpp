@@ -1,5 +1,6 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
+#include "policies/api/encoding_cache.hpp"
 #include "policies/apiserver/interface/unreadable.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
@@ -23,14 +24,49 @@ caf::error watch_cache_state::list_error(const list_query& query) const {
 }
 
 caf::result<object_handle> watch_cache_state::read(const api::object_key& key, std::int64_t at_least) {
-  if (loaded && at_least == 0 && data.unreadable().empty()) return data.find(key);
+  if (loaded && at_least == 0 && data.unreadable().empty())
+    if (auto found = data.recent().complete(data.find(key)); !is_partial(found)) return found;
   auto promise = self->make_promise<object_handle>();
   auto serve = [=, this]() mutable {
     if (auto error = read_error(key)) promise.deliver(std::move(error));
-    else promise.deliver(data.find(key));
+    else if (auto found = data.recent().complete(data.find(key)); !is_partial(found)) promise.deliver(std::move(found));
+    else start_task(deliver_result(read_complete(key), promise));
   };
   wait({at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
+}
+
+/// Any later version is a valid response too, so this continues with that if the store has dropped the cached one.
+task<object_handle> watch_cache_state::read_complete(api::object_key key) {
+  constexpr int attempts = 3;
+  for (int attempt = 0; attempt < attempts && loaded; ++attempt) {
+    if (const auto error = read_error(key)) throw request_error(error);
+    const auto query = share(body_query{{data.find(key)}, data.revision()});
+    try {
+      const auto found = co_await read_bodies(query);
+      co_return found->objects.front();
+    } catch (const request_error& error) {
+      if (code_of(error.cause()) != errc::compacted) throw;
+    }
+  }
+  throw request_error(make_error(errc::unavailable, "the watch cache of " + config.type.text() + " is behind the store"));
+}
+
+task<shared<body_result>> watch_cache_state::read_bodies(shared<body_query> query) {
+  shared<body_result> found;
+  const auto asked = store;
+  try {
+    found = co_await bodies.read(query);
+  } catch (const request_error& error) {
+    if (code_of(error.cause()) != errc::compacted && store && store == asked) throw;
+  }
+  if (!found) {
+    // The member was replaced, or the type may have moved to another shard. The second read reports any error.
+    co_await catch_up().or_error();
+    found = co_await bodies.read(query);
+  }
+  report_memory();
+  co_return found;
 }
 
 shared<list_result> watch_cache_state::result_of(const list_query& query) const {
@@ -39,10 +75,12 @@ shared<list_result> watch_cache_state::result_of(const list_query& query) const 
 }
 
 caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query>& query) {
-  if (loaded && query->at_least == 0 && data.unreadable().empty()) return result_of(*query);
+  const auto needs_bodies = [this, query] { return !query->accepts_partial && data.partial_objects() > 0; };
+  if (loaded && query->at_least == 0 && data.unreadable().empty() && !needs_bodies()) return result_of(*query);
   auto promise = self->make_promise<shared<list_result>>();
   auto serve = [=, this]() mutable {
     if (auto error = list_error(*query)) promise.deliver(std::move(error));
+    else if (needs_bodies()) start_task(deliver_result(complete_list(own_bodies(), result_of(*query), data.revision()), promise));
     else promise.deliver(result_of(*query));
   };
   wait({query->at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
@@ -99,6 +137,17 @@ void watch_cache_state::tick() {
   self->delayed_send(self, tick_interval, tick_atom::value);
 }
 
+/// The memory budget can change, and a CRD can gain a subresource for which controllers need complete objects.
+void watch_cache_state::follow_limits() {
+  constexpr std::size_t divisor = 64, least = 1 << 20;
+  if (!config.env) return;
+  api::limit_cached_encodings(config.env->memory()->share(divisor, least, api::encoding_bytes_max));
+  if (!loaded || !config.env->types()->find_stored(config.type)) return;
+  const bool allowed = allows_partial();
+  data.allow_partial(allowed);
+  if (!allowed && data.partial_objects() > 0) lose_store();
+}
+
 void watch_cache_state::forget_old() {
   constexpr std::size_t parts = 5; // Of the age, so that an event lives a fifth longer at the most.
   watches.send_to_all();           // Who has nothing to be told of is up to date, and stays.
@@ -107,6 +156,9 @@ void watch_cache_state::forget_old() {
     data.forget(ages.front());
     ages.pop_front();
   }
+  data.recent() = {};
+  report_memory();
+  follow_limits();
   self->delayed_send(self, config.history_age / parts, remove_atom::value);
 }
 

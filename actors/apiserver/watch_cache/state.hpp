@@ -1,7 +1,7 @@
 #pragma once
+#include "actors/apiserver/watch_cache/body_reader.hpp"
 #include "actors/apiserver/watch_cache/history.hpp"
 #include "actors/apiserver/watch_cache/watch_set.hpp"
-#include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
@@ -33,7 +33,7 @@ struct watch_cache_config {
 };
 
 /// With what reaches it from inside the process.
-using watch_cache_shell = watch_cache_actor::extend<
+using watch_cache_shell = watch_cache_actor::extend_with<body_source_actor>::extend<
     /// From the shards actor.
     caf::reacts_to<changed_atom, shared<shards::shard_map>>,
     /// Its own timer: tries to load or to follow again.
@@ -48,7 +48,9 @@ using watch_cache_shell = watch_cache_actor::extend<
 struct watch_cache_state {
   static inline const char* name = "watch_cache";
   using self_pointer = stateful<watch_cache_state, watch_cache_shell::base>*;
-  explicit watch_cache_state(self_pointer s) : self(s), data({}, 0), watches(data, s->node()) {}
+  explicit watch_cache_state(self_pointer s) : self(s), data({}, 0), watches(data, [this] { return own_bodies(); }),
+ bodies(data, [this] { return member_client(); }) {}
+  [[nodiscard]] body_client own_bodies() const { return {self->core(), self, 2 * config.store_timeout}; }
   [[nodiscard]] store::client member_client() const { return {self->core(), store, config.store_timeout}; }
 
   // From the store (feed.cpp).
@@ -58,15 +60,18 @@ struct watch_cache_state {
   /// Reads all keys of the type at one revision, and returns that. Stops early if `feed` changes.
   task<std::int64_t> read_pages(const store::mvcc::range_request& options, const page_handler& handle);
   task<> load_pages(std::uint64_t attempt);
-  void loaded_at(const store::mvcc::range_response& found);
+  [[nodiscard]] bool allows_partial() const;
+  void loaded_at(history fresh, std::int64_t revision);
   void load_failed(std::uint64_t attempt, const caf::error& e);
   task<> begin_watch();
   void watch_refused(const caf::error& e);
   void events(const store::event_batch& batch);
+  void return_credit(const store::event_batch& batch);
   void retry(std::uint64_t of);
   void lose_store();
   void report_store_error(const caf::error& e) const;
   void report_contents();
+  void report_memory();
 
   // The periodic check (feed.cpp).
   void schedule_check();
@@ -104,6 +109,7 @@ struct watch_cache_state {
   void credit(std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches);
   void tick();
   void forget_old();
+  void follow_limits();
 
   /// A read that waits: for the revision that makes it consistent, or for the one that it names.
   struct waiting_read {
@@ -122,6 +128,8 @@ struct watch_cache_state {
   [[nodiscard]] caf::error read_error(const api::object_key& key) const;
   [[nodiscard]] caf::error list_error(const list_query& query) const;
   shared<list_result> result_of(const list_query& query) const;
+  task<object_handle> read_complete(api::object_key key);
+  task<shared<body_result>> read_bodies(shared<body_query> query);
 
   self_pointer self;
   watch_cache_config config;
@@ -137,7 +145,11 @@ struct watch_cache_state {
   std::shared_ptr<metrics::cell> objects; ///< how many there are, for the page of metrics
   bool loaded = false;           ///< `data` shows the state of the store
   std::uint64_t feed = 0;        ///< number of the current attempt to load or follow; answers to older ones are dropped
-  credit_portions taken{8};
+  /// The batches of the store for which no credit has been returned yet.
+  struct {
+    std::uint32_t batches = 0, batches_max = 1;
+    std::size_t bytes = 0;
+  } owed;
   std::uint64_t store_watch = 0; ///< number of the current watch of the store; batches of older ones are dropped
   std::vector<waiting_read> unanchored; ///< arrived while the question for the revision was under way
   std::vector<waiting_read> waiting;    ///< know their revision, or `anchoring`
@@ -146,6 +158,8 @@ struct watch_cache_state {
   bool ticking = false;
   std::deque<std::int64_t> ages; ///< revisions that were the newest at the latest calls of `forget_old`
   watch_set watches;
+  body_reader bodies;
+  memory_account object_memory, event_memory, body_memory;
   store::quorum_probe quorum;
   bool probe_scheduled = false;
   actors::health::reporter health;

@@ -12,8 +12,8 @@ namespace {
 using policies::mutations::bug;
 /// Events of one batch: enough to amortize the message, small enough to spread the work.
 constexpr std::size_t batch_limit = 256;
-/// A batch for another host must fit into a frame of a link. Otherwise, each attempt to resume would close the link.
-constexpr std::size_t remote_batch_bytes = 4 << 20;
+/// A slow subscriber keeps the objects of its batches in memory.
+constexpr std::size_t local_batch_bytes = 1 << 20;
 } // namespace
 
 watch_set::subscription* watch_set::find(std::uint64_t id, const caf::actor& subscriber) {
@@ -23,7 +23,7 @@ watch_set::subscription* watch_set::find(std::uint64_t id, const caf::actor& sub
 
 void watch_set::add(const watch_query& query, const caf::actor& subscriber) {
   const auto sent = active(bug::late_resume) ? query.after + 1 : query.after;
-  all_.push_back({subscriber, query.id, query.where, sent, query.credit, query.for_client});
+  all_.push_back({subscriber, query.id, query.where, sent, query.credit, query.for_client, query.accepts_partial});
   send_events(all_.back());
 }
 
@@ -43,9 +43,14 @@ void watch_set::remove_subscriber(const caf::actor_addr& subscriber) {
   std::erase_if(all_, [&](auto& s) { return s.subscriber.address() == subscriber; });
 }
 
+void watch_set::send(subscription& s, event_batch batch) {
+  if (s.accepts_partial) return actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
+  s.sender.send(bodies_(), s.subscriber, std::move(batch));
+}
+
 void watch_set::end_watch(subscription& s, event_batch::end reason) {
   s.ended = true;
-  actors::notify(s.subscriber, event_atom::value, share(event_batch{s.id, s.sent, {}, reason}));
+  send(s, event_batch{s.id, s.sent, {}, reason});
 }
 
 void watch_set::remove_ended() {
@@ -64,13 +69,13 @@ void watch_set::send_events(subscription& s) {
     event_batch batch;
     batch.id = s.id;
     auto sent = s.sent;
-    const auto bytes = s.subscriber.node() == local_ ? 0 : tunable("watch_cache.batch_bytes", remote_batch_bytes);
+    const auto bytes = s.accepts_partial ? local_batch_bytes : tunable("watch_cache.batch_bytes", remote_batch_bytes);
     batch.events = data_.after(sent, s.where, tunable("watch_cache.batch_events", batch_limit), bytes);
     s.sent = sent;
     if (batch.events.empty()) return; // Nothing in scope: told with the next batch, or when it is asked for.
     batch.revision = sent;
     --s.credit;
-    actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
+    send(s, std::move(batch));
   }
 }
 
@@ -80,14 +85,14 @@ void watch_set::send_bookmark(std::uint64_t id, const caf::actor& subscriber) {
   send_events(*s);
   if (s->ended) return remove_ended();
   if (s->sent < data_.revision()) return; // Out of credit: events come first.
-  actors::notify(subscriber, event_atom::value, share(event_batch{id, s->sent, {}}));
+  send(*s, event_batch{id, s->sent, {}});
 }
 
 void watch_set::send_checksums() {
   const auto checksum = data_.served_checksum();
-  for (const auto& each : all_)
+  for (auto& each : all_)
     if (!each.for_client && each.where.is_all() && each.sent == data_.revision())
-      actors::notify(each.subscriber, event_atom::value, share(checksum_batch(each.id, checksum)));
+      send(each, checksum_batch(each.id, checksum));
 }
 
 void watch_set::expire_all() {

@@ -1,5 +1,7 @@
 #pragma once
+#include "actors/apiserver/watch_cache/complete_sender.hpp"
 #include "actors/apiserver/watch_cache/history.hpp"
+#include <functional>
 #include <vector>
 
 namespace troupe::actors::watch_cache {
@@ -7,7 +9,7 @@ namespace troupe::actors::watch_cache {
 /// The watches of one cache. Sends each the events of the history, as far as its credit allows.
 class watch_set {
 public:
-  watch_set(const history& data, caf::node_id local) : data_(data), local_(std::move(local)) {}
+  watch_set(const history& data, std::function<body_client()> bodies) : data_(data), bodies_(std::move(bodies)) {}
 
   void add(const watch_query& query, const caf::actor& subscriber);
   void grant(std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches);
@@ -37,17 +39,20 @@ private:
     std::int64_t sent; ///< revision up to which the subscriber has been served
     std::uint32_t credit;
     bool for_client = false;
+    bool accepts_partial = false;
+    complete_sender sender{};
     bool ended = false; ///< It has received its last batch, and `remove_ended` follows.
   };
 
   subscription* find(std::uint64_t id, const caf::actor& subscriber);
   /// Ends the watch if it has fallen behind the history.
   void send_events(subscription& s);
-  static void end_watch(subscription& s, event_batch::end reason);
+  void send(subscription& s, event_batch batch);
+  void end_watch(subscription& s, event_batch::end reason);
   void remove_ended();
 
   const history& data_;
-  caf::node_id local_;
+  std::function<body_client()> bodies_;
   std::vector<subscription> all_;
 };
 
