@@ -149,7 +149,7 @@ binding disruption(environment_ptr env) {
                 return (c.before && controllers::protects(budget, *c.before)) ||
                        (c.after && controllers::protects(budget, *c.after));
               // Only the replica count of a workload matters, and a change of it raises the generation.
-              return !c.before || !c.after || c.before->generation() != c.after->generation();
+              return !c.before || !c.after || c.before->generation() != c.after->generation() || c.before->is_partial();
             };
             for (auto& budget : view.of(controllers::budgets_type).in_namespace(any->ns()))
               if (concerned(*budget)) add(budget->key());

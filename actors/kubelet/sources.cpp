@@ -1,8 +1,10 @@
 #include "actors/kubelet/sources.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/watch/body_client.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include <set>
 
@@ -32,8 +34,33 @@ shared<found_objects> sources_state::find(const wanted_objects& wanted) const {
   return share(std::move(out));
 }
 
+task<shared<found_objects>> sources_state::find_complete(shared<wanted_objects> wanted) {
+  auto found = *find(*wanted);
+  co_await load_bodies(config_maps, found.config_maps);
+  co_await load_bodies(secrets, found.secrets);
+  co_return share(std::move(found));
+}
+
+task<> sources_state::load_bodies(kind type, std::map<std::string, object_handle>& objects) {
+  const caf::timespan timeout = std::chrono::seconds(10);
+  for (auto& each : objects) {
+    auto& object = each.second;
+    if (!object->is_partial()) continue;
+    if (auto known = bodies[type].find(object->key()); known && known->revision() == object->revision()) {
+      object = std::move(known);
+      continue;
+    }
+    const auto role = roles::watch_cache_of(resources[type]);
+    const auto cache = co_await directory::client(self->core(), directory, timeout).find(role);
+    const std::span<const object_handle> partial(&object, 1);
+    const auto loaded = co_await watch_cache::body_client(self->core(), cache, timeout).load(partial, 0);
+    object = loaded->objects.front();
+    if (watchers[type].contains(object->key())) bodies[type].put(object);
+  }
+}
+
 caf::result<shared<found_objects>> sources_state::read(const shared<wanted_objects>& wanted) {
-  if (wanted->at_once || complete(*wanted)) return find(*wanted);
+  if (wanted->at_once || complete(*wanted)) return self->respond_with(find_complete(wanted));
   waiting.push_back({wanted, self->make_promise<shared<found_objects>>()});
   return waiting.back().answer;
 }
@@ -76,16 +103,17 @@ void sources_state::changed(const informer::update& u) {
   synced[k] = true;
   std::erase_if(waiting, [this](question& q) {
     if (!complete(*q.wanted)) return false;
-    q.answer.deliver(find(*q.wanted));
+    start_task(deliver_result(find_complete(q.wanted), q.answer));
     return true;
   });
 }
 
 void sources_state::down(const caf::actor_addr& source) {
-  for (auto& table : watchers)
-    for (auto it = table.begin(); it != table.end();) {
+  for (int k = 0; k < watched; ++k)
+    for (auto it = watchers[k].begin(); it != watchers[k].end();) {
       std::erase_if(it->second, [&](auto& w) { return w.address() == source; });
-      it = it->second.empty() ? table.erase(it) : std::next(it);
+      if (it->second.empty()) bodies[k].erase(it->first);
+      it = it->second.empty() ? watchers[k].erase(it) : std::next(it);
     }
 }
 
@@ -106,6 +134,7 @@ api::json::object describe(const sources_state& s) {
 
 sources_actor::behavior_type sources(sources_state::self_pointer self, directory::directory_actor dir) {
   self->set_down_handler([self](caf::down_msg& down) { self->state.down(down.source); });
+  self->state.directory = dir;
   for (auto* type : resources)
     dependencies(self, dir).follow(type);
   tell_state(self, [self] { return describe(self->state); });

@@ -53,12 +53,18 @@ struct sources_state {
   }
   [[nodiscard]] shared<found_objects> find(const wanted_objects& wanted) const;
   caf::result<shared<found_objects>> read(const shared<wanted_objects>& wanted);
+  /// Like `find`, with complete objects. Throws `request_error` if a body cannot be read.
+  task<shared<found_objects>> find_complete(shared<wanted_objects> wanted);
+  task<> load_bodies(kind type, std::map<std::string, object_handle>& objects);
   void watch(const wanted_objects& wanted, const caf::actor& subscriber);
   void changed(const informer::update& u);
   void down(const caf::actor_addr& source);
 
   self_pointer self;
   api::object_table tables[kinds];
+  directory::directory_actor directory;
+  /// The complete versions of the partial objects that pods use, so that containers restart without the store.
+  api::object_table bodies[watched];
   bool synced[kinds] = {};
   std::vector<question> waiting;                                        ///< for tables that are not there yet
   std::map<api::object_key, std::vector<caf::actor>> watchers[watched]; ///< by config map, by secret, by claim

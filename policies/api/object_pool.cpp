@@ -25,7 +25,8 @@ bool is_version_of(const object& model, const json::object& document) {
 object_ptr copy_of(const json::object& draft, std::size_t bytes, const object_ptr& model, object::source_text source) {
   auto memory = std::make_unique<document_memory>(bytes, model);
   const document_memory::filling here(*memory);
-  auto body = model ? copy_own_values(draft, model->resident_fields()) : json::object(draft, document_memory::resource());
+  auto body =
+      model ? copy_own_values(draft, model->resident_fields()) : json::object(draft, document_memory::resource());
   return std::make_shared<object>(std::move(body), 0, std::move(memory), source);
 }
 

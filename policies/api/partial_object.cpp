@@ -17,7 +17,8 @@ object_ptr partial_copy(const object& whole, object_pool* pool) {
 
 object_ptr at_revision(const object& original, std::int64_t revision) {
   const object::source_text source{static_cast<std::uint32_t>(original.text_bytes()), original.is_partial()};
-  return std::make_shared<object>(json::object(original.resident_fields(), json::storage_ptr()), revision, nullptr, source);
+  return std::make_shared<object>(json::object(original.resident_fields(), json::storage_ptr()), revision, nullptr,
+                                  source);
 }
 
 } // namespace troupe::api

@@ -19,7 +19,7 @@ std::vector<cache_grant> cache_grants(component_set components, const schema::re
     const auto view = row.lease.empty() ? cache_view::shared : cache_view::complete;
     for (const auto type : row.types) {
       if (type != "*") {
-        // Excerpts are small and have no revisions, so they are never paged.
+        // Excerpts have only one view.
         grant(type, type.ends_with(".troupe.dev") ? cache_view::shared : view);
         continue;
       }

@@ -1,5 +1,6 @@
 #include "actors/apiserver/admission/webhook_calls.hpp"
 #include "actors/apiserver/interface/injected_faults.hpp"
+#include "actors/apiserver/watch_cache/complete_sender.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
 #include "policies/apiserver/authorization/access_review.hpp"
@@ -129,10 +130,21 @@ task<admission_policy::parameter_list> dynamic_admission::read_parameters(const 
   if (!source) co_return tl::unexpected(source.error());
   if (!source->type) co_return std::vector<api::object_ptr>(1);
   const descriptor_ptr type(types, source->type);
-  const watch_cache::list_query wanted{{source->ns, source->name}, 0};
-  const auto all = co_await caches_.try_list(type->storage, wanted);
+  const watch_cache::list_query wanted{.where = {source->ns, source->name}, .at_least = 0, .accepts_partial = true};
+  auto all = co_await caches_.try_list(type->storage, wanted);
   if (!all)
     co_return tl::unexpected(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
+  if (!type->custom) { // Only selected objects are loaded, unless a conversion could change their labels.
+    const auto chosen = admission_policy::choose_parameters(bound, {all->items.begin(), all->items.end()});
+    if (!chosen) co_return tl::unexpected(chosen.error());
+    all = share(watch_cache::list_result{all->revision, {chosen->begin(), chosen->end()}});
+  }
+  const watch_cache::body_client bodies(env_.core(), caches_[type->storage.text()], env_.config().read_timeout);
+  try {
+    all = co_await watch_cache::complete_list(bodies, all, all->revision);
+  } catch (const request_error& error) {
+    co_return tl::unexpected(fmt::format("cannot read the parameters of kind `{}`: {}", type->gvk.kind, error.what()));
+  }
   const auto items = co_await reader_.convert(type, all->items);
   if (!items) throw status_error{items.error()};
   co_return admission_policy::choose_parameters(bound, std::vector<api::object_ptr>(items->begin(), items->end()));

@@ -5,7 +5,9 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/watch/body_client.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
@@ -16,6 +18,9 @@
 namespace troupe::actors::node_api {
 
 namespace {
+
+constexpr health::problem_kind ingress_secret_unavailable{
+    "InformerStale", "Check the store with 'troupe store members'.", std::chrono::seconds(60)};
 
 using source_tables = std::vector<api::object_table>;
 
@@ -75,6 +80,8 @@ struct excerpts_state {
   void secrets_changed(informer::update u);
   task<> confirm_deletion(api::object_key key);
   void remake(const api::object_key& key, std::vector<informer::change>& changes);
+  [[nodiscard]] std::vector<object_handle> partial_secrets(const api::object_key& key) const;
+  task<> remake_with_secrets(api::object_key key);
   void keep(const api::object_key& key, std::optional<api::json::object> body, std::vector<informer::change>& changes);
   void types_changed(const policies::schema::registry& types);
   void remake_gateways();
@@ -94,6 +101,7 @@ struct excerpts_state {
   std::set<std::size_t> seen; ///< sources whose first update is in
   retained_certificates certificates;
   watch_cache::watch_cache_actor secret_cache;
+  std::set<api::object_key> loading; ///< Ingresses that keep their previous copy until their Secrets are read
   bool wanted = false;
   api::object_table objects;
   std::int64_t revision = 1; ///< counts the updates
@@ -108,8 +116,47 @@ void excerpts_state::follow(const api::group_resource& type) {
 }
 
 void excerpts_state::remake(const api::object_key& key, std::vector<informer::change>& changes) {
+  if (!partial_secrets(key).empty()) {
+    if (loading.insert(key).second) start_task(remake_with_secrets(key));
+    return;
+  }
   auto original = wanted ? from[0].find(key) : nullptr;
   keep(key, original ? how->make(from, *original) : std::nullopt, changes);
+}
+
+std::vector<object_handle> excerpts_state::partial_secrets(const api::object_key& key) const {
+  std::vector<object_handle> out;
+  if (const auto original = gateways ? from[0].find(key) : nullptr)
+    for (const auto secret_name : policies::ingress::annotated_secrets(*original))
+      if (auto secret = from[2].find({key.ns, std::string(secret_name)}); secret && secret->is_partial())
+        out.emplace_back(std::move(secret));
+  return out;
+}
+
+/// If the Ingress stops using partial Secrets meanwhile, that change has already updated its copy.
+task<> excerpts_state::remake_with_secrets(api::object_key key) {
+  const caf::timespan timeout = std::chrono::seconds(10), backoff = std::chrono::seconds(1);
+  const auto subject = "ingresses.networking.k8s.io/" + key.text();
+  std::vector<informer::change> changes;
+  for (auto partial = partial_secrets(key); !partial.empty(); partial = partial_secrets(key)) {
+    const watch_cache::body_client bodies(self->core(), secret_cache, timeout);
+    const auto loaded = co_await bodies.load(partial, 0).or_error();
+    if (!loaded) {
+      ingress_secret_unavailable.set(*self, subject,
+                                     "the Secrets of the Ingress cannot be read: " + text_of(loaded.error()));
+      co_await wait_for(self->core(), backoff);
+    } else if (std::ranges::equal(partial, partial_secrets(key), {}, &object_handle::pointer,
+                                  &object_handle::pointer)) {
+      auto tables = from;
+      for (const auto& secret : (*loaded)->objects)
+        tables[2].put(secret);
+      keep(key, how->make(tables, *from[0].find(key)), changes);
+      break;
+    }
+  }
+  ingress_secret_unavailable.set(*self, subject, "");
+  loading.erase(key);
+  publish(std::move(changes));
 }
 
 void excerpts_state::keep(const api::object_key& key, std::optional<api::json::object> body,
@@ -207,7 +254,8 @@ void excerpts_state::remake_gateways() {
 /// Nothing is told before all is known: a proxy that runs would lose what is missing.
 void excerpts_state::publish(std::vector<informer::change> changes) {
   if (!greeted) {
-    greeted = seen.size() == from.size() && (!gateways || (gateways->synced() && !gateways->stale()));
+    greeted =
+        seen.size() == from.size() && loading.empty() && (!gateways || (gateways->synced() && !gateways->stale()));
     if (!greeted) return;
     for (auto& each : subscribers)
       greet(each);

@@ -2,7 +2,6 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/dated.hpp"
@@ -76,18 +75,21 @@ void filtered_cache_state::record(const informer::change& c) {
     objects.put(c.after);
   else
     objects.erase(any->key());
-  while (events.size() > tunable("node_api.history_events", config.limits.history_max)) {
+  constexpr std::size_t event_bytes_max = 2 << 20;
+  event_bytes += events.back()->after->memory_bytes();
+  while (events.size() > tunable("node_api.history_events", config.limits.history_max) || (event_bytes > event_bytes_max && events.size() > 1)) {
+    event_bytes -= events.front()->after->memory_bytes();
     oldest = events.front()->revision;
     events.pop_front();
   }
 }
 
-void filtered_cache_state::expire(const subscription& s) {
+void filtered_cache_state::expire(subscription& s) {
   watch_cache::event_batch last;
   last.id = s.id;
   last.revision = s.sent;
   last.ended = watch_cache::event_batch::end::expired;
-  actors::notify(s.subscriber, event_atom::value, share(std::move(last)));
+  send(s, std::move(last));
 }
 
 void filtered_cache_state::expire_all() {
@@ -99,10 +101,9 @@ void filtered_cache_state::expire_all() {
 
 void filtered_cache_state::send_checksums() {
   constexpr std::chrono::minutes interval{5};
-  for (const auto& s : subscriptions)
+  for (auto& s : subscriptions)
     if (s.where.is_all() && s.sent >= (events.empty() ? oldest : events.back()->revision))
-      actors::notify(s.subscriber, event_atom::value,
-                     share(watch_cache::checksum_batch(s.id, policies::checksum_of(objects))));
+      send(s, watch_cache::checksum_batch(s.id, policies::checksum_of(objects)));
   self->delayed_send(self, policies::cache_check_delay(interval, config.node), tick_atom::value);
 }
 
@@ -166,6 +167,7 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
   if (!s.cache_is_there)
     needs.watch(roles::watch_cache_of(s.config.type.text()), [&s](const watch_cache::watch_cache_actor& cache) {
       s.cache_is_there = static_cast<bool>(cache);
+      s.body_source = cache;
       if (!cache) s.expire_all();
     });
   if (s.config.sees == sight::by_reference)

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/node_api/node_api.hpp"
 #include "actors/apiserver/node_api/references.hpp"
+#include "actors/apiserver/watch_cache/complete_sender.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
@@ -24,6 +25,7 @@ struct filtered_cache_config {
 };
 
 /// A watch cache of what one node sees of one type. Behind a proxy (proxies.hpp), which alone the node can reach.
+/// Reads and lists can return partial objects, which the proxy completes.
 using filtered_cache_actor = watch_cache::watch_cache_actor::extend<
     /// From the informer of the type, or from the references.
     caf::reacts_to<changed_atom, shared<informer::update>>>;
@@ -51,6 +53,7 @@ struct filtered_cache_state {
     watch_cache::scope where;
     std::int64_t sent; ///< number of the last event that the subscriber has, or that was out of its scope
     std::uint32_t credit;
+    watch_cache::complete_sender sender{};
   };
   using on_failure = std::function<void(caf::error)>;
 
@@ -58,9 +61,10 @@ struct filtered_cache_state {
   [[nodiscard]] caf::error unavailable() const;
   [[nodiscard]] bool has_source() const { return informer_source || reference_source; }
   void record(const informer::change& c);
+  void send(subscription& s, watch_cache::event_batch batch);
   void send_events(subscription& s);
   void bookmark(std::uint64_t id, const caf::actor& subscriber);
-  void expire(const subscription& s);
+  void expire(subscription& s);
   void expire_all();
   /// Lets the node's informers compare their objects with this cache, and schedules the next check.
   void send_checksums();
@@ -73,11 +77,13 @@ struct filtered_cache_state {
   filtered_cache_config config;
   informer::dated_informer_actor informer_source; ///< Null with `sight::by_reference`.
   references_actor reference_source;              ///< Null with any other sight.
+  watch_cache::watch_cache_actor body_source; ///< The watch cache of the type; null for excerpts.
   bool cache_is_there = false;  ///< the watch cache that the source follows
   bool started = false;         ///< a source has brought everything once
   bool synced = false;          ///< the source of now has
   api::object_table objects;
   std::deque<watch_cache::cached_event_ptr> events;
+  std::size_t event_bytes = 0;
   std::int64_t newest = 0; ///< number of the newest event, or a revision that is known to follow it
   std::int64_t oldest = 0; ///< a watch can resume after this number
   std::size_t waiting = 0; ///< reads under way to the source

@@ -10,6 +10,7 @@
 #include "actors/store/interface/quorum_problem.hpp"
 #include "policies/framework/grants.hpp"
 #include "policies/framework/tunable.hpp"
+#include <algorithm>
 
 namespace troupe::actors::node_api {
 
@@ -126,29 +127,40 @@ bool cache_proxy_state::belongs_to_sender(const caf::actor& subscriber) const {
   return subscriber && sender && sender->node() == subscriber.node();
 }
 
-caf::result<shared<watch_cache::list_result>> cache_proxy_state::list_page(std::uint64_t position) {
-  if (position > 0) {
-    if (!paged || position > paged->items.size()) return refused("no list has that position");
-    return page_at(position);
-  }
-  const auto promise = self->make_promise<shared<watch_cache::list_result>>();
-  cache()
-      .list(share(watch_cache::list_query{}))
-      .then(
-          [this, promise](const shared<watch_cache::list_result>& all) {
-            paged = all;
-            promise.deliver(page_at(0));
-          },
-          [promise](caf::error& e) { promise.deliver(std::move(e)); });
-  return promise;
+task<cache_proxy_state::list_ptr> cache_proxy_state::complete(list_ptr found) {
+  if (std::ranges::none_of(found->items, watch_cache::is_partial)) co_return found;
+  // The node can send messages to this actor, so it must not accept those of a subscription to the directory.
+  const auto role = roles::watch_cache_of(type);
+  const auto source = co_await directory::client(self->core(), directory, timeout).current(role);
+  const watch_cache::body_client bodies(self->core(), source, timeout);
+  const auto at = has_store_revisions ? found->revision : 0;
+  co_return co_await watch_cache::complete_list(bodies, found, at);
 }
 
-shared<watch_cache::list_result> cache_proxy_state::page_at(std::size_t position) {
+task<object_handle> cache_proxy_state::read(api::object_key key, std::int64_t at_least) {
+  const auto found = co_await cache().get(key.ns, key.name, at_least);
+  const auto single = share(watch_cache::list_result{0, {found}});
+  const auto loaded = co_await complete(single);
+  co_return loaded->items.front();
+}
+
+task<cache_proxy_state::list_ptr> cache_proxy_state::list(shared<watch_cache::list_query> query) {
+  const auto found = co_await cache().list(query);
+  co_return co_await complete(found);
+}
+
+task<cache_proxy_state::list_ptr> cache_proxy_state::list_page(std::uint64_t position) {
+  if (position == 0) {
+    const auto everything = share(watch_cache::list_query{});
+    paged = co_await cache().list(everything);
+  }
+  if (!paged || position > paged->items.size()) throw request_error(refused("no list has that position"));
   watch_cache::list_result page{paged->revision, {}};
   for (std::size_t bytes = 0; position < paged->items.size() && bytes < page_bytes; ++position)
-    bytes += page.items.emplace_back(paged->items[position])->encoded()->size();
+    bytes += page.items.emplace_back(paged->items[position])->text_bytes();
   if (page.items.empty()) paged = {};
-  return share(std::move(page));
+  const auto found = share(std::move(page));
+  co_return co_await complete(found);
 }
 
 watch_cache::paged_cache_actor::behavior_type
@@ -161,17 +173,20 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
   });
   // A proxy without its filtered cache would be of no use, nor a filtered cache that nobody reaches.
   self->state.page_bytes = tunable("node_api.page_bytes", config.limits.page_bytes);
-  if (config.sees == sight::everything && !is_excerpt(config.type))
+  self->state.directory = directory;
+  self->state.type = config.type.text();
+  self->state.has_store_revisions = config.sees == sight::everything && !is_excerpt(config.type);
+  if (self->state.has_store_revisions)
     self->state.behind = spawn_whole_cache(*self, config, directory);
   else
     self->state.behind = self->spawn<caf::linked>(filtered_cache, std::move(config), directory);
   return {
       [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
-        return relay_response(self->core(), self->state.cache().get(ns, name, at_least));
+        return self->respond_with(self->state.read({ns, name}, at_least));
       },
       [=](list_atom, const shared<list_query>& query) -> caf::result<shared<list_result>> {
         if (!query) return refused("the query is missing");
-        return relay_response(self->core(), self->state.cache().list(query));
+        return self->respond_with(self->state.list(query));
       },
       [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
         if (!query) return refused("the query is missing");
@@ -187,7 +202,7 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},
       [=](tick_atom) {},
-      [=](list_atom, std::uint64_t position) { return self->state.list_page(position); },
+      [=](list_atom, std::uint64_t position) { return self->respond_with(self->state.list_page(position)); },
   };
 }
 

@@ -19,11 +19,18 @@ struct cache_proxy_state {
   [[nodiscard]] relayed_cache_client cache() const { return {self->core(), behind, timeout}; }
   /// Whether the subscriber lives where the message comes from.
   [[nodiscard]] bool belongs_to_sender(const caf::actor& subscriber) const;
-  caf::result<shared<watch_cache::list_result>> list_page(std::uint64_t position);
-  [[nodiscard]] shared<watch_cache::list_result> page_at(std::size_t position);
+  using list_ptr = shared<watch_cache::list_result>;
+  task<object_handle> read(api::object_key key, std::int64_t at_least);
+  task<list_ptr> list(shared<watch_cache::list_query> query);
+  task<list_ptr> list_page(std::uint64_t position);
+  /// Loads the bodies of partial items.
+  task<list_ptr> complete(list_ptr found);
 
   self_pointer self;
   watch_cache::watch_cache_actor behind;
+  directory::directory_actor directory;
+  std::string type;
+  bool has_store_revisions = false; ///< A filtered cache has its own numbers.
   caf::timespan timeout{0};
   std::size_t page_bytes = 0;
   shared<watch_cache::list_result> paged; ///< The list that the node is reading

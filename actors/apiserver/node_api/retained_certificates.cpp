@@ -12,6 +12,7 @@ std::vector<api::object_key> retained_certificates::apply(const informer::update
   std::vector<api::object_key> added;
   for (const auto& change : update.replace ? unlisted : update.changes) {
     if (change.after || !change.before || readable_.find(change.before->key())) continue;
+    if (change.before->is_partial()) continue; // A Secret with a certificate is complete.
     const auto data = corev1::secret(*change.before).data();
     if (data["tls.key"].empty()) continue;
     api::json::object body(change.before->body(), api::json::storage_ptr());

@@ -1,6 +1,5 @@
 #include "actors/apiserver/node_api/filtered_cache.hpp"
 #include "actors/framework/base/error.hpp"
-#include "actors/framework/base/send.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -60,15 +59,20 @@ std::vector<watch_cache::cached_event_ptr> filtered_cache_state::after(std::int6
                                                                        const watch_cache::scope& where) const {
   invariant(number >= oldest, "a node's watch continues only within the history");
   std::vector<watch_cache::cached_event_ptr> out;
-  std::size_t bytes = 0; // A batch must fit into a frame of the link.
+  const auto bytes_max = std::min(config.limits.page_bytes, watch_cache::remote_batch_bytes);
+  std::size_t bytes = 0;
   auto at = std::ranges::upper_bound(events, number, {}, [](auto& e) { return e->revision; });
   for (; at != events.end(); ++at) {
-    if (out.size() >= tunable("node_api.batch_events", batch_limit) || bytes >= config.limits.page_bytes) return out;
+    if (out.size() >= tunable("node_api.batch_events", batch_limit) || bytes >= bytes_max) return out;
     number = (*at)->revision;
-    if (where.contains(*(*at)->after)) bytes += out.emplace_back(*at)->after->encoded()->size();
+    if (where.contains(*(*at)->after)) bytes += out.emplace_back(*at)->after->text_bytes();
   }
   number = newest;
   return out;
+}
+
+void filtered_cache_state::send(subscription& s, watch_cache::event_batch batch) {
+  s.sender.send({self->core(), body_source, config.limits.call_timeout}, s.subscriber, std::move(batch));
 }
 
 void filtered_cache_state::send_events(subscription& s) {
@@ -81,7 +85,7 @@ void filtered_cache_state::send_events(subscription& s) {
     if (batch.events.empty()) return;
     batch.revision = s.sent;
     --s.credit;
-    actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
+    send(s, std::move(batch));
   }
 }
 
@@ -111,7 +115,7 @@ void filtered_cache_state::bookmark(std::uint64_t id, const caf::actor& subscrib
     watch_cache::event_batch progress;
     progress.id = id;
     progress.revision = s->sent;
-    actors::notify(subscriber, event_atom::value, share(std::move(progress)));
+    send(*s, std::move(progress));
   };
   when_reached(-1, tell, [](caf::error) {});
 }

@@ -56,6 +56,7 @@ template <class T> task<T> whole_cache_state::limited(std::function<response_of<
 }
 
 task<std::int64_t> whole_cache_state::watch(watch_cache::watch_query query, caf::actor subscriber) {
+  query.accepts_partial = false;
   query.credit = std::min(query.credit, config.limits.credit_max);
   // The cache would accept a revision that the store has never reached. This read fails for one.
   const std::string no_name = "-";
@@ -103,7 +104,7 @@ watch_cache_actor::behavior_type whole_cache(whole_cache_state::self_pointer sel
       },
       [&s](list_atom, const shared<watch_cache::list_query>& query) {
         auto own = *query;
-        own.for_informer = true;
+        own.for_informer = own.accepts_partial = true; // The proxy loads the bodies, a page at a time.
         return s.self->respond_with(
             s.limited<shared<watch_cache::list_result>>([own](const auto& client) { return client.list(share(own)); }));
       },

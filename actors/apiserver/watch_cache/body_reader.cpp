@@ -91,7 +91,8 @@ task<store::mvcc::key_value_ptr> body_reader::read_version(const api::object& pa
       if (!found.empty() && found.front()->mod_revision == partial.revision() && found.front()->value)
         co_return found.front();
     } else if (const auto code = code_of(response.error()); code != errc::compacted && code != errc::future_revision) {
-      throw request_error(make_error(errc::unavailable, fmt::format("cannot read {}: {}", range.keys.key, text_of(response.error()))));
+      throw request_error(
+          make_error(errc::unavailable, fmt::format("cannot read {}: {}", range.keys.key, text_of(response.error()))));
     }
   }
   throw request_error(make_error(errc::compacted, fmt::format("{} of {}", partial.revision(), range.keys.key)));

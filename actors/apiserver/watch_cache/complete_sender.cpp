@@ -18,7 +18,8 @@ task<> complete_batch(const body_client& bodies, event_batch& batch) {
   std::vector<object_handle> objects;
   objects.reserve(batch.events.size());
   for (const auto& event : batch.events)
-    objects.push_back(event->type == event_type::removed && is_partial(event->after) ? removed_key(*event->after) : event->after);
+    objects.push_back(event->type == event_type::removed && is_partial(event->after) ? removed_key(*event->after)
+                                                                                     : event->after);
   const auto loaded = co_await bodies.load(objects, 0);
   for (std::size_t i = 0; i < objects.size(); ++i)
     if (auto& event = batch.events[i]; has_partial(*event))

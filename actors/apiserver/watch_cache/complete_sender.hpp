@@ -12,8 +12,8 @@ inline constexpr std::size_t loaded_list_bytes_max = 60 << 20;
 /// Returns the list with complete objects. `at` is as in `body_query`. Throws `request_error`.
 task<shared<list_result>> complete_list(body_client bodies, shared<list_result> list, std::int64_t at);
 
-/// Sends the batches of a watch without `accepts_partial`, in order, and loads their bodies one batch at a time. If that
-/// fails, the watch expires, and the subscriber's next list reports the cause.
+/// Sends the batches of a watch without `accepts_partial`, in order, and loads their bodies one batch at a time. If
+/// that fails, the watch expires, and the subscriber's next list reports the cause.
 class complete_sender {
 public:
   void send(const body_client& bodies, const caf::actor& subscriber, event_batch batch);

@@ -105,7 +105,6 @@ void watch_cache_state::report_contents() {
   constexpr std::size_t reported_max = 10;
   const auto& unreadable = data.unreadable();
   objects->store(static_cast<std::int64_t>(data.size() + unreadable.size()), std::memory_order_relaxed);
-  report_memory();
   auto resolved = std::exchange(reported_unreadable, {});
   for (const auto& [key, object] : unreadable) {
     if (reported_unreadable.size() == reported_max) break;
@@ -129,6 +128,7 @@ void watch_cache_state::loaded_at(history fresh, std::int64_t revision) {
   fresh.finish_load(capped(revision));
   data = std::move(fresh);
   report_contents();
+  report_memory();
   ages.clear();
   start_task(begin_watch());
 }
@@ -139,7 +139,7 @@ task<> watch_cache_state::begin_watch() {
   watch.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   watch.from = data.revision() + 1;
   watch.credit = tunable("watch_cache.credit", watch.credit, 2);
-  owed = {0, watch.credit / 2, 0};
+  taken = credit_portions(watch.credit / 2);
   const auto attempt = ++feed;
   const auto opened = co_await member_client().watch(std::move(watch)).or_error();
   if (!opened)
@@ -183,19 +183,12 @@ void watch_cache_state::events(const store::event_batch& batch) {
   // A member that has stopped is replaced by the directory, and the watch resumes there.
   if (batch.ended == store::event_batch::end::closed) return;
   if (batch.ended != store::event_batch::end::open) return lose_store();
-  return_credit(batch);
+  if (auto credit = taken.taken()) self->send(store, credit_atom::value, batch.watch, credit);
   serve_ready();
   watches.send_to_all();
+  data.shrink_events(watches.sent_to_all());
+  report_memory();
   follow_type();
-}
-
-/// Returns credit in portions, to save messages. The store also limits the bytes under way, so large batches end one.
-void watch_cache_state::return_credit(const store::event_batch& batch) {
-  for (const auto& event : batch.events)
-    owed.bytes += event.kv->key.size() + (event.kv->value ? event.kv->value->size() : 0);
-  if (++owed.batches < owed.batches_max && owed.bytes < page_bytes_max / 2) return;
-  owed.bytes = 0;
-  member_client().grant(batch.watch, std::exchange(owed.batches, 0));
 }
 
 void watch_cache_state::schedule_check() {

@@ -117,13 +117,30 @@ void history::forget(std::int64_t revision) {
   while (!events_.empty() && events_.front().event->revision <= revision) drop_oldest();
 }
 
-void history::keep(event_type type, object_handle before, object_handle after, std::int64_t revision) {
+history::kept_event history::make_event(event_type type, object_handle before, object_handle after, std::int64_t revision) {
   auto bytes = sizeof(cached_event);
   if (before) bytes += before->memory_bytes();
-  if (type == event_type::removed) bytes += after->memory_bytes();
+  if (type == event_type::removed || after->is_partial()) bytes += after->memory_bytes();
   if (!after->is_partial()) bytes += after->text_bytes(); // For the frame that watchers cache.
   event_bytes_ += bytes;
-  events_.push_back({std::make_shared<const cached_event>(type, std::move(before), std::move(after), revision), bytes});
+  return {std::make_shared<const cached_event>(type, std::move(before), std::move(after), revision), bytes};
+}
+
+void history::shrink_events(std::int64_t revision) {
+  constexpr std::size_t large_bytes = 8 << 10;
+  if (allows_partial_) return; // Informers of such a type would receive pinned objects without their bodies.
+  const auto is_large = [least = tunable("watch_cache.shrink_bytes", large_bytes)](const object_handle& object) {
+    return object && object->memory_bytes() >= least;
+  };
+  const auto partial = [this](const object_handle& object) { return object ? api::partial_copy(*object, &pool_) : nullptr; };
+  auto at = std::ranges::upper_bound(events_, shrunk_, {}, [](const kept_event& each) { return each.event->revision; });
+  for (; at != events_.end() && at->event->revision <= revision; ++at) {
+    const auto event = at->event;
+    shrunk_ = event->revision;
+    if (!is_large(event->before) && !is_large(event->after)) continue;
+    event_bytes_ -= at->bytes;
+    *at = make_event(event->type, partial(event->before), partial(event->after), event->revision);
+  }
 }
 
 void history::drop_oldest() {
@@ -145,7 +162,7 @@ void history::apply_one(const mvcc::event& e) {
     // Watchers see the last state under the revision of its removal (API concepts, watch).
     object_handle last{api::at_revision(*before, e.kv->mod_revision)};
     erase(at);
-    return keep(event_type::removed, std::move(before), std::move(last), e.kv->mod_revision);
+    return events_.push_back(make_event(event_type::removed, std::move(before), std::move(last), e.kv->mod_revision));
   }
   auto decoded = decode(key, *e.kv, true);
   if (!decoded) {
@@ -164,7 +181,7 @@ void history::apply_one(const mvcc::event& e) {
   }
   at->second = {after, e.kv->value->size()};
   count(at->first.ns, at->second, true);
-  keep(kind, std::move(before), std::move(after), e.kv->mod_revision);
+  events_.push_back(make_event(kind, std::move(before), std::move(after), e.kv->mod_revision));
 }
 
 const history::unreadable_object* history::unreadable_in(const scope& where) const {

@@ -49,6 +49,10 @@ public:
   /// Drops the events up to `revision`; the objects stay.
   void forget(std::int64_t revision);
 
+  /// Makes the objects of large events up to `revision` partial, in a type whose current objects are all complete. Only
+  /// a watch that resumes needs them again.
+  void shrink_events(std::int64_t revision);
+
   /// Everything up to here is in.
   [[nodiscard]] std::int64_t revision() const noexcept { return revision_; }
   /// A watch can resume after this revision or any later one.
@@ -59,6 +63,7 @@ public:
   [[nodiscard]] const shards::cipher_ptr& cipher() const noexcept { return cipher_; }
   [[nodiscard]] recent_bodies& recent() noexcept { return recent_; }
   [[nodiscard]] std::size_t partial_objects() const noexcept { return partial_objects_; }
+  [[nodiscard]] bool allows_partial() const noexcept { return allows_partial_; }
   /// Applies to later versions. Objects that are partial stay so.
   void allow_partial(bool allowed) noexcept { allows_partial_ = allowed; }
   /// The approximate memory of the current objects, and of what only the events keep.
@@ -90,7 +95,8 @@ private:
   /// Returns the object to cache. If that is partial and `is_new` is set, its body is added to the recent ones.
   tl::expected<api::object_ptr, std::string> decode(const api::object_key& key, const storage::mvcc::key_value& kv, bool is_new);
   void count(std::string_view ns, const stored& entry, bool added);
-  void keep(event_type type, object_handle before, object_handle after, std::int64_t revision);
+  /// Also adds the event to `event_bytes_`.
+  kept_event make_event(event_type type, object_handle before, object_handle after, std::int64_t revision);
   void drop_oldest();
   void erase(std::map<api::object_key, stored>::iterator at);
   void restart_after(std::int64_t revision);
@@ -109,6 +115,7 @@ private:
   std::size_t event_bytes_ = 0, object_bytes_ = 0, partial_objects_ = 0, largest_value_ = 0;
   std::int64_t revision_ = 0;
   std::int64_t oldest_ = 0;
+  std::int64_t shrunk_ = 0; ///< `shrink_events` has handled the events up to here.
   unreadable_map unreadable_;
   bool has_gap_ = false;
 };

@@ -2,6 +2,7 @@
 #include "actors/apiserver/watch_cache/body_reader.hpp"
 #include "actors/apiserver/watch_cache/history.hpp"
 #include "actors/apiserver/watch_cache/watch_set.hpp"
+#include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
@@ -66,7 +67,6 @@ struct watch_cache_state {
   task<> begin_watch();
   void watch_refused(const caf::error& e);
   void events(const store::event_batch& batch);
-  void return_credit(const store::event_batch& batch);
   void retry(std::uint64_t of);
   void lose_store();
   void report_store_error(const caf::error& e) const;
@@ -145,11 +145,7 @@ struct watch_cache_state {
   std::shared_ptr<metrics::cell> objects; ///< how many there are, for the page of metrics
   bool loaded = false;           ///< `data` shows the state of the store
   std::uint64_t feed = 0;        ///< number of the current attempt to load or follow; answers to older ones are dropped
-  /// The batches of the store for which no credit has been returned yet.
-  struct {
-    std::uint32_t batches = 0, batches_max = 1;
-    std::size_t bytes = 0;
-  } owed;
+  credit_portions taken{8};
   std::uint64_t store_watch = 0; ///< number of the current watch of the store; batches of older ones are dropped
   std::vector<waiting_read> unanchored; ///< arrived while the question for the revision was under way
   std::vector<waiting_read> waiting;    ///< know their revision, or `anchoring`

@@ -44,7 +44,9 @@ void watch_set::remove_subscriber(const caf::actor_addr& subscriber) {
 }
 
 void watch_set::send(subscription& s, event_batch batch) {
-  if (s.accepts_partial) return actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
+  // The events of any type can be partial, but the subscribers of most informers need complete objects.
+  if (s.accepts_partial && (s.for_client || data_.allows_partial()))
+    return actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
   s.sender.send(bodies_(), s.subscriber, std::move(batch));
 }
 
@@ -105,6 +107,13 @@ void watch_set::close_clients() {
   for (auto& each : all_)
     if (each.for_client) end_watch(each, event_batch::end::closed);
   remove_ended();
+}
+
+std::int64_t watch_set::sent_to_all() const {
+  auto out = data_.revision();
+  for (const auto& each : all_)
+    out = std::min(out, each.sent);
+  return out;
 }
 
 bool watch_set::has_clients() const { return std::ranges::any_of(all_, &subscription::for_client); }

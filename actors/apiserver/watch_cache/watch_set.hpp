@@ -28,6 +28,8 @@ public:
     return find(id, subscriber) != nullptr;
   }
   [[nodiscard]] bool empty() const { return all_.empty(); }
+  /// The revision up to which every watch has been sent its events.
+  [[nodiscard]] std::int64_t sent_to_all() const;
   [[nodiscard]] bool has_clients() const;
   [[nodiscard]] api::json::value describe() const;
 

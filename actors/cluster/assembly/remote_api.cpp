@@ -8,6 +8,7 @@
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/types/interface.hpp"
 #include "policies/framework/grants.hpp"
+#include "policies/framework/residency.hpp"
 #include <caf/binary_deserializer.hpp>
 
 namespace troupe::actors::cluster {
@@ -95,15 +96,21 @@ caf::behavior type_mirror(type_mirror_state::self_pointer self, const environmen
   };
 }
 
-child_spec informer_for(const policies::cluster::cache_grant& grant, const directory::directory_actor& directory) {
+child_spec informer_for(const policies::cluster::cache_grant& grant, const policies::schema::registry& types,
+                        bool has_kubelet, const directory::directory_actor& directory) {
   informer::informer_config config{.type = api::parse_group_resource(grant.type)};
   config.retry_delay = std::chrono::milliseconds(50);
   config.cache_role = grant.role();
-  config.paged = grant.view == cache_view::complete;
+  config.paged = true;
+  if (policies::residency::allows_partial(config.type, types)) {
+    config.credit = 8; // Each batch can have an object of the maximum size.
+    // A kubelet needs Secrets and ConfigMaps while the control plane is unreachable.
+    config.drops_bodies = !has_kubelet || !config.type.group.empty();
+  }
   config.resumes = grant.view != cache_view::own && !node_api::is_excerpt(config.type);
   auto out = child_of("informer/" + grant.type, informer::informer, config, directory);
   // An informer with the node's own pods has stopped before a scheduler starts.
-  out.variant = config.cache_role;
+  out.variant = config.cache_role + (config.drops_bodies ? " partial" : "");
   return out;
 }
 
@@ -114,7 +121,7 @@ std::vector<child_spec> remote_api(const cluster_config& config, const environme
   std::vector<child_spec> out;
   if (config.runs(component::controller_manager)) out.push_back(child_of("types", type_mirror, env, directory));
   for (const auto& grant : policies::cluster::cache_grants(config.running(), *env->types()))
-    out.push_back(informer_for(grant, directory));
+    out.push_back(informer_for(grant, *env->types(), config.runs(component::kubelet), directory));
   return out;
 }
 

@@ -49,6 +49,7 @@ struct follower_state {
     for (auto& e : b.events) l->changed(*e);
     after = std::max(after, b.revision);
     if (b.ended == watch_cache::event_batch::end::open) return cache_client().grant(b.id, 1);
+    if (b.ended == watch_cache::event_batch::end::expired) after = 0;
     open = false;
     go_on();
   }

@@ -81,6 +81,7 @@ apiserver::call_ptr call_of(const policies::schema::registry& types, const contr
   auto who = identity();
   auto path = path_of(types, s.type);
   if (!s.version.empty()) path.version = s.version;
+  if (s.metadata_only) return apiserver::merge_patch(who, path, s.key, metadata_patch(s.body));
   if (auto* type = types.find_stored(s.type); type && type->custom) {
     if (s.what == controllers::action::update && s.subresource == "status")
       return apiserver::merge_patch(who, path, s.key, status_patch(s.body), s.subresource);

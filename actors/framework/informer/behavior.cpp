@@ -6,7 +6,9 @@
 #include "actors/framework/informer/difference.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/watch/checksum.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -81,7 +83,8 @@ task<> informer_state::list_and_watch() {
   watch_cache::watch_query query;
   query.id = watch;
   query.after = revision;
-  query.credit = tunable("informer.credit", query.credit, 2);
+  query.credit = tunable("informer.credit", config.credit, 2);
+  query.accepts_partial = config.accepts_partial;
   taken = credit_portions(std::max(query.credit / 4, 1U));
   const auto opened = co_await cache_client().watch(share(std::move(query))).or_error();
   if (number != watch) co_return;
@@ -123,7 +126,7 @@ void informer_state::relist() {
 
 task<shared<watch_cache::list_result>> informer_state::list() {
   if (!config.paged) {
-    const auto everything = share(watch_cache::list_query{.where = {}, .for_informer = true});
+    const auto everything = share(watch_cache::list_query{.where = {}, .for_informer = true, .accepts_partial = config.accepts_partial});
     co_return co_await cache_client().list(everything);
   }
   const auto paged = caf::actor_cast<watch_cache::paged_cache_actor>(cache);
@@ -134,8 +137,19 @@ task<shared<watch_cache::list_result>> informer_state::list() {
     if (position > 0 && page->revision != all.revision) co_return shared<watch_cache::list_result>();
     all.revision = page->revision;
     if (page->items.empty()) co_return share(std::move(all));
-    all.items.insert(all.items.end(), page->items.begin(), page->items.end());
+    for (const auto& item : page->items) {
+      // Unchanged objects are shared, so that a relist does not hold the type twice.
+      const auto kept = to_keep(item);
+      const object_handle known{kept ? objects.find(kept->key()) : nullptr};
+      all.items.push_back(known && known->is_partial() == kept->is_partial() && known->resident_fields() == kept->resident_fields() ? known : kept);
+    }
   }
+}
+
+object_handle informer_state::to_keep(const object_handle& received) const {
+  namespace residency = policies::residency;
+  if (!config.drops_bodies || !received || !residency::is_large(received->text_bytes(), true)) return received;
+  return residency::is_pinned(config.type, *received) ? received : object_handle(api::partial_copy(*received));
 }
 
 void informer_state::list_failed(const caf::error& e) {
@@ -180,7 +194,7 @@ void informer_state::restore(const update& saved) {
 
 void informer_state::send_all_objects() {
   for (auto& s : subscribers)
-    subscribe(s, {});
+    subscribe(s.subscriber(), {});
   for (auto& [node, actors] : by_node)
     for (auto& s : actors)
       subscribe(s, node);
@@ -209,8 +223,8 @@ void informer_state::events(const watch_cache::event_batch& batch) {
       objects.erase(e->after->key());
       changes.push_back({std::move(before), {}});
     } else {
-      objects.put(e->after);
-      changes.push_back({std::move(before), e->after});
+      changes.push_back({std::move(before), to_keep(e->after)});
+      objects.put(changes.back().after);
     }
     if (pods_by_node) index_by_node(*pods_by_node, changes.back());
   }
@@ -251,6 +265,7 @@ void informer_state::answer_readers() {
   if (!synced) return;
   std::erase_if(readers, [this](reader& r) {
     if (r.at_least > revision) return false;
+    for (auto& each : subscribers) each.flush(); // The response promises that all updates have been sent.
     r.answer.deliver(revision);
     return true;
   });
@@ -264,8 +279,9 @@ void informer_state::fail_readers(const caf::error& e) {
 void informer_state::publish(std::vector<change> changes) {
   // Those who see everything come first: the API server knows of a pod's references before its node asks for them.
   auto all = share(update{config.type, false, revision, std::move(changes), objects});
-  for (auto& s : subscribers)
-    actors::notify(s, changed_atom::value, all);
+  const auto bytes = retained_bytes(*all);
+  for (auto& s : subscribers) s.send(all, bytes);
+  if (!flush_scheduled && std::ranges::any_of(subscribers, &outbox::withholds)) start_task(flush_when_read());
   std::map<std::string_view, update> per_node;
   if (!by_node.empty())
     for (auto& c : all->changes) {
@@ -286,13 +302,31 @@ void informer_state::publish(std::vector<change> changes) {
   }
 }
 
+task<> informer_state::flush_when_read() {
+  const caf::timespan interval = std::chrono::milliseconds(50);
+  flush_scheduled = true;
+  while (std::ranges::any_of(subscribers, &outbox::withholds)) {
+    co_await wait_for(self->core(), interval);
+    for (auto& each : subscribers)
+      if (!each.is_full()) each.flush();
+  }
+  flush_scheduled = false;
+}
+
 void informer_state::subscribe(const caf::actor& subscriber, const std::string& node) {
   // A controller subscribes again when a deleted type comes back before its informer has stopped.
-  auto& listed_in = node.empty() ? subscribers : by_node[node];
-  if (std::ranges::find(listed_in, subscriber) == listed_in.end()) {
+  if (node.empty()) {
+    const auto known = std::ranges::find(subscribers, subscriber, &outbox::subscriber);
+    if (known != subscribers.end()) {
+      known->flush();
+    } else {
+      self->monitor(subscriber);
+      subscribers.emplace_back(subscriber);
+    }
+  } else if (auto& of_node = by_node[node]; std::ranges::find(of_node, subscriber) == of_node.end()) {
     self->monitor(subscriber);
-    listed_in.push_back(subscriber);
-    if (!node.empty()) nodes_of_subscribers.emplace(subscriber.address(), node);
+    of_node.push_back(subscriber);
+    nodes_of_subscribers.emplace(subscriber.address(), node);
   }
   if (!synced && revision != restored_revision) return;
   update first{config.type, true, revision, {}};
@@ -315,7 +349,7 @@ api::object_table informer_state::pods_on(const std::string& node) {
 
 void informer_state::down(const caf::actor_addr& who) {
   auto is_it = [&](auto& s) { return s.address() == who; };
-  std::erase_if(subscribers, is_it);
+  std::erase_if(subscribers, [&](const outbox& each) { return is_it(each.subscriber()); });
   while (const auto subscription = nodes_of_subscribers.extract(who)) {
     const auto of_node = by_node.find(subscription.mapped());
     std::erase_if(of_node->second, is_it);
@@ -333,7 +367,7 @@ api::json::object describe(const informer_state& s) {
           {"objects", s.objects.size()},
           {"failures", s.failures},
           {"readsWaiting", s.readers.size()},
-          {"subscribers", listed(s.subscribers, [](auto& who) { return who.id(); })},
+          {"subscribers", listed(s.subscribers, [](auto& who) { return who.subscriber().id(); })},
           {"subscribersByNode", listed(s.by_node, [](auto& each) {
              return api::json::object{{"node", each.first}, {"subscribers", each.second.size()}};
            })}};

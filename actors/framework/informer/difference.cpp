@@ -11,7 +11,7 @@ std::vector<change> difference(const api::object_table& old, const api::object_t
     const auto before = old.find(after->key());
     if (!before || before->uid() != after->uid())
       out.push_back({{}, after});
-    else if (before->revision() != after->revision())
+    else if (before->revision() != after->revision() || (before->is_partial() && !after->is_partial()))
       out.push_back({before, after});
   }
   return out;

@@ -4,6 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/dated.hpp"
+#include "actors/framework/informer/outbox.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -24,6 +25,10 @@ struct informer_config {
   bool resumes = false;
   /// How often a resuming informer asks for the current revision. That of a quiet type would leave the history.
   caf::timespan bookmark_interval{std::chrono::minutes(1)};
+  std::uint32_t credit = watch_cache::watch_query().credit; ///< Batches under way from the cache
+  bool accepts_partial = true; ///< From the cache. One on another host always sends complete objects.
+  /// Makes large objects from another host partial. No subscriber may need their bodies, because it cannot load them.
+  bool drops_bodies = false;
 };
 
 using tables_by_node = std::map<std::string, api::object_table, std::less<>>;
@@ -50,6 +55,9 @@ struct informer_state {
   [[nodiscard]] api::object_table pods_on(const std::string& node);
   void down(const caf::actor_addr& who);
   void publish(std::vector<change> changes);
+  /// Sends withheld updates to each subscriber once it has caught up.
+  task<> flush_when_read();
+  [[nodiscard]] object_handle to_keep(const object_handle& received) const;
   void retry();
   void report_failure(const caf::error& e);
   /// Records that the objects differ from those of the cache, and lists again.
@@ -77,7 +85,8 @@ struct informer_state {
   bool synced = false;                 ///< `objects` shows the state at `revision`
   bool resumable = false;              ///< A watch can begin at `revision`.
   std::uint32_t failures = 0;          ///< of lists and watches, since the last list that came
-  std::vector<caf::actor> subscribers; ///< see everything
+  bool flush_scheduled = false;
+  std::vector<outbox> subscribers; ///< see everything
   std::map<std::string, std::vector<caf::actor>, std::less<>> by_node; ///< see the pods of one node
   std::multimap<caf::actor_addr, std::string> nodes_of_subscribers;    ///< The inverse of `by_node`.
   /// `objects` by node. The first subscription for a node builds it, so that the others need no search.

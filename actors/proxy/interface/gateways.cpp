@@ -48,6 +48,7 @@ policies::controllers::plan plan_gateways(policies::gateway::resolver& resolver,
 std::shared_ptr<policies::gateway::resolver> make_resolver() {
   return std::make_shared<policies::gateway::resolver>([](const api::object& secret) {
     auto part = [&](std::string_view name) {
+      if (secret.is_partial()) return std::string(); // A Secret with a certificate or a key is complete.
       return text::decode_base64_strict(corev1::secret(secret).data()[name]).value_or("");
     };
     return net::certificates::pair_complaint(part("tls.crt"), part("tls.key"));

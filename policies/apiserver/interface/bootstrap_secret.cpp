@@ -1,4 +1,5 @@
 #include "policies/apiserver/interface/bootstrap_secret.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/strings.hpp"
@@ -37,8 +38,7 @@ std::optional<bootstrap_token> parse_bootstrap_token(std::string_view text) {
 }
 
 std::optional<bootstrap_token> token_in(const api::object& secret, std::string_view usage, api::time_point now) {
-  if (secret.ns() != "kube-system" || secret.deleting() ||
-      corev1::secret(secret).type() != "bootstrap.kubernetes.io/token")
+  if (secret.ns() != "kube-system" || secret.deleting() || api::secret_type(secret) != "bootstrap.kubernetes.io/token")
     return std::nullopt;
   if (secret_value(secret, "usage-bootstrap-" + std::string(usage)) != "true") return std::nullopt;
   if (const auto expiration = secret_value(secret, "expiration"); !expiration.empty())

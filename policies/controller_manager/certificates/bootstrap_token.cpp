@@ -1,11 +1,12 @@
 #include "policies/controller_manager/certificates/bootstrap_token.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/base64.hpp"
 
 namespace troupe::policies::controllers {
 
 bool is_bootstrap_token(const api::object& secret) noexcept {
-  return secret.ns() == "kube-system" && corev1::secret(secret).type() == "bootstrap.kubernetes.io/token";
+  return secret.ns() == "kube-system" && api::secret_type(secret) == "bootstrap.kubernetes.io/token";
 }
 
 plan plan_bootstrap_token(const api::object_table& secrets, const api::object_key& key, api::time_point now) {

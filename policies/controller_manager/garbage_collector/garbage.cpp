@@ -26,22 +26,31 @@ std::vector<owner_reference> read_owners(const api::object& object) {
   return out;
 }
 
+/// The result is only for `update_metadata`, because the object may be partial.
+json::object editable_metadata(const node& n) { return json::object(n.object->resident_fields(), json::storage_ptr()); }
+
+step update_metadata(const node& n, json::object body) {
+  auto out = update(n.type, std::move(body));
+  out.metadata_only = n.object->is_partial();
+  return out;
+}
+
 step without_finalizer(const node& n, std::string_view finalizer) {
-  auto body = editable(*n.object);
+  auto body = editable_metadata(n);
   remove_finalizer(body, finalizer);
-  return update(n.type, std::move(body));
+  return update_metadata(n, std::move(body));
 }
 
 step without_owners(const node& n, const std::vector<std::string>& uids) {
-  auto body = editable(*n.object);
+  auto body = editable_metadata(n);
   const std::unordered_set<std::string_view> dropped(uids.begin(), uids.end());
   remove_owners(body, [&](auto owner) { return dropped.contains(owner.uid()); });
-  return update(n.type, std::move(body));
+  return update_metadata(n, std::move(body));
 }
 
 /// No reference blocks any more: breaks a circle of objects that wait for each other.
 step without_blocking(const node& n) {
-  auto body = editable(*n.object);
+  auto body = editable_metadata(n);
   const auto metadata = edit_metadata(body);
   metadata.clear_owner_references();
   for (const auto owner : metadata_of(*n.object).owner_references()) {
@@ -49,7 +58,7 @@ step without_blocking(const node& n) {
     metav1::owner_reference_editor(reference).set_block_owner_deletion(false);
     metadata.add_to_owner_references(reference);
   }
-  return update(n.type, std::move(body));
+  return update_metadata(n, std::move(body));
 }
 
 step removal(const node& n, propagation policy) {

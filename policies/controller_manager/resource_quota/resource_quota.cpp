@@ -27,8 +27,9 @@ admission::resource_amounts count(const api::object& quota, const resource_quota
     for (auto& limit : hard)
       if (admission::counts_for(content.type, limit.key())) used.try_emplace(std::string(limit.key()));
     for (auto& object : content.objects->in_namespace(quota.ns())) {
-      if (!admission::in_scopes(quota.body(), content.type, object->body())) continue;
-      for (auto& [name, amount] : admission::usage_of(content.type, object->body(), now))
+      // Types with partial objects are only counted.
+      if (!admission::in_scopes(quota.body(), content.type, object->resident_fields())) continue;
+      for (auto& [name, amount] : admission::usage_of(content.type, object->resident_fields(), now))
         if (auto sum = used.find(name); sum != used.end()) sum->second += amount;
     }
   }

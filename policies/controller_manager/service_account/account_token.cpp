@@ -1,5 +1,6 @@
 #include "policies/controller_manager/service_account/account_token.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/partial_object.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
@@ -55,9 +56,7 @@ std::optional<api::time_point> labeled_date(const api::object& secret, std::stri
 
 } // namespace
 
-bool is_account_token(const api::object& secret) noexcept {
-  return corev1::secret(secret).type() == account_token_type;
-}
+bool is_account_token(const api::object& secret) noexcept { return api::secret_type(secret) == account_token_type; }
 
 api::object_key account_of_token(const api::object& secret) {
   return {std::string(secret.ns()), std::string(annotation_of(secret, account_name_annotation))};

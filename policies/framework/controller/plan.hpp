@@ -56,6 +56,7 @@ struct step {
   std::optional<event> on_success;
   std::optional<event> on_failure;
   api::object_ptr before = {}; ///< The object that an update replaces. The controller sets it if it has the object.
+  bool metadata_only = false; ///< The body of an update is incomplete, so only its owners and finalizers are written.
 };
 
 /// Steps that may run at the same time.

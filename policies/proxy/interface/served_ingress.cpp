@@ -94,6 +94,13 @@ bool is_served(networkingv1::ingress ingress, const api::object_table& classes) 
   return chosen && networkingv1::ingress_class(*chosen).spec().controller() == controller_name;
 }
 
+std::vector<std::string_view> annotated_secrets(networkingv1::ingress ingress) {
+  std::vector<std::string_view> out;
+  for (const auto annotation : secret_annotations)
+    if (const auto name = secret_named_by(ingress, annotation); !name.empty()) out.push_back(name);
+  return out;
+}
+
 bool uses_secret(networkingv1::ingress ingress, std::string_view name) {
   return std::ranges::any_of(ingress.spec().tls(), [&](auto entry) { return entry.secret_name() == name; }) ||
          std::ranges::any_of(secret_annotations, [&](auto each) { return secret_named_by(ingress, each) == name; });
@@ -122,8 +129,9 @@ std::optional<api::json::object> served_copy(const api::object& ingress, const a
   }
   for (const auto entry : original.spec().tls())
     if (const auto secret = secrets.find({std::string(ingress.ns()), std::string(entry.secret_name())}))
-      for (std::string_view key : {"tls.crt", "tls.key"})
-        api::ensure_object(out, {"secrets", secret->name()})[key] = corev1::secret(*secret).data()[key];
+      for (std::string_view key : {"tls.crt", "tls.key"}) // A Secret that has one of these keys is complete.
+        api::ensure_object(out, {"secrets", secret->name()})[key] =
+            secret->is_partial() ? std::string_view() : corev1::secret(*secret).data()[key];
   return out;
 }
 

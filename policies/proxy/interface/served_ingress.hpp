@@ -22,6 +22,8 @@ inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-
 /// Whether it names a class of ours, or none while the default class is ours.
 [[nodiscard]] bool is_served(networkingv1::ingress ingress, const api::object_table& classes);
 
+/// The names of the Secrets in annotations. `served_copy` needs these Secrets to be complete.
+[[nodiscard]] std::vector<std::string_view> annotated_secrets(networkingv1::ingress ingress);
 [[nodiscard]] bool uses_secret(networkingv1::ingress ingress, std::string_view name);
 
 /// What a node needs of an ingress: identity, `spec`, and below `secrets` the members "tls.crt" and "tls.key" of each

@@ -30,8 +30,8 @@ struct offline_state_test : actor_fixture {
   void start_host() {
     supervisor::supervisor_config config{.name = "host", .children = {}};
     for (const auto& type : types)
-      config.children.push_back(
-          supervisor::child_of(type.text(), informer::informer, informer::informer_config{.type = type}, dir));
+      config.children.push_back(supervisor::child_of(
+          type.text(), informer::informer, informer::informer_config{.type = type, .accepts_partial = false}, dir));
     config.children.push_back(offline_state(env, dir,
                                             {.parts = {disk, [this] { ++restores; }},
                                              .owner = "me",

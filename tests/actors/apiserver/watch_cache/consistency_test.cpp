@@ -20,6 +20,11 @@ struct consistency_test : actor_fixture {
   template <class State, class Handle> static State* state_of(const Handle& actor) {
     return &static_cast<typename State::self_pointer>(caf::actor_cast<caf::abstract_actor*>(actor))->state;
   }
+  void empty_cache() {
+    const auto revision = cache->data.revision();
+    cache->data = history(type, 10);
+    cache->data.finish_load(revision);
+  }
   void await_check() { pass(std::chrono::seconds(3)); }
   std::string reasons() {
     std::string out;
@@ -41,7 +46,7 @@ TEST_F(consistency_test, caches_that_agree_with_the_store_report_nothing) {
 }
 
 TEST_F(consistency_test, a_cache_that_differs_is_rebuilt_even_if_its_revision_is_compacted) {
-  cache->data.load({}, cache->data.revision());
+  empty_cache();
   const store::compact_request compact{put({"", "secrets"}, "a", "other")};
   ASSERT_TRUE(ask<shared<store::command_response>>(shard, call_atom::value, share(store::command_request(compact))));
   await_check();
@@ -51,7 +56,7 @@ TEST_F(consistency_test, a_cache_that_differs_is_rebuilt_even_if_its_revision_is
 }
 
 TEST_F(consistency_test, a_cache_detects_a_gap_at_the_deletion_of_an_unknown_object) {
-  cache->data.load({}, cache->data.revision());
+  empty_cache();
   erase(type, "a", "x");
   EXPECT_EQ(reasons(), "CacheInconsistent");
   EXPECT_EQ(follower->objects.size(), 1U);

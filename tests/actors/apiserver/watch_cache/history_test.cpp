@@ -25,6 +25,20 @@ mvcc::event gone(std::string ns, std::string name, std::int64_t revision) {
   return {mvcc::event_type::removal, std::make_shared<const mvcc::key_value>(std::move(x)), {}};
 }
 
+void load(history& h, const std::vector<mvcc::key_value_ptr>& kvs, std::int64_t revision) {
+  h.load_page(kvs, history(pods, 0));
+  h.finish_load(revision);
+}
+
+TEST(history, a_reload_shares_the_objects_that_have_not_changed) {
+  history old(pods, 10), fresh(pods, 10);
+  load(old, {kv("a", "x", 1), kv("a", "y", 2)}, 2);
+  fresh.load_page({kv("a", "x", 1)}, old);
+  fresh.load_page({kv("a", "y", 3)}, old);
+  EXPECT_EQ(fresh.find({"a", "x"}).pointer(), old.find({"a", "x"}).pointer());
+  EXPECT_EQ(fresh.find({"a", "y"})->revision(), 3);
+}
+
 TEST(history, keeps_few_earlier_versions_of_large_objects_but_all_of_the_last_batch) {
   const auto text = mvcc::make_bytes(R"({"data":")" + std::string(600'000, 'x') + R"("})");
   auto version = [&](std::int64_t revision) {
@@ -32,13 +46,15 @@ TEST(history, keeps_few_earlier_versions_of_large_objects_but_all_of_the_last_ba
     large.value = text;
     return mvcc::event{mvcc::event_type::put, std::make_shared<const mvcc::key_value>(std::move(large)), {}};
   };
-  history h(pods, 4096);
+  const auto budget = std::make_shared<memory_budget>();
+  budget->set_limit(256 << 20, "setting");
+  history h(pods, 4096, nullptr, budget);
   std::vector<mvcc::event> burst;
   for (std::int64_t revision = 1; revision <= 70; ++revision) burst.push_back(version(revision));
   h.apply(burst, 70);
   EXPECT_EQ(h.oldest(), 0);
   h.apply({version(71)}, 71);
-  EXPECT_EQ(h.events(), history::earlier_bytes_max / text->size() + 1);
+  EXPECT_EQ(h.events(), 4U) << "three versions with their frames fit into 4 MiB";
   EXPECT_EQ(h.oldest(), 71 - std::int64_t(h.events()));
 }
 
@@ -53,7 +69,7 @@ TEST(history, a_batch_ends_at_its_size_limit_but_not_within_a_transaction) {
 
 TEST(history, tells_additions_from_changes_and_shows_the_last_state_of_what_is_gone) {
   history h(pods, 10);
-  h.load({kv("a", "old", 3)}, 5);
+  load(h, {kv("a", "old", 3)}, 5);
   h.apply({put("a", "old", 6), put("a", "new", 7), gone("a", "old", 8)}, 8);
   std::int64_t at = 5;
   auto events = h.after(at, {}, 100);
@@ -70,7 +86,7 @@ TEST(history, tells_additions_from_changes_and_shows_the_last_state_of_what_is_g
 
 TEST(history, what_leaves_a_selection_is_shown_as_it_was) {
   history h(pods, 10);
-  h.load({kv("a", "x", 3)}, 5);
+  load(h, {kv("a", "x", 3)}, 5);
   auto changed = kv("a", "x", 6);
   auto with_label = *changed;
   with_label.value = mvcc::make_bytes(
@@ -86,7 +102,7 @@ TEST(history, what_leaves_a_selection_is_shown_as_it_was) {
 
 TEST(history, a_scope_hides_other_namespaces_and_names) {
   history h(pods, 10);
-  h.load({kv("a", "x", 1), kv("ab", "x", 2), kv("b", "x", 3)}, 3);
+  load(h, {kv("a", "x", 1), kv("ab", "x", 2), kv("b", "x", 3)}, 3);
   EXPECT_EQ(h.list({"a", ""}).first.size(), 1u) << "a namespace is not the prefix of another";
   EXPECT_EQ(h.list({"a", "x"}).first.size(), 1u);
   EXPECT_EQ(h.list({"", "x"}).first.size(), 3u);
@@ -105,20 +121,21 @@ TEST(history, a_scope_hides_other_namespaces_and_names) {
 
 TEST(history, a_page_knows_how_many_follow_while_objects_come_and_go) {
   history h(pods, 10);
-  h.load({kv("a", "1", 1), kv("a", "2", 1), kv("b", "1", 1)}, 1);
+  load(h, {kv("a", "1", 1), kv("a", "2", 1), kv("b", "1", 1)}, 1);
   h.apply({put("a", "3", 2), put("a", "3", 3), put("c", "1", 4), gone("a", "1", 5), gone("b", "1", 6)}, 6);
   auto beyond = [&](const char* ns) { return h.list({ns, ""}, 1).second; };
   EXPECT_EQ(beyond("a"), 1u);
   EXPECT_EQ(beyond("b"), 0u);
   EXPECT_EQ(beyond("c"), 0u);
   EXPECT_EQ(beyond(""), 2u);
-  h.load({kv("c", "1", 7), kv("c", "2", 7)}, 7);
+  h = history(pods, 10);
+  load(h, {kv("c", "1", 7), kv("c", "2", 7)}, 7);
   EXPECT_EQ(beyond("c"), 1u);
 }
 
 TEST(history, the_events_of_one_revision_leave_together) {
   history h(pods, 10);
-  h.load({}, 1);
+  load(h, {}, 1);
   h.apply({put("a", "x", 2), put("a", "y", 2), put("a", "z", 3)}, 3);
   std::int64_t at = 1;
   EXPECT_EQ(h.after(at, {}, 1).size(), 2u);
@@ -128,7 +145,7 @@ TEST(history, the_events_of_one_revision_leave_together) {
 
 TEST(history, what_falls_out_of_the_window_can_not_be_resumed) {
   history h(pods, 2);
-  h.load({}, 1);
+  load(h, {}, 1);
   for (std::int64_t r = 2; r <= 5; ++r) h.apply({put("a", "x", r)}, r);
   EXPECT_EQ(h.oldest(), 3);
   std::int64_t at = 3;
@@ -137,7 +154,7 @@ TEST(history, what_falls_out_of_the_window_can_not_be_resumed) {
 
 TEST(history, old_events_can_be_forgotten_and_objects_stay) {
   history h(pods, 100);
-  h.load({}, 1);
+  load(h, {}, 1);
   for (std::int64_t r = 2; r <= 5; ++r) h.apply({put("a", "x", r)}, r);
   h.forget(4);
   EXPECT_EQ(h.events(), 1u);
