@@ -320,6 +320,7 @@ tl::expected<std::unique_ptr<server>, std::string> server::start(const server_co
   r.where.port = c.port;
   r.where.threads = thread_count();
   r.where.name = "etcd";
+  r.buffered_bytes_max = c.buffered_bytes_max;
   r.message_bytes_max = c.request_bytes_max + message_overhead_bytes;
   auto out = std::make_unique<rpc_server>(c, h);
   if (auto ok = out->listen(std::move(r)); !ok) return tl::make_unexpected(ok.error());

@@ -33,6 +33,7 @@ struct server_config {
   /// connection. Everything is refused to others with `permission_denied`.
   std::function<bool(const std::string& certificate_pem)> admits;
   std::size_t request_bytes_max = 1536 << 10; ///< of a request; a gRPC message may have 512 KiB more
+  std::size_t buffered_bytes_max = 512 << 20; ///< Of all requests that are being received
   std::size_t calls_max = 16384;     ///< unary calls without an answer; above: `resource_exhausted`
   std::size_t streams_max = 16384;   ///< open streams; above: `resource_exhausted`
 };

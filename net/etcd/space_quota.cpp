@@ -11,8 +11,8 @@ bool space_quota::measured(std::uint64_t bytes) noexcept {
 }
 
 bool space_quota::admit(std::uint64_t bytes) noexcept {
-  if (limit_ == 0) return true;
-  if (!alarm_ && used_.fetch_add(bytes) + bytes <= limit_) return true;
+  if (alarm()) return false;
+  if (limit_ == 0 || used_.fetch_add(bytes) + bytes <= limit_) return true;
   alarm_ = true;
   return false;
 }

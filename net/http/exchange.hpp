@@ -92,6 +92,7 @@ public:
   [[nodiscard]] exchange& get() const noexcept { return *exchange_; }
 
   std::shared_ptr<answer_listener> listener; ///< null: nobody listens
+  std::shared_ptr<void> body_ticket;         ///< See `body_queue`.
 
 private:
   std::shared_ptr<exchange> exchange_;

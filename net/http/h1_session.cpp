@@ -107,13 +107,15 @@ void h1_session::start_request() {
                       request.body.empty();
   no_body_ = traits.head;
   current_ = std::make_shared<exchange>(link_.io().shared_from_this(), core_, this, traits);
-  core_->dispatch(link_.io(), std::move(request), responder(std::make_shared<exchange_handle>(current_)));
+  core_->dispatch(link_.io(), std::move(request), current_);
   head_ = {};
 }
 
 void h1_session::refuse(int status, std::string_view message) {
   core_->counters.bad_requests.fetch_add(1, std::memory_order_relaxed);
   phase_ = phase::closing;
+  std::string().swap(head_.request.body);
+  if (reader_.held() <= free_head_bytes) held_.give_back();
   const auto body = core_->describe(status, message);
   const auto fields = server_core::refusal_fields(status, body);
   link_.send(h1::encode_response(status, fields, {body.text.size()}, false, link_.io().date()));

@@ -175,7 +175,7 @@ void h2_session::dispatch(h2_stream& stream) {
   traits.accepts_gzip = request.fields.has_token("accept-encoding", "gzip");
   traits.head = request.method == "HEAD";
   stream.current = std::make_shared<exchange>(link_.io().shared_from_this(), core_, &stream, traits);
-  core_->dispatch(link_.io(), std::move(request), responder(std::make_shared<exchange_handle>(stream.current)));
+  core_->dispatch(link_.io(), std::move(request), stream.current);
 }
 
 void h2_session::close_stream(int id) {

@@ -67,6 +67,7 @@ tl::expected<std::unique_ptr<server>, std::string> server::start(server_config c
   core->config = std::move(config);
   core->on_request = std::move(on_request);
   const auto& given = core->config;
+  if (given.limits.handled_bytes_max > 0) core->bodies = std::make_shared<body_queue>(given.limits.handled_bytes_max);
   listener_config where;
   where.address = given.address;
   where.port = given.port;

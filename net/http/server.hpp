@@ -18,6 +18,7 @@ struct limits {
   std::size_t body_bytes_max = 3 * 1024 * 1024;    ///< beyond: 413, and the rest is not read into memory
   std::size_t buffered_bytes_max = 512 << 20; ///< request bodies in memory at one time, all connections; beyond: 503
   std::size_t strangers_bytes_max = 16 << 20; ///< the same for senders whom nobody knows; apart from the other
+  std::size_t handled_bytes_max = 0; ///< Of large bodies that the handler has at once. Others wait. 0 means no limit.
   std::size_t stream_pending_bytes_max = 4 << 20;  ///< unread bytes of one streamed answer; beyond: stream closed
   std::size_t connections_max = 20'000;            ///< beyond: closed on accept
   std::uint32_t streams_per_connection_max = 250;  ///< HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS
@@ -42,6 +43,8 @@ struct server_config {
   /// Whether the sender of a request is known, by its certificate or its fields: asked before the body is read. Not
   /// set: everybody is. Runs on an I/O thread.
   std::function<bool(const request& head)> knows;
+  /// Whether a request does not count toward `handled_bytes_max`. May be null. Runs on an I/O thread.
+  std::function<bool(const request&)> long_running{};
   /// Runs on an I/O thread when all requests that came together are with the handler, which may have kept them back.
   std::function<void()> after_burst;
   /// Answers in the API's own language; plain text when not set. Runs on an I/O thread.

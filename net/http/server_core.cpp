@@ -1,4 +1,5 @@
 #include "net/http/server_core.hpp"
+#include "net/http/exchange.hpp"
 #include <exception>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -6,12 +7,34 @@
 
 namespace troupe::net::http {
 
+namespace {
+
+/// Smaller requests, such as those for Leases, never wait behind larger ones and have part of the buffer to themselves.
+constexpr std::size_t large_body_bytes = std::size_t{32} << 10;
+
+} // namespace
+
 error_body server_core::describe(int status, std::string_view message) const {
   if (config.describe_error) return config.describe_error(status, message);
   return {"text/plain; charset=utf-8", std::string(message) + "\n"};
 }
 
-void server_core::dispatch(loop& io, request what, responder answer) const {
+void server_core::dispatch(loop& io, request complete, const std::shared_ptr<exchange>& to) const {
+  auto owner = std::make_shared<exchange_handle>(to);
+  const auto bytes = complete.body.size();
+  const bool counts = bodies && bytes >= large_body_bytes && !(config.long_running && config.long_running(complete));
+  if (counts) owner->body_ticket = bodies->try_start(bytes);
+  if (!counts || owner->body_ticket) return handle(io, std::move(complete), responder(std::move(owner)));
+  // The exchange keeps this object and the loop alive.
+  const auto waiting = std::make_shared<request>(std::move(complete));
+  const auto start = [this, &io, owner, waiting](body_queue::ticket ticket) {
+    owner->body_ticket = std::move(ticket);
+    io.post([this, &io, owner, waiting] { handle(io, std::move(*waiting), responder(owner)); });
+  };
+  bodies->enqueue({bytes, start, [to] { return to->closed(); }});
+}
+
+void server_core::handle(loop& io, request what, responder answer) const {
   if (config.after_burst) io.after_round(config.after_burst);
   try {
     on_request(std::move(what), answer);
@@ -54,6 +77,9 @@ sender server_core::first_look(const http::peer& at) const noexcept {
 }
 
 bool holding::add(std::size_t bytes) noexcept {
+  const auto buffer = core_.config.limits.buffered_bytes_max;
+  const bool is_large = whose_ == sender::known && bytes_ + bytes >= large_body_bytes;
+  if (is_large && core_.counters.buffered_bytes + bytes > buffer - (buffer / 8)) return false;
   if (!core_.reserve(bytes, whose_)) return false;
   bytes_ += bytes;
   return true;

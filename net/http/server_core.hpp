@@ -1,9 +1,12 @@
 #pragma once
+#include "net/http/body_queue.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/server.hpp"
 #include <atomic>
 
 namespace troupe::net::http {
+
+class exchange;
 
 /// Requests of strangers have a small budget of their own: nobody whom we know waits for them.
 enum class sender : std::uint8_t { known, stranger };
@@ -12,6 +15,7 @@ enum class sender : std::uint8_t { known, stranger };
 struct server_core {
   server_config config;
   server::handler on_request;
+  std::shared_ptr<body_queue> bodies; ///< Null without `handled_bytes_max`
   std::atomic<bool> draining{false};
   struct {
     std::atomic<std::uint64_t> requests_in_flight{0}, buffered_bytes{0}, strangers_bytes{0}, handshake_failures{0},
@@ -21,8 +25,8 @@ struct server_core {
   [[nodiscard]] error_body describe(int status, std::string_view message) const;
   /// The fields of an answer that says so.
   [[nodiscard]] static headers refusal_fields(int status, const error_body& body);
-  /// Calls the handler; one that throws costs its client a 500 and nobody else anything.
-  void dispatch(loop& io, request what, responder answer) const;
+  /// Passes a complete request to the handler, at once or when its body fits into `handled_bytes_max`.
+  void dispatch(loop& io, request complete, const std::shared_ptr<exchange>& to) const;
   /// Reserves room for a part of a request; false if the server as a whole holds too much of such senders.
   [[nodiscard]] bool reserve(std::size_t bytes, sender whose) noexcept;
   void release(std::size_t bytes, sender whose) noexcept;
@@ -31,6 +35,8 @@ struct server_core {
   [[nodiscard]] sender first_look(const http::peer& at) const noexcept;
 
 private:
+  /// If the handler throws, the client gets a 500.
+  void handle(loop& io, request what, responder answer) const;
   [[nodiscard]] std::atomic<std::uint64_t>& held(sender whose) noexcept;
 };
 

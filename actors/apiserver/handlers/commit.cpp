@@ -7,6 +7,7 @@
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/apiserver/pipeline/conflict_retry.hpp"
+#include "policies/apiserver/pipeline/growth.hpp"
 #include "policies/framework/election/term.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
@@ -106,6 +107,33 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
                    binds ? api::string_at(*intent.body, {"spec", "nodeName"}) : std::string_view());
 }
 
+policies::pipeline::proposed_write proposal_of(const operation& op, const write_intent& intent) {
+  return {.type = op.type->storage,
+          .key = intent.key,
+          .body = *intent.body,
+          .old_body = intent.before ? &intent.before->body() : nullptr,
+          .subresource = op.what->subresource,
+          .user = op.what->who.name,
+          .in_process = !op.advise,
+          .deletes = op.evicts || op.what->what == verb::remove || op.what->what == verb::remove_collection};
+}
+
+/// Throws if a host has no room for the write.
+task<> require_capacity(const memory_budget& budget, cache_client& caches, const operation& op,
+                        const write_intent& intent) {
+  const auto restrictions = budget.restrictions();
+  if (!restrictions) co_return;
+  const auto existing = budget.data_of(op.type->storage.text(), intent.key.ns);
+  const auto allowed = check_capacity(proposal_of(op, intent), existing.stored_bytes, *restrictions);
+  if (allowed) co_return;
+  // Clients that create their objects at every start expect AlreadyExists, which the transaction reports.
+  if (!intent.before && !op.generated_name) {
+    const auto found = co_await caches.latest(op.type->storage, intent.key);
+    if (found) co_return;
+  }
+  throw status_error{allowed.error()};
+}
+
 } // namespace
 
 struct committer::commitment {
@@ -130,7 +158,10 @@ struct committer::commitment {
 };
 
 task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, write_intent& intent) {
+  if (intent.body) value_or_throw(check_object_size(proposal_of(*op, intent)));
   if (op->dry_run) co_return 0;
+  const auto& budget = *env_.config().env->memory();
+  if (intent.body && budget.restrictions()) co_await require_capacity(budget, caches_, *op, intent);
   invariant(intent.expected_revision == (intent.before ? intent.before->revision() : 0),
             "a write is conditional on the version that it was computed from");
   commitment c{op, intent, env_.steady_now() + move_timeout};

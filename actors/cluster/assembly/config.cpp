@@ -1,6 +1,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cloud_controller/component.hpp"
 #include "actors/cluster/backup/schedule.hpp"
+#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/controller_manager/component.hpp"
 #include "actors/dns/component.hpp"
 #include "actors/framework/settings/stored.hpp"
@@ -166,6 +167,7 @@ void declare_settings(settings::table& table) {
        {runtime::declare_settings, proxy::declare_settings, store::declare_settings, controller::declare_settings,
         cloud::declare_settings, scheduler::declare_settings, metrics::declare_settings, dns::declare_settings})
     declare(table);
+  declare_capacity_settings(table);
 }
 
 } // namespace troupe::actors::cluster

@@ -3,6 +3,7 @@
 #include "actors/cluster/assembly/controllers.hpp"
 #include "actors/cluster/assembly/placement.hpp"
 #include "actors/cluster/assembly/remote_api.hpp"
+#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
@@ -71,7 +72,7 @@ std::vector<child_spec> movable_children(const cluster_config& config, const hos
   if (!config.runs(component::apiserver)) out = remote_api(config, env, directory);
   if (parts.offline.disk) out.push_back(offline_state_of(config, parts));
   if (config.runs(component::metrics)) add_children(out, metrics::make_children(config, directory));
-  add_children(out, elected_components(config, parts));
+  if (!env->memory()->controllers_paused()) add_children(out, elected_components(config, parts));
   if (parts.traffic) add_children(out, parts.traffic(config));
   return out;
 }
@@ -84,6 +85,18 @@ child_spec components_supervisor(const directory::directory_actor& directory) {
           }};
 }
 
+child_spec capacity_child(const cluster_config& config, const host_parts& parts) {
+  const capacity_config settings{.node_id = config.node_id,
+                                 .node_name = config.node_name,
+                                 .serves_api = config.runs(component::apiserver),
+                                 .has_store = config.runs(component::store) && config.sync,
+                                 .options = config.options.get<capacity_options>(),
+                                 .probe = parts.machine_capacity};
+  return {.name = "capacity_monitor", .make = [node = parts.node, settings](caf::event_based_actor* parent) {
+            return spawn_capacity_monitor(*parent, node.env, node.directory, settings);
+          }};
+}
+
 } // namespace
 
 std::vector<child_spec> assemble(const cluster_config& config, host_parts parts) {
@@ -93,6 +106,7 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   // Until the definitions are read, a type that is not there may still exist.
   parts.node.env->serve(policies::schema::registry::extended({.complete = false}));
   auto out = config.control_plane ? control_plane(config, parts) : std::vector<child_spec>{};
+  if (parts.machine_capacity) out.push_back(capacity_child(config, parts));
   out.push_back(event_recorder(parts.node));
   if (!config.runs(component::apiserver)) {
     // An API server may be waiting for this host's store.

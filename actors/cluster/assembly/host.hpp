@@ -10,6 +10,8 @@
 
 namespace troupe::actors::cluster {
 
+class capacity_probe;
+
 /// What a process is assembled from. `troupe` and the simulation differ only in these parts.
 struct host_parts {
   node_parts node; ///< With the environment and the directory. `assemble` creates the recorder if it is null.
@@ -25,6 +27,8 @@ struct host_parts {
   std::function<void(const node_list&)> restart = nullptr;
   /// Where a host without an API server saves its last known objects. A simulated host uses a `memory_state_disk`.
   kubelet::offline_parts offline{};
+  /// If it is null, the host has a fixed memory budget and never runs short.
+  std::shared_ptr<capacity_probe> machine_capacity{};
 };
 
 /// Returns the children of a process's main supervisor, in start order.

@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/placement.hpp"
 #include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/cluster/interface/placement.hpp"
 #include "actors/cluster/settings/host_settings.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -112,6 +113,7 @@ caf::behavior placement(placement_state::self_pointer self, const directory::dir
   s.wanted = config.started_with;
   const dependencies needs(self, directory);
   needs.subscribe(roles::saved_roster);
+  needs.subscribe(roles::controller_pauses);
   needs.bind(roles::component_supervisor, s.supervisor, [&s] { s.apply(); });
   // Each custom resource needs an informer of its own.
   if (!s.wanted.runs(component::apiserver)) needs.subscribe(roles::resource_types);
@@ -126,6 +128,7 @@ caf::behavior placement(placement_state::self_pointer self, const directory::dir
   return {
       [&s](nodes_atom, const shared<node_list>& nodes) { s.nodes_changed(*nodes); },
       [&s](changed_atom, const types::type_set&) { s.apply(); },
+      [&s](run_atom) { s.apply(); },
       [&s](status_atom) -> caf::result<std::uint64_t, std::string> {
         const auto promise = s.self->make_promise<std::uint64_t, std::string>();
         start_task(s.report(promise));

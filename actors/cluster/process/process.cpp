@@ -18,6 +18,7 @@
 #include "actors/cluster/process/api_vip.hpp"
 #include "actors/cluster/process/audit_log.hpp"
 #include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/local_capacity.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/maintenance.hpp"
 #include "actors/cluster/process/process_steps.hpp"
@@ -103,6 +104,7 @@ struct cluster_process::impl {
   std::unique_ptr<net::http::server> server; ///< null without the API server
   std::shared_ptr<kubelet_port::entrance> kubelet_entrance = std::make_shared<kubelet_port::entrance>();
   std::unique_ptr<net::http::server> kubelet_server; ///< Null if the node runs no containers
+  std::shared_ptr<capacity_probe> machine_capacity;
   std::shared_ptr<etcd::entrance> etcd_entrance = std::make_shared<etcd::entrance>();
   std::unique_ptr<net::etcd::server> etcd; ///< Null without --etcd-listen
   process_options options;
@@ -161,10 +163,10 @@ void cluster_process::impl::open_store() {
 }
 
 void cluster_process::impl::listen(const pki& keys) {
-  server = unwrap(serve_api(config, keys, entry, options.pages));
+  server = unwrap(serve_api(config, keys, entry, options.pages, *env->memory()));
   config.api_port = server->port();
   if (!config.options.get<store::etcd_options>().listen.empty() && replicas.storages)
-    etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
+    etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance, *env->memory()));
 }
 
 apiserver::context_ptr cluster_process::impl::make_context() {
@@ -339,6 +341,7 @@ void cluster_process::impl::spawn(const pki& keys) {
     return traffic_children(now, env, directory);
   };
   parts.ready = options.ready;
+  parts.machine_capacity = machine_capacity;
   parts.restart = [this](const node_list&) { options.control->placement_needs_restart = true; };
   parts.offline = {kubelet::state_file_in(config.data_dir), [this] { started_offline = true; }};
   supervisor::supervisor_config top{"cluster", assemble(config, std::move(parts))};
@@ -376,6 +379,8 @@ tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::sta
   i->config.version = program_version();
   i->env = environment::production();
   if (i->seams) i->env = chaos::with_wrong_clock(i->env, i->seams);
+  i->machine_capacity = local_capacity_probe(i->config.data_dir);
+  initialize_budget(*i->env->memory(), i->config.options.get<capacity_options>(), *i->machine_capacity);
   i->loaded =
       std::make_shared<node_keys>(keys, i->config, i->env, [owner = i.get()](const pki& before, const pki& next) {
         owner->update_listeners(before, next);

@@ -8,7 +8,9 @@
 #include "actors/store/etcd/listener.hpp"
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
+#include "policies/framework/capacity/restriction.hpp"
 #include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -46,6 +48,8 @@ net::http::error_body describe_error(int code, std::string_view message) {
 /// Keeps etcd clients from filling the disk. It does not apply to API objects.
 constexpr std::uint64_t quota_bytes = std::uint64_t(2) << 30;
 
+std::size_t request_buffer_bytes(const memory_budget& budget) { return budget.share(8, 8 << 20, 512 << 20); }
+
 /// The first half of the cluster's UUID: the same on all nodes.
 std::uint64_t cluster_number(const std::string& uuid) {
   std::string digits;
@@ -73,7 +77,7 @@ tl::expected<net::tls::context, std::string> api_context(const net::certificates
 
 tl::expected<std::unique_ptr<net::http::server>, std::string>
 serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
-          const page_handler& pages) {
+          const page_handler& pages, const memory_budget& budget) {
   auto context = api_context(keys.with_chain(keys.server), keys.authority_pem);
   if (!context) return tl::make_unexpected(context.error());
   net::http::server_config c;
@@ -83,6 +87,15 @@ serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<a
   c.describe_error = describe_error;
   c.knows = [entry](const net::http::request& head) { return entry->knows(head); };
   c.after_burst = apiserver::entrance::end_burst;
+  c.limits.buffered_bytes_max = request_buffer_bytes(budget);
+  c.limits.strangers_bytes_max = budget.share(32, 4 << 20, c.limits.strangers_bytes_max);
+  c.limits.handled_bytes_max = budget.share(128, 1 << 20, 64 << 20);
+  c.long_running = [](const net::http::request& r) {
+    const auto parts = text::split(r.path, '/');
+    const std::size_t subresource = r.path.starts_with("/api/v1/namespaces/") ? 7 : 5;
+    return r.method == "GET" ||
+           (r.path.starts_with("/api/") && parts.size() > subresource && parts[subresource] == "proxy");
+  };
   auto server = net::http::server::start(std::move(c), [entry, pages](net::http::request r, net::http::responder to) {
     if (pages && pages(r, to)) return;
     entry->accept(std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)}));
@@ -190,7 +203,8 @@ std::string etcd_refusal(const cluster_config& config) {
 }
 
 tl::expected<std::unique_ptr<net::etcd::server>, std::string>
-serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry) {
+serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
+               const memory_budget& budget) {
   auto where = etcd::parse_endpoint(config.options.get<store::etcd_options>().listen);
   if (!where) return tl::make_unexpected("--etcd-listen: " + where.error());
   net::etcd::server_config c;
@@ -199,6 +213,7 @@ serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<et
   c.tls = net::etcd::server_tls{keys.with_chain(keys.server).certificate_pem, keys.server.key.private_pem(),
                                 keys.authority_pem};
   c.admits = etcd::is_master;
+  c.buffered_bytes_max = request_buffer_bytes(budget);
   auto started = net::etcd::server::start(c, *entry);
   if (!started) return tl::make_unexpected("--etcd-listen: " + started.error());
   config.etcd_port = (*started)->port();
@@ -216,7 +231,11 @@ supervisor::child_spec etcd_pool(const cluster_config& config, const environment
   c.worker.client_urls = {config.etcd_url};
   c.worker.clustered = true;
   c.worker.keys = etcd::keyspace(std::string(etcd::cluster_prefix));
-  c.worker.quota = std::make_shared<net::etcd::space_quota>(quota_bytes);
+  c.worker.quota = std::make_shared<net::etcd::space_quota>(quota_bytes, [budget = env->memory()] {
+    const auto restrictions = budget->restrictions();
+    const auto is_full = [](const auto& each) { return each.level >= policies::capacity::pressure::full; };
+    return restrictions && std::ranges::any_of(*restrictions, is_full);
+  });
   return {.name = "etcd", .make = [=](caf::event_based_actor* parent) {
             return caf::actor(parent->spawn(etcd::etcd_pool, env, directory, entry, c));
           }};

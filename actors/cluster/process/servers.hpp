@@ -23,7 +23,7 @@ using page_handler = std::function<bool(net::http::request&, net::http::responde
 /// Opens the API's port, and passes requests to `entry`.
 [[nodiscard]] tl::expected<std::unique_ptr<net::http::server>, std::string>
 serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
-          const page_handler& pages);
+          const page_handler& pages, const memory_budget& budget);
 
 /// Returns a TLS context that presents `shown`, and verifies client certificates with `authority_pem`.
 [[nodiscard]] tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
@@ -50,7 +50,8 @@ void record_node_certificate(const net::certificates::credential& node);
 
 /// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
 [[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
-serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry);
+serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
+               const memory_budget& budget);
 
 /// The actors that handle the calls of the etcd API.
 [[nodiscard]] supervisor::child_spec etcd_pool(const cluster_config& config, const environment_ptr& env,

@@ -33,6 +33,16 @@ TEST(space_quota, a_measurement_takes_the_place_of_what_was_counted) {
   EXPECT_FALSE(q.admit(900));
 }
 
+TEST(space_quota, the_alarm_follows_a_full_host) {
+  bool full = true;
+  space_quota q(1000, [&full] { return full; });
+  EXPECT_FALSE(q.admit(1));
+  EXPECT_TRUE(q.alarm());
+  full = false;
+  EXPECT_TRUE(q.admit(1));
+  EXPECT_FALSE(q.alarm());
+}
+
 TEST(space_quota, without_a_limit_there_is_no_alarm) {
   space_quota q(0);
   q.measured(~std::uint64_t(0));

@@ -26,6 +26,15 @@ TEST(server_core, strangers_have_room_of_their_own) {
   EXPECT_TRUE(core.reserve(10, sender::stranger));
 }
 
+TEST(server_core, large_bodies_leave_room_for_small_ones) {
+  server_core core;
+  core.config.limits.buffered_bytes_max = 800'000;
+  holding large(core, sender::known), small(core, sender::known);
+  EXPECT_TRUE(large.add(700'000));
+  EXPECT_FALSE(large.add(1));
+  EXPECT_TRUE(small.add(1'000));
+}
+
 TEST(acquaintance, looks_once_at_the_credentials_of_a_connection) {
   server_core core;
   int asked = 0;

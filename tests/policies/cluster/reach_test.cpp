@@ -34,7 +34,7 @@ TEST(reach, a_worker_offers_nothing_but_itself) {
 }
 
 TEST(reach, only_api_servers_are_offered_shards_and_metrics) {
-  for (const auto* role : {"store/0", "store/12", "metrics", "placement/3"}) {
+  for (const auto* role : {"store/0", "store/12", "metrics", "placement/3", "capacity/3"}) {
     EXPECT_TRUE(is_needed_by({component::apiserver}, role)) << role;
     EXPECT_FALSE(is_needed_by(placeable_components - component_set{component::apiserver}, role)) << role;
   }

@@ -25,6 +25,7 @@ std::string sample_value(const actors::settings::setting& row) {
       {"IP", "192.0.2.7"},
       {"KEY=VALUE", "site=north"},
       {"RESOURCE=AMOUNT", "cpu=100m"},
+      {"SIZE", "512Mi"},
       {"allowed-unsafe-sysctls", "kernel.msg*"},
       {"backup-s3-url", "https://s3.example.test/bucket"},
       {"cloud-provider", "external"},

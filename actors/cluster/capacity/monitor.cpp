@@ -1,0 +1,323 @@
+#include "actors/cluster/capacity/monitor.hpp"
+#include "actors/framework/base/handle.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "actors/framework/settings/table.hpp"
+#include "policies/api/quantity.hpp"
+#include "policies/framework/capacity/controller_pause.hpp"
+#include "policies/text/strings.hpp"
+#include <caf/actor_clock.hpp>
+#include <fmt/format.h>
+#include <span>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace capacity = policies::capacity;
+
+namespace {
+
+constexpr health::problem_kind controllers_paused{
+    "ControllersPaused", "Scale the largest workloads down and delete their pods or other objects directly with "
+                         "kubectl, or give the node more memory. The controllers resume by themselves."};
+constexpr health::problem_kind capacity_unknown{
+    "CapacityUnknown", "Check that /proc is mounted, that the data directory is writable, and that all nodes run the "
+                       "same release. Until then, the node may not be protected from too much data."};
+
+settings::parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
+  const auto set = [&bytes, least_mebibytes](const std::string& input) {
+    const auto parsed = api::quantity::parse(input.empty() ? "0" : input);
+    if (!parsed || (!parsed->zero() && parsed->value() < least_mebibytes << 20))
+      return fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes);
+    bytes = static_cast<std::uint64_t>(parsed->value());
+    return std::string();
+  };
+  const auto get = [&bytes] {
+    const auto size = api::quantity::from_units(static_cast<std::int64_t>(bytes), api::quantity::format::binary_si);
+    return bytes == 0 ? std::string() : size.text();
+  };
+  return {.set = set, .get = get};
+}
+
+/// Returns false if the limit is unknown.
+bool update_memory_limit(memory_budget& budget, const capacity_options& options, capacity_probe& probe) {
+  auto limit = probe.memory_limit();
+  // The kernel enforces its limit whatever the setting says.
+  if (options.memory > 0 && (limit.bytes == 0 || options.memory <= limit.bytes)) limit = {options.memory, "setting"};
+  if (limit.bytes > 0) budget.set_limit(limit.bytes, limit.source);
+  return limit.bytes > 0;
+}
+
+health::problem capacity_problem(const char* reason, const capacity::restriction& state, bool serves_api) {
+  const auto largest = std::span(state.namespaces).first(std::min<std::size_t>(state.namespaces.size(), 5));
+  const bool is_full = state.level >= capacity::pressure::full;
+  auto cause = usage_text(state);
+  if (serves_api && is_full) cause += ", so writes that add data are rejected";
+  if (!largest.empty())
+    cause += (is_full ? "; the largest namespaces are: " : ", so the largest namespaces cannot grow: ") +
+             text::join(largest, ", ");
+  return {reason, "nodes/" + state.node, cause, capacity::remedy_text(state.kind), !is_full && largest.empty()};
+}
+
+/// One limit of this host, with its metrics.
+struct tracked_limit {
+  tracked_limit(capacity::resource kind, const std::string& label, const char* health_reason)
+      : state{"", kind}, reason(health_reason) {
+    const auto gauge = [&label](std::string_view name, std::string_view help) {
+      return metrics::instruments::instance().count({name, "gauge", help}, {{"resource", label}});
+    };
+    used = gauge("troupe_capacity_used_bytes", "Usage of the memory budget or the storage quota.");
+    limit = gauge("troupe_capacity_limit_bytes", "The memory budget or the storage quota.");
+  }
+  [[nodiscard]] capacity::pressure next_level() const {
+    return level_of(state.kind, state.limit, state.used, state.level);
+  }
+
+  capacity::restriction state;
+  const char* reason;
+  std::shared_ptr<metrics::cell> used, limit;
+};
+
+struct capacity_monitor_state {
+  static inline const char* name = "capacity_monitor";
+  using self_pointer = stateful<capacity_monitor_state>*;
+  using instant = std::chrono::steady_clock::time_point;
+  explicit capacity_monitor_state(self_pointer s) : self(s) {}
+  ~capacity_monitor_state();
+
+  struct peer {
+    capacity_peer monitor;
+    std::vector<capacity::restriction> restrictions;
+    instant expires;
+  };
+
+  void measure();
+  void read_limits();
+  bool update(tracked_limit& tracked);
+  void update_pause();
+  void publish();
+  void schedule();
+  void watch_peers(const node_list& nodes);
+  void receive(std::uint64_t node, const std::string& encoded);
+  [[nodiscard]] std::vector<capacity::restriction> own_restrictions() const;
+  [[nodiscard]] instant now() const { return self->clock().now(); }
+
+  self_pointer self;
+  directory::directory_actor directory;
+  capacity_config config;
+  std::shared_ptr<memory_budget> budget;
+  health::reporter problems;
+  tracked_limit memory{capacity::resource::memory, "memory", "NearMemoryBudget"};
+  tracked_limit stored{capacity::resource::storage, "storage", "NearStorageQuota"};
+  capacity::controller_pause pause{0, {}};
+  unsigned saved_pauses = 0;
+  caf::actor placement;
+  std::map<std::uint64_t, peer> peers;
+  instant next_refresh{}, next_tick = instant::max();
+  std::uint64_t timer = 0;
+};
+
+/// Only a process that is killed leaves its state behind.
+capacity_monitor_state::~capacity_monitor_state() {
+  if (saved_pauses == 0) return;
+  if (const auto cleared = config.probe->save_pauses(0); !cleared)
+    spdlog::warn("capacity: state_not_cleared error=\"{}\"", cleared.error());
+}
+
+void capacity_monitor_state::measure() {
+  const bool refresh = now() >= next_refresh;
+  stored.state.used = static_cast<std::uint64_t>(std::max<std::int64_t>(budget->data().stored_bytes, 0));
+  if (refresh) {
+    next_refresh = now() + std::chrono::seconds(1);
+    read_limits();
+  }
+  memory.state.used = config.probe->memory_used();
+  // Memory that the allocator keeps for reuse must not cause a rejection.
+  if (memory.next_level() > (refresh ? capacity::pressure::none : memory.state.level)) {
+    config.probe->release_memory();
+    memory.state.used = config.probe->memory_used();
+  }
+  capacity_unknown.set(problems, "memory", memory.state.used > 0 ? "" : "cannot read the process's memory usage");
+  const bool memory_changed = update(memory), storage_changed = update(stored);
+  budget->set_used(memory.state.used, memory.state.level);
+  if (const auto own = own_restrictions(); memory_changed || storage_changed || (refresh && !own.empty()))
+    for (const auto& [id, other] : peers)
+      notify(other.monitor, changed_atom::value, config.node_id, encode_restrictions(own));
+  publish();
+  update_pause();
+  schedule();
+}
+
+void capacity_monitor_state::read_limits() {
+  const bool known = update_memory_limit(*budget, config.options, *config.probe);
+  capacity_unknown.set(problems, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
+  memory.state.limit = budget->limit();
+
+  // A small store on a disk that other files have filled is left to the store's disk reserve.
+  constexpr auto least_quota = std::uint64_t{2} << 30, no_quota = std::uint64_t{1} << 60;
+  stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
+  if (config.options.storage > 0 || !config.has_store) return;
+  const auto available = config.probe->free_disk_bytes();
+  capacity_unknown.set(problems, "disk", available ? "" : available.error());
+  if (available) stored.state.limit = std::max(least_quota, stored.state.used + *available);
+}
+
+/// Returns whether the effect on writes has changed.
+bool capacity_monitor_state::update(tracked_limit& tracked) {
+  auto& state = tracked.state;
+  const auto before = state;
+  *tracked.used = static_cast<std::int64_t>(state.used);
+  *tracked.limit = static_cast<std::int64_t>(state.limit);
+  state.level = tracked.next_level();
+  if (state.level == capacity::pressure::none) {
+    state.namespaces.clear();
+    problems.clear_all(tracked.reason);
+  } else {
+    state.namespaces = large_namespaces(state, budget->data_by_namespace());
+    problems.raise(capacity_problem(tracked.reason, state, config.serves_api));
+  }
+  return state != before;
+}
+
+void capacity_monitor_state::update_pause() {
+  pause.observe(memory.state.level, memory_weight(budget->data()), now());
+  if (const auto count = pause.state_to_save(); count != saved_pauses) {
+    const auto saved = config.probe->save_pauses(count);
+    capacity_unknown.set(problems, "state", saved ? "" : saved.error());
+    if (saved) saved_pauses = count;
+  } else {
+    problems.clear(capacity_unknown.reason, "state");
+  }
+  constexpr auto cause = "the node ran out of memory or came close, so it runs no scheduler or controllers";
+  controllers_paused.set(problems, "nodes/" + config.node_name, pause.paused() ? cause : "");
+  if (pause.paused() == budget->controllers_paused()) return;
+  budget->set_controllers_paused(pause.paused());
+  notify(placement, run_atom::value);
+}
+
+std::vector<capacity::restriction> capacity_monitor_state::own_restrictions() const {
+  std::vector<capacity::restriction> out;
+  for (const auto* tracked : {&memory, &stored})
+    if (tracked->state.level != capacity::pressure::none) out.push_back(tracked->state);
+  return out;
+}
+
+void capacity_monitor_state::publish() {
+  auto all = own_restrictions();
+  for (const auto& [id, other] : peers)
+    if (now() < other.expires) all.insert(all.end(), other.restrictions.begin(), other.restrictions.end());
+  budget->set_restrictions(all.empty() ? nullptr : std::make_shared<decltype(all)>(std::move(all)));
+}
+
+/// New objects trigger a measurement, so a host with plenty of room needs only a slow timer.
+void capacity_monitor_state::schedule() {
+  constexpr auto step_max = std::uint64_t{4} << 20;
+  const auto step = std::min({memory.state.limit / 2048, stored.state.limit / 256, step_max});
+  budget->on_growth(static_cast<std::int64_t>(step),
+                    [monitor = weak_handle<>(caf::actor(self))] { monitor.notify(load_atom::value); });
+  const bool is_close = memory.state.used > memory.state.limit / 2 || pause.state_to_save() > 0 ||
+                        stored.state.level != capacity::pressure::none;
+  const std::chrono::milliseconds delay(is_close ? 200 : 10'000);
+  if (now() + delay >= next_tick) return;
+  next_tick = now() + delay;
+  self->delayed_send(self, delay, tick_atom::value, ++timer);
+}
+
+void capacity_monitor_state::watch_peers(const node_list& nodes) {
+  for (const auto& node : nodes) {
+    if (node.id == config.node_id || !node.has(policies::cluster::component::apiserver)) continue;
+    if (!peers.try_emplace(node.id).second) continue;
+    dependencies(self, directory).watch(roles::capacity_of(node.id), [this, id = node.id](const capacity_peer& found) {
+      peers[id].monitor = found;
+      if (!found) peers[id].restrictions.clear();
+      notify(found, changed_atom::value, config.node_id, encode_restrictions(own_restrictions()));
+      publish();
+    });
+  }
+}
+
+/// A host repeats its restrictions every second, so it does no harm to miss them before its record arrives.
+void capacity_monitor_state::receive(std::uint64_t node, const std::string& encoded) {
+  const auto sender = peers.find(node);
+  if (sender == peers.end()) return;
+  auto decoded = capacity::decode_restrictions(encoded);
+  capacity_unknown.set(problems, fmt::format("node {}", node), decoded ? "" : "cannot decode that node's limits");
+  if (!decoded) return;
+  sender->second.restrictions = std::move(*decoded);
+  sender->second.expires = now() + std::chrono::seconds(30);
+  publish();
+}
+
+api::json::object describe_capacity(const capacity_monitor_state& s) {
+  const auto describe_limit = [](const capacity::restriction& state) {
+    return api::json::object{{"usedBytes", state.used},
+                             {"limitBytes", state.limit},
+                             {"pressure", to_text(state.level)},
+                             {"largeNamespaces", text::join(state.namespaces, ",")}};
+  };
+  return {{"memory", describe_limit(s.memory.state)},
+          {"storage", describe_limit(s.stored.state)},
+          {"controllersPaused", s.pause.paused()}};
+}
+
+caf::behavior capacity_monitor(capacity_monitor_state::self_pointer self, const environment_ptr& env,
+                               const directory::directory_actor& directory, const capacity_config& config) {
+  auto& s = self->state;
+  s.directory = directory;
+  s.config = config;
+  s.budget = env->memory();
+  s.problems = health::reporter(*self);
+  s.memory.state.node = s.stored.state.node = config.node_name;
+  s.saved_pauses = config.probe->saved_pauses();
+  s.pause = capacity::controller_pause(s.saved_pauses, s.now());
+  directory::offer(directory, roles::controller_pauses, self);
+  if (config.serves_api) {
+    directory::offer(directory, roles::capacity_of(config.node_id), self);
+    dependencies(self, directory).subscribe(roles::membership);
+  }
+  tell_state(self, [&s] { return describe_capacity(s); });
+  s.measure();
+  return {
+      [&s](load_atom) { s.measure(); },
+      [&s](tick_atom, std::uint64_t timer) {
+        if (timer != s.timer) return;
+        s.next_tick = capacity_monitor_state::instant::max();
+        s.measure();
+      },
+      [&s](watch_atom, const caf::actor& subscriber) {
+        s.placement = subscriber;
+        notify(subscriber, run_atom::value);
+      },
+      [&s](nodes_atom, const shared<node_list>& nodes) { s.watch_peers(*nodes); },
+      [&s](changed_atom, std::uint64_t node, const std::string& encoded) { s.receive(node, encoded); },
+  };
+}
+
+} // namespace
+
+void declare_capacity_settings(settings::table& table) {
+  auto& options = table.edit<capacity_options>();
+  table.section(settings::help_group::node, settings::scope::host);
+  table.add("memory-budget", "SIZE", size_field(options.memory, 64),
+            "Memory that Troupe itself may use, such as 512Mi (default: the limit of its cgroup or host)");
+  table.add("storage-quota", "SIZE", size_field(options.storage, 4),
+            "Total size of all API objects, such as 8Gi (default: what fits on the disk)");
+}
+
+void initialize_budget(memory_budget& budget, const capacity_options& options, capacity_probe& probe) {
+  update_memory_limit(budget, options, probe);
+  if (options.memory > budget.limit())
+    spdlog::warn("capacity: memory_budget_reduced bytes={} source={}", budget.limit(), budget.source());
+  budget.set_controllers_paused(probe.saved_pauses() > 0);
+}
+
+caf::actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
+                                  const directory::directory_actor& directory, const capacity_config& config) {
+  return parent.spawn(capacity_monitor, env, directory, config);
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,64 @@
+#pragma once
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/role.hpp"
+#include "policies/framework/capacity/restriction.hpp"
+#include <caf/typed_actor.hpp>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::settings {
+class table;
+}
+
+namespace troupe::actors::cluster {
+
+/// In bytes. With 0, a limit comes from the machine.
+struct capacity_options {
+  std::uint64_t memory = 0, storage = 0;
+};
+void declare_capacity_settings(settings::table& table);
+
+/// What the capacity monitor needs from the machine.
+class capacity_probe {
+public:
+  virtual ~capacity_probe() = default;
+  /// These two return 0 bytes if they fail.
+  [[nodiscard]] virtual policies::capacity::memory_limit memory_limit() = 0;
+  [[nodiscard]] virtual std::uint64_t memory_used() = 0;
+  /// Returns the allocator's free memory to the system.
+  virtual void release_memory() = 0;
+  [[nodiscard]] virtual tl::expected<std::uint64_t, std::string> free_disk_bytes() = 0;
+  /// These two keep the state of `controller_pause` in case the process is killed.
+  [[nodiscard]] virtual unsigned saved_pauses() = 0;
+  [[nodiscard]] virtual tl::expected<void, std::string> save_pauses(unsigned count) = 0;
+};
+
+struct capacity_config {
+  std::uint64_t node_id = 0;
+  std::string node_name;
+  bool serves_api = false, has_store = false;
+  capacity_options options{};
+  std::shared_ptr<capacity_probe> probe{};
+};
+
+/// Sets the limit and the initial pause. Call it before any component sizes its buffers.
+void initialize_budget(memory_budget& budget, const capacity_options& options, capacity_probe& probe);
+
+/// Spawns the actor that measures this host, keeps its `memory_budget` current, and reports health problems.
+[[nodiscard]] caf::actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
+                                                const directory::directory_actor& directory,
+                                                const capacity_config& config);
+
+/// Receives the ID and the encoded restrictions of another API server.
+using capacity_peer = caf::typed_actor<caf::reacts_to<changed_atom, std::uint64_t, std::string>>;
+
+} // namespace troupe::actors::cluster
+
+namespace troupe::actors::roles {
+inline auto capacity_of(std::uint64_t node) {
+  return typed_role<cluster::capacity_peer>("capacity/" + std::to_string(node));
+}
+/// Sends `run_atom` when `memory_budget::controllers_paused` may have changed.
+inline const typed_role<publisher_actor> controller_pauses{"controller_pauses"};
+} // namespace troupe::actors::roles

@@ -1,0 +1,64 @@
+#include "actors/cluster/process/local_capacity.hpp"
+#include "actors/cluster/process/resident.hpp"
+#include "net/owned/directory.hpp"
+#include "net/user_files/text_file.hpp"
+#include "policies/text/strings.hpp"
+#include "storage/files/replace.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+constexpr auto pressure_file = "memory-pressure";
+
+std::string read_kernel_file(const std::string& path) { return net::user_files::read_or_empty(path); }
+
+class local_capacity final : public capacity_probe {
+public:
+  explicit local_capacity(const std::string& data_dir) : data_dir_(data_dir) {}
+
+  policies::capacity::memory_limit memory_limit() override {
+    return policies::capacity::detect_memory_limit(read_kernel_file);
+  }
+  std::uint64_t memory_used() override {
+    return policies::capacity::anonymous_memory(read_kernel_file("/proc/self/status"));
+  }
+  void release_memory() override { release_free_memory(); }
+
+  tl::expected<std::uint64_t, std::string> free_disk_bytes() override {
+    // The store can be a mount point. It is missing if it is kept in memory or is being repaired.
+    std::error_code error;
+    for (const auto& path : {data_dir_ / "store", data_dir_, data_dir_.root_path()}) {
+      const auto space = std::filesystem::space(path, error);
+      if (!error) return space.available;
+    }
+    return tl::unexpected(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
+  }
+
+  unsigned saved_pauses() override {
+    const auto path = data_dir_ / pressure_file;
+    std::error_code error;
+    if (!std::filesystem::exists(path, error)) return 0;
+    return text::leading_number<std::uint16_t>(net::user_files::read_or_empty(path.string()), 1);
+  }
+
+  tl::expected<void, std::string> save_pauses(unsigned count) override {
+    namespace files = storage::files;
+    if (count == 0) return net::owned::directory(data_dir_).remove(pressure_file);
+    return files::with_message(
+        files::replace(data_dir_ / pressure_file, fmt::format("{}\n", count), files::durability::process_crash));
+  }
+
+private:
+  std::filesystem::path data_dir_;
+};
+
+} // namespace
+
+std::shared_ptr<capacity_probe> local_capacity_probe(const std::string& data_dir) {
+  return std::make_shared<local_capacity>(data_dir);
+}
+
+} // namespace troupe::actors::cluster

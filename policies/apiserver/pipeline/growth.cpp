@@ -1,0 +1,123 @@
+#include "policies/apiserver/pipeline/growth.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+namespace troupe::policies::pipeline {
+
+namespace {
+
+constexpr std::string_view lease_type = "leases.coordination.k8s.io";
+
+std::int64_t value_size(const api::json::value& value) {
+  if (const auto* string = value.if_string()) return std::ssize(*string) + 2;
+  if (const auto* object = value.if_object()) return document_size(*object);
+  if (const auto* number = value.if_int64()) return static_cast<std::int64_t>(fmt::format_int(*number).size());
+  if (!value.is_array()) return value.is_number() ? 8 : 4;
+  std::int64_t size = 1;
+  for (const auto& item : value.get_array())
+    size += value_size(item) + 1;
+  return std::max<std::int64_t>(size, 2);
+}
+
+std::int64_t managed_fields_size(const api::json::object& document) {
+  const auto* fields = api::find(document, {"metadata", "managedFields"});
+  return fields ? value_size(*fields) : 0;
+}
+
+struct update_growth {
+  explicit update_growth(const proposed_write& write)
+      : total(document_size(write.body) - document_size(*write.old_body)),
+        content(total - managed_fields_size(write.body) + managed_fields_size(*write.old_body)) {}
+
+  std::int64_t total;
+  std::int64_t content; ///< Without managedFields, which also grow when a new manager removes something
+};
+
+bool is_from_component(const proposed_write& write) {
+  return write.in_process || write.user.starts_with("system:kube-") || write.user.starts_with("system:node:") ||
+         write.user.starts_with("system:serviceaccount:kube-system:");
+}
+
+bool scales_down(const proposed_write& write) {
+  return api::int_at(write.body, {"spec", "replicas"}) < api::int_at(*write.old_body, {"spec", "replicas"});
+}
+
+/// Whether an update is part of running or repairing what already exists.
+bool is_maintenance(const proposed_write& write) {
+  constexpr std::int64_t edit_max = 256, lease_max = 1024, routine_max = std::int64_t{64} << 10;
+  const update_growth growth(write);
+  if (growth.total > routine_max) return false;
+  return growth.content <= (write.type.text() == lease_type ? lease_max : edit_max) || !write.subresource.empty() ||
+         is_from_component(write) || scales_down(write);
+}
+
+/// Returns the size to which the objects with the write's type and namespace may grow despite the restriction.
+std::uint64_t reserved_bytes(const proposed_write& write, const capacity::restriction& state) {
+  const auto is_one_of = [type = write.type.text()](std::initializer_list<std::string_view> types) {
+    return std::ranges::find(types, type) != types.end();
+  };
+  const auto for_system = std::max(state.limit / 256, std::uint64_t{512} << 10), for_tenant = for_system / 8;
+  const bool is_system = write.key.ns == "kube-system" || write.key.ns == "kube-node-lease" ||
+                         is_one_of({"nodes", "csinodes.storage.k8s.io", "volumeattachments.storage.k8s.io",
+                                    "certificatesigningrequests.certificates.k8s.io"}) ||
+                         (is_from_component(write) && is_one_of({"endpoints", "endpointslices.discovery.k8s.io"}));
+  if (is_system) return for_system;
+  if (is_one_of({lease_type, "resourcequotas"})) return for_tenant;
+  // A small application can still replace its pods.
+  return state.level < capacity::pressure::critical && is_one_of({"pods"}) ? for_tenant : 0;
+}
+
+api::status no_capacity(const proposed_write& write, const capacity::restriction& state) {
+  const auto affected = state.level == capacity::pressure::high
+                            ? fmt::format("namespace {}, which is among the largest,", write.key.ns)
+                            : std::string("the cluster");
+  // The text has no measurement, because controllers copy it into conditions and would rewrite them at every retry.
+  const bool is_memory = state.kind == capacity::resource::memory;
+  auto status = api::forbidden(write.type, write.key.name,
+                               fmt::format("{} cannot store more data, because node {} is close to its {}. {}",
+                                           affected, state.node, is_memory ? "memory budget" : "storage quota",
+                                           capacity::remedy_text(state.kind)));
+  status.details.causes.push_back({is_memory ? "NearMemoryBudget" : "NearStorageQuota", usage_text(state), ""});
+  return status;
+}
+
+} // namespace
+
+std::int64_t document_size(const api::json::object& document) {
+  std::int64_t size = 1;
+  for (const auto& field : document)
+    size += std::ssize(field.key()) + 4 + value_size(field.value());
+  return std::max<std::int64_t>(size, 2);
+}
+
+api::result<void> check_object_size(const proposed_write& write) {
+  const auto size = document_size(write.body);
+  if (size <= object_bytes_max || write.deletes) return {};
+  if (write.old_body) {
+    constexpr std::int64_t manager_entry_max = 1024;
+    const update_growth growth(write);
+    const bool reduces = growth.content < 0 || (growth.content == 0 && scales_down(write));
+    const bool was_too_large = size - growth.total > object_bytes_max;
+    if (growth.total <= (reduces && was_too_large ? manager_entry_max : 0)) return {};
+  }
+  return api::failure(
+      api::request_entity_too_large(fmt::format("{} \"{}\" would have {} bytes, and the limit is {}", write.type.text(),
+                                                write.key.name, size, object_bytes_max)));
+}
+
+api::result<void> check_capacity(const proposed_write& write, std::int64_t type_bytes,
+                                 std::span<const capacity::restriction> restrictions) {
+  // The API server needs its default objects to start, and joins and settings must keep working.
+  if (write.deletes || (write.in_process && write.user == "system:admin")) return {};
+  for (const auto& state : restrictions) {
+    if (state.level < capacity::pressure::full && std::ranges::count(state.namespaces, write.key.ns) == 0) continue;
+    if (write.old_body && is_maintenance(write)) return {};
+    const auto added = write.old_body ? update_growth(write).total : document_size(write.body);
+    if (added > 0 && std::cmp_greater(type_bytes + added, reserved_bytes(write, state)))
+      return api::failure(no_capacity(write, state));
+  }
+  return {};
+}
+
+} // namespace troupe::policies::pipeline

@@ -1,0 +1,102 @@
+#include "policies/framework/capacity/controller_pause.hpp"
+#include "policies/framework/capacity/restriction.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::capacity {
+namespace {
+
+constexpr std::uint64_t mebibyte = 1 << 20;
+
+std::string detected(std::map<std::string, std::string> files) {
+  files.emplace("/proc/meminfo", "MemTotal:        1000 kB\nMemFree: 1 kB\n");
+  const auto limit = detect_memory_limit([&files](const std::string& path) { return files[path]; });
+  return limit.source + " " + std::to_string(limit.bytes);
+}
+
+controller_pause::instant at_second(int count) { return controller_pause::instant(std::chrono::seconds(count)); }
+
+TEST(memory_limit, is_the_smallest_of_the_host_and_all_enclosing_cgroups) {
+  const std::string own = "/proc/self/cgroup", root = "/sys/fs/cgroup";
+  EXPECT_EQ(detected({}), "host 1024000");
+  EXPECT_EQ(detected({{own, "0::/\n"}, {root + "/memory.max", "2000000\n"}}), "host 1024000");
+  EXPECT_EQ(detected({{own, "0::/\n"}, {root + "/memory.max", "5000\n"}}), "cgroup 5000");
+  EXPECT_EQ(detected({{own, "0::/a/b\n"}, {root + "/a/b/memory.max", "max\n"}, {root + "/a/memory.high", "70\n"}}),
+            "cgroup 70");
+  const std::string v1 = "5:cpu:/x\n4:memory:/docker/a\n0::/\n", stat = "rss 1\nhierarchical_memory_limit ";
+  EXPECT_EQ(detected({{own, v1}, {root + "/memory/docker/a/memory.stat", stat + "9\n"}}), "cgroup 9");
+  EXPECT_EQ(detected({{own, v1}, {root + "/memory/memory.stat", stat + "8\n"}}), "cgroup 8");
+  EXPECT_EQ(detected({{own, v1}, {root + "/memory/memory.stat", stat + "9223372036854771712\n"}}), "host 1024000");
+}
+
+TEST(memory_limit, usage_includes_swap_but_not_files) {
+  EXPECT_EQ(anonymous_memory("VmRSS:\t 90 kB\nRssAnon:\t  10 kB\nVmSwap:\t 2 kB\n"), 12U << 10);
+  EXPECT_EQ(anonymous_memory(""), 0U);
+}
+
+TEST(capacity_level, rises_at_a_threshold_and_falls_a_little_below_it) {
+  const auto limit = 256 * mebibyte;
+  for (const auto kind : {resource::memory, resource::storage})
+    for (const auto level : {pressure::high, pressure::full, pressure::critical}) {
+      const auto start = threshold(kind, limit, level);
+      EXPECT_LT(level_of(kind, limit, start - 1, pressure::none), level);
+      EXPECT_EQ(level_of(kind, limit, start, pressure::none), level);
+      EXPECT_EQ(level_of(kind, limit, start - mebibyte, level), level);
+      EXPECT_LT(level_of(kind, limit, start - (8 * mebibyte), level), level);
+    }
+  EXPECT_EQ(level_of(resource::memory, 950 * mebibyte, 601 * mebibyte, pressure::none), pressure::none);
+}
+
+TEST(capacity_level, a_namespace_is_large_if_it_holds_more_than_is_left) {
+  namespace_sizes sizes{{"", {1, 300, 0}}, {"a", {1, 50, 0}}, {"b", {1, 450, 0}}};
+  restriction state{"n", resource::storage, pressure::high, 800, 1000};
+  EXPECT_EQ(large_namespaces(state, sizes), std::vector<std::string>{"b"});
+  sizes["a"].stored_bytes += 100;
+  state.used += 100;
+  EXPECT_EQ(large_namespaces(state, sizes), (std::vector<std::string>{"b", "a"}));
+}
+
+TEST(capacity_level, bodies_in_the_store_do_not_count_as_memory) {
+  const namespace_sizes sizes{{"secrets", {100, 100'000'000, 0}}, {"pods", {9000, 20'000'000, 20'000'000}}};
+  const restriction state{"n", resource::memory, pressure::high, 160 * mebibyte, 256 * mebibyte};
+  EXPECT_EQ(large_namespaces(state, sizes), std::vector<std::string>{"pods"});
+}
+
+TEST(capacity_level, restrictions_survive_their_encoding) {
+  const std::vector<restriction> list{{"a", resource::memory, pressure::high, 1, 9000 * mebibyte, {"x", "y"}},
+                                      {"a", resource::storage, pressure::critical, 3, 4}};
+  EXPECT_EQ(decode_restrictions(encode_restrictions(list)), list);
+  for (const auto* bad : {"", "{}", "[1]", R"([{"level":4}])", R"([{"kind":-1}])"})
+    EXPECT_FALSE(decode_restrictions(bad)) << bad;
+}
+
+TEST(controller_pause, each_pause_is_longer_until_the_controllers_have_run_for_a_while) {
+  controller_pause pause(0, at_second(0));
+  const auto paused_after = [&pause](pressure level, int second) {
+    pause.observe(level, 100, at_second(second));
+    return pause.paused();
+  };
+  EXPECT_FALSE(paused_after(pressure::full, 0));
+  EXPECT_TRUE(paused_after(pressure::critical, 0));
+  EXPECT_TRUE(paused_after(pressure::full, 9));
+  EXPECT_FALSE(paused_after(pressure::full, 10));
+  EXPECT_TRUE(paused_after(pressure::critical, 11));
+  EXPECT_TRUE(paused_after(pressure::full, 30));
+  EXPECT_TRUE(paused_after(pressure::critical, 40));
+  EXPECT_FALSE(paused_after(pressure::none, 41));
+  EXPECT_EQ(pause.state_to_save(), 3U);
+  EXPECT_FALSE(paused_after(pressure::none, 200));
+  EXPECT_EQ(pause.state_to_save(), 0U);
+}
+
+TEST(controller_pause, starts_paused_after_a_kill_and_resumes_when_data_is_deleted) {
+  controller_pause pause(5, at_second(0));
+  pause.observe(pressure::none, 0, at_second(0));
+  pause.observe(pressure::high, 100, at_second(1));
+  pause.observe(pressure::high, 90, at_second(2));
+  EXPECT_TRUE(pause.paused());
+  pause.observe(pressure::high, 70, at_second(3));
+  EXPECT_FALSE(pause.paused());
+}
+
+} // namespace
+} // namespace troupe::policies::capacity
