@@ -9,7 +9,7 @@ namespace troupe::storage::backup {
 namespace {
 
 constexpr std::uint64_t first_index = 1, first_term = 1; // Of the entry that the state stands for.
-constexpr std::size_t batch_entries = 256;
+constexpr std::size_t batch_entries = 256, batch_bytes = 1 << 20;
 
 failure io_failure(const engine::error& e) { return failure(error{errc::io, e.text()}); }
 
@@ -35,7 +35,7 @@ result<void> restorer::add(entry e) {
   }
   if (auto* l = std::get_if<lease>(&e)) add_lease(*l);
   else add_key(std::get<mvcc::key_value>(e));
-  return ++waiting_ < batch_entries ? result<void>() : write();
+  return ++waiting_ < batch_entries && changes_.bytes() < batch_bytes ? result<void>() : write();
 }
 
 void restorer::add_lease(const lease& l) {

@@ -18,12 +18,13 @@ char* batch::place(std::size_t bytes) {
   return blocks_.back().get() + (last_ - std::exchange(free_, free_ - bytes));
 }
 
-void batch::add(verb what, family where, std::string_view key, std::string_view value) {
-  auto* text = place(key.size() + value.size());
-  std::copy(value.begin(), value.end(), std::copy(key.begin(), key.end(), text));
-  changes_.push_back(
-    {what, where, static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size()), text});
-  bytes_ += key.size() + value.size();
+void batch::add(verb what, family where, std::string_view key, std::string_view value, std::string_view tail) {
+  const auto size = value.size() + tail.size();
+  auto* text = place(key.size() + size);
+  auto* end = text;
+  for (const auto part : {key, value, tail}) end = std::copy(part.begin(), part.end(), end);
+  changes_.push_back({what, where, static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(size), text});
+  bytes_ += key.size() + size;
 }
 
 batch::change batch::at(std::size_t i) const noexcept {
@@ -32,12 +33,12 @@ batch::change batch::at(std::size_t i) const noexcept {
 }
 
 void batch::clear() noexcept {
-  if (changes_.capacity() > kept_changes) changes_ = {};
+  if (changes_.capacity() > kept_changes) changes_ = std::vector<slot>();
   changes_.clear();
   if (blocks_.empty() || last_ > kept_bytes) last_ = 0;
   blocks_.erase(blocks_.begin(), blocks_.end() - (last_ > 0 ? 1 : 0));
   free_ = last_;
-  bytes_ = 0;
+  bytes_ = freed_bytes_ = 0;
 }
 
 } // namespace troupe::storage::engine

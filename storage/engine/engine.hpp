@@ -14,6 +14,8 @@ struct scan_options {
   std::string lower, upper; ///< [lower, upper)
   /// Only keys that equal `lower` but for the family's suffix are wanted: lets the engine skip files by their filter.
   bool one_prefix = false;
+  /// Bulk reads turn this off, so that they do not evict the blocks that writes need.
+  bool fill_cache = true;
 };
 
 /// Walks one family in byte order of the keys, as of the moment it was made. Short-lived: it pins memory and files.
@@ -46,7 +48,12 @@ enum class durability : std::uint8_t {
   deferred ///< survives a crash only after the next flush (or, with a write-ahead log, a sync)
 };
 
-/// An ordered key-value store with families. One writer at a time; reads and flushes may run beside it.
+/// In bytes.
+struct memory_usage {
+  std::uint64_t write_buffers = 0, block_cache = 0, indexes = 0;
+};
+
+/// An ordered key-value store with families. One thread at a time writes and flushes; any thread may read.
 /// After a failed write every further write fails with `closed`: what the disk holds is then unknown.
 class engine {
 public:
@@ -67,6 +74,13 @@ public:
   [[nodiscard]] virtual std::uint64_t flushed_sequence() const = 0;
   /// Bytes on disk and in memory, about.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
+  [[nodiscard]] virtual memory_usage memory() const { return {}; }
+  /// The number of engines that share this one's memory limits, including itself.
+  [[nodiscard]] virtual std::size_t sharers() const { return 1; }
+  /// Counts the flushes that `write` has started because the write buffer was full.
+  [[nodiscard]] virtual std::uint64_t automatic_flushes() const { return 0; }
+  /// Whether the directory was deleted or moved. A flush would then fail, and close the engine.
+  [[nodiscard]] virtual bool lost_directory() const { return false; }
   /// Reads everything and compares all checksums.
   [[nodiscard]] virtual result<void> verify() const = 0;
   /// Any thread may call this. A flush or compaction can delete the listed files at any time.
@@ -92,6 +106,9 @@ struct options {
   bool compress = false;
   /// An existing database up to this size is read completely at open, so that any damage is found before it is used.
   std::uint64_t verify_bytes_max = 16 << 20;
+  /// Divides the write buffer and the cache evenly among the process's engines with this option. The write buffer also
+  /// starts small and grows with the data, up to its share.
+  bool shares_memory = false;
 };
 
 /// Opens or creates. A directory that holds other families than asked for is `foreign`.

@@ -31,6 +31,7 @@ public:
       : lower_(o.lower), upper_(o.upper), lower_slice_(lower_), upper_slice_(upper_) {
     rocksdb::ReadOptions r;
     r.snapshot = at;
+    r.fill_cache = o.fill_cache && !at;
     r.total_order_seek = !o.one_prefix;
     r.prefix_same_as_start = o.one_prefix;
     if (!o.one_prefix && !lower_.empty()) r.iterate_lower_bound = &lower_slice_;

@@ -20,6 +20,8 @@ namespace troupe::storage::engine {
 
 namespace {
 
+std::atomic<std::size_t> engines_sharing_memory{0};
+
 /// RocksDB's own log file: its errors reach us as statuses, and writing it slows every open down.
 class silent_logger final : public rocksdb::Logger {
 public:
@@ -104,16 +106,13 @@ rocksdb::Options make_options(const options& o) {
   r.max_total_wal_size = 2 * o.write_buffer_bytes;
   r.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords; // wal_check.hpp looked before.
   r.track_and_verify_wals_in_manifest = o.write_ahead_log && !o.forgetful;
-  r.write_buffer_size = o.write_buffer_bytes;
-  r.max_write_buffer_number = 4;
+  // With shared memory, `keep_within_share` flushes before RocksDB would.
+  r.write_buffer_size = o.write_buffer_bytes * (o.shares_memory ? 2 : 1);
+  r.max_write_buffer_number = o.shares_memory ? 3 : 4;
   r.arena_block_size = 64 << 10;
   r.target_file_size_base = 16 << 20;
-  r.max_bytes_for_level_base = 64 << 20;
-  // A table that is mostly removals is merged soon, though nothing else asks for it: space comes back without writes.
-  constexpr std::size_t window_entries = 4096, removals = 2048;
-  constexpr double removals_share = 0.25;
-  r.table_properties_collector_factories.push_back(
-    rocksdb::NewCompactOnDeletionCollectorFactory(window_entries, removals, removals_share));
+  r.max_bytes_for_level_base = std::max<std::uint64_t>(64 << 20, 2 * o.write_buffer_bytes);
+  r.max_compaction_bytes = 128 << 20; // A compaction needs this much free disk space.
   r.compression = o.compress ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
   return r;
 }
@@ -130,9 +129,17 @@ rocksdb::ColumnFamilyOptions make_family_options(const rocksdb::Options& base, c
   table.format_version = 5;
   if (f.suffix_bytes > 0) {
     r.prefix_extractor = std::make_shared<without_suffix>(f.suffix_bytes);
-    r.memtable_prefix_bloom_size_ratio = 0.02;
+    constexpr double filter_bytes = 128 << 10;
+    r.memtable_prefix_bloom_size_ratio = std::min(0.02, filter_bytes / static_cast<double>(r.write_buffer_size));
+    r.level0_file_num_compaction_trigger = 8; // Each of these compactions rewrites all of level 1.
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
     table.whole_key_filtering = false;
+  } else {
+    // These families are small, so a table with many deletions is compacted at once. See also `space_reclaimer`.
+    constexpr std::size_t window_entries = 4096, removals = 2048;
+    constexpr double removals_share = 0.25;
+    r.table_properties_collector_factories.push_back(
+        rocksdb::NewCompactOnDeletionCollectorFactory(window_entries, removals, removals_share));
   }
   r.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return r;
@@ -258,12 +265,15 @@ result<std::unique_ptr<engine>> rocksdb_engine::open(const options& o) {
     return f;
   }
   self->db_.reset(db);
+  self->options_ = o;
+  if (o.shares_memory) ++engines_sharing_memory;
+  if (const auto versioned = self->searched_)
+    self->reclaimer_ = std::make_unique<space_reclaimer>(*db, self->handles_[*versioned + 1]);
   self->listener_->flushed = db->GetLatestSequenceNumber(); // What a fresh open shows has survived.
   // Waits: a process that ends soon again would take an unfinished flush with it, and the logs would pile up.
   if (o.write_ahead_log && log_files(base, o.path) > log_files_max)
     if (auto ok = self->flush(true); !ok) return tl::unexpected(ok.error());
-  std::uint64_t tables = 0;
-  db->GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &tables);
+  const auto tables = self->property(rocksdb::DB::Properties::kLiveSstFilesSize);
   if (tables > 0 && tables <= o.verify_bytes_max)
     if (auto ok = self->verify(); !ok) return tl::unexpected(ok.error());
   return self;
@@ -271,6 +281,8 @@ result<std::unique_ptr<engine>> rocksdb_engine::open(const options& o) {
 
 rocksdb_engine::~rocksdb_engine() {
   if (!db_) return;
+  if (options_.shares_memory) --engines_sharing_memory;
+  reclaimer_.reset();
   spare_.keep(nullptr);
   for (auto* h : handles_) db_->DestroyColumnFamilyHandle(h).PermitUncheckedError();
   // As long as it is open, nobody else can begin in its place.
@@ -288,7 +300,7 @@ result<std::optional<std::string>> rocksdb_engine::find(family where, std::strin
 }
 
 std::unique_ptr<cursor> rocksdb_engine::scan(family where, const scan_options& options) const {
-  if (options.one_prefix && searched_ == where)
+  if (options.one_prefix && options.fill_cache && searched_ == where)
     return std::make_unique<search_cursor>(*db_, handles_[where + 1], spare_);
   return scan_at(where, options, nullptr);
 }
@@ -341,20 +353,51 @@ result<void> rocksdb_engine::write(const batch& changes, durability wanted) {
   w.disableWAL = !write_ahead_log_;
   w.sync = write_ahead_log_ && wanted == durability::sync;
   if (s.ok()) s = db_->Write(w, &scratch_);
-  if (s.ok() && !write_ahead_log_ && forgotten_at_end_.empty() && wanted == durability::sync)
-    if (auto ok = flush(true); !ok) return ok;
-  if (s.ok()) return {};
-  failed_ = true;
-  return from_status(s, "write");
+  if (!s.ok()) {
+    failed_ = true;
+    return from_status(s, "write");
+  }
+  constexpr std::size_t entry_overhead = 32;
+  buffered_bytes_ += changes.bytes() + entry_overhead * changes.size();
+  if (reclaimer_) reclaimer_->deleted(changes.freed_bytes());
+  if (!write_ahead_log_ && forgotten_at_end_.empty() && wanted == durability::sync) return flush(true);
+  return options_.shares_memory ? keep_within_share() : result<void>();
+}
+
+/// Compactions merge each flush with the existing data, so their cost per write stays level only if flushes grow too.
+result<void> rocksdb_engine::keep_within_share() {
+  constexpr std::uint64_t share_min = 1 << 20, initial_bytes = 4 << 20;
+  const auto cache_share = options_.cache_bytes / sharers();
+  if (cache_->GetCapacity() != cache_share) cache_->SetCapacity(cache_share);
+  const auto share = std::max<std::uint64_t>(options_.write_buffer_bytes / sharers(), share_min);
+  const std::uint64_t buffered = buffered_bytes_;
+  const bool is_full = buffered >= share ||
+                       (buffered >= initial_bytes && buffered >= property(rocksdb::DB::Properties::kLiveSstFilesSize));
+  if (!is_full || lost_directory()) return {};
+  ++automatic_flushes_;
+  return flush_buffers(false);
+}
+
+void rocksdb_engine::rest() {
+  constexpr std::size_t kept_bytes = 64 << 10;
+  spare_.keep(nullptr);
+  if (scratch_.Data().capacity() > kept_bytes) scratch_ = rocksdb::WriteBatch();
 }
 
 result<void> rocksdb_engine::flush(bool wait) {
-  spare_.keep(nullptr); // Else it could hold on to what is flushed now for as long as nobody searches.
-  if (!forgotten_at_end_.empty()) return {}; // RocksDB does it when its memory is full.
+  constexpr std::uint64_t worthwhile_bytes = 1 << 20; // A volatile engine flushes only to free memory.
+  if (!forgotten_at_end_.empty() && buffered_bytes_ < worthwhile_bytes) return {};
+  return flush_buffers(wait);
+}
+
+result<void> rocksdb_engine::flush_buffers(bool wait) {
+  spare_.keep(nullptr); // It would pin the flushed buffers until the next search.
+  buffered_bytes_ = 0;
   rocksdb::FlushOptions f;
   f.wait = wait;
   f.allow_write_stall = true;
   auto s = db_->Flush(f, handles_);
+  if (s.ok() && reclaimer_) s = reclaimer_->poll();
   if (s.ok()) return {};
   failed_ = true;
   return from_status(s, "flush");
@@ -365,12 +408,24 @@ std::uint64_t rocksdb_engine::flushed_sequence() const {
   return forgotten_at_end_.empty() ? listener_->flushed.load() : sequence();
 }
 
-std::uint64_t rocksdb_engine::size_bytes() const {
-  std::uint64_t tables = 0, memory = 0;
-  db_->GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &tables);
-  db_->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &memory);
-  return tables + memory;
+std::uint64_t rocksdb_engine::property(const std::string& name) const {
+  std::uint64_t sum = 0;
+  db_->GetAggregatedIntProperty(name, &sum);
+  return sum;
 }
+
+std::uint64_t rocksdb_engine::size_bytes() const {
+  return property(rocksdb::DB::Properties::kLiveSstFilesSize) + property(rocksdb::DB::Properties::kCurSizeAllMemTables);
+}
+
+memory_usage rocksdb_engine::memory() const {
+  return {property(rocksdb::DB::Properties::kSizeAllMemTables), cache_->GetUsage(),
+          property(rocksdb::DB::Properties::kEstimateTableReadersMem)};
+}
+
+std::size_t rocksdb_engine::sharers() const { return options_.shares_memory ? engines_sharing_memory.load() : 1; }
+
+bool rocksdb_engine::lost_directory() const { return db_->GetEnv()->FileExists(options_.path).IsNotFound(); }
 
 result<void> rocksdb_engine::verify() const {
   if (auto s = db_->VerifyChecksum(); !s.ok()) return from_status(s, "verify");

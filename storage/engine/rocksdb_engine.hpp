@@ -1,5 +1,6 @@
 #pragma once
 #include "storage/engine/engine.hpp"
+#include "storage/engine/space_reclaimer.hpp"
 #include <atomic>
 #include <mutex>
 #include <rocksdb/cache.h>
@@ -26,11 +27,15 @@ public:
   std::shared_ptr<const view> snapshot() const override;
   result<void> write(const batch& changes, durability wanted) override;
   result<void> flush(bool wait) override;
-  void rest() override { spare_.keep(nullptr); }
+  void rest() override;
   void empty_cache() override { cache_->EraseUnRefEntries(); }
   std::uint64_t sequence() const override;
   std::uint64_t flushed_sequence() const override;
   std::uint64_t size_bytes() const override;
+  memory_usage memory() const override;
+  std::size_t sharers() const override;
+  std::uint64_t automatic_flushes() const override { return automatic_flushes_; }
+  bool lost_directory() const override;
   result<void> verify() const override;
   result<std::vector<live_file>> live_files() const override;
 
@@ -55,6 +60,9 @@ public:
 
 private:
   void take_order(const batch& changes);
+  [[nodiscard]] std::uint64_t property(const std::string& name) const;
+  [[nodiscard]] result<void> flush_buffers(bool wait);
+  [[nodiscard]] result<void> keep_within_share();
 
   /// Written by RocksDB's flush thread: the largest sequence that the family flushed last has on disk.
   class flush_listener;
@@ -67,6 +75,10 @@ private:
   std::shared_ptr<flush_listener> listener_;
   rocksdb::WriteBatch scratch_;
   std::vector<std::uint32_t> order_; ///< of a batch, while it is written
+  std::unique_ptr<space_reclaimer> reclaimer_; ///< Of `searched_`
+  options options_;
+  std::uint64_t buffered_bytes_ = 0; ///< Written since the last flush
+  std::uint64_t automatic_flushes_ = 0;
   bool write_ahead_log_ = true;
   std::string forgotten_at_end_; ///< directory of a forgetful engine; else empty
   std::atomic<bool> failed_{false};

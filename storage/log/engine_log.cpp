@@ -27,6 +27,10 @@ public:
   engine::result<void> compact(const raft::snapshot_meta& upto, raft::log_index keep_from) override;
   raft::hard_state hard() const override { return now().hard; }
   bool fresh() const override { return now().fresh; }
+  std::uint64_t memory_bytes() const override {
+    const auto used = store_->memory();
+    return used.write_buffers + used.block_cache + used.indexes;
+  }
 
 private:
   /// The edges of the log and what else is small, as the reading thread sees them: never ahead of the disk.
@@ -162,7 +166,7 @@ void engine_log::add(engine::batch& out, edges& next, const record& r) const {
     next.start = {r.snapshot->term, r.snapshot->index};
     next.last = r.snapshot->index;
   }
-  for (auto& entry : r.entries) out.put(entry_family, key_of(entry.index), raft::encode(entry));
+  for (auto& entry : r.entries) out.put(entry_family, key_of(entry.index), raft::encode_header(entry), entry.view());
   if (!r.entries.empty()) {
     auto last = r.entries.back().index;
     for (auto stale = last + 1; stale <= next.last; ++stale) out.remove(entry_family, key_of(stale));

@@ -50,8 +50,8 @@ std::optional<preamble> decode_preamble(std::string_view file) {
 }
 
 void frame_writer::begin() {
-  constexpr std::size_t kept = 1 << 20; // One large write should not keep its memory for ever.
-  if (bytes_.capacity() > kept) bytes_ = {};
+  constexpr std::size_t kept = 128 << 10; // One large write should not keep its memory for ever.
+  if (bytes_.capacity() > kept) std::string().swap(bytes_);
   bytes_.assign(head_bytes, '\0');
 }
 

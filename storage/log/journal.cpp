@@ -144,6 +144,10 @@ raft::hard_state journal::hard() const {
   std::lock_guard guard(mutex_);
   return index_.hard();
 }
+std::uint64_t journal::memory_bytes() const {
+  const std::lock_guard guard(mutex_);
+  return (index_.last() - index_.start().index) * sizeof(place);
+}
 bool journal::fresh() const {
   std::lock_guard guard(mutex_);
   return files_.empty();
@@ -186,19 +190,22 @@ tl::expected<raft::entries, raft::log_errc> journal::read(raft::log_index low, r
   return out;
 }
 
-void journal::add(change c, std::string_view entry) {
-  put(frame_.payload(), changes_.emplace_back(std::move(c)), entry);
+void journal::add(change c, std::string_view entry, std::string_view tail) {
+  put(frame_.payload(), changes_.emplace_back(std::move(c)), entry, tail);
 }
 
 void journal::add(const record& r) {
   if (r.snapshot) add(installed{std::make_shared<const raft::snapshot_meta>(*r.snapshot)});
-  for (auto& e : r.entries) add(stored_entry{e.index, {.term = e.term}}, raft::encode(e));
+  for (auto& e : r.entries) add(stored_entry{e.index, {.term = e.term}}, raft::encode_header(e), e.view());
   if (r.hard) add(*r.hard);
 }
 
 engine::result<void> journal::write(std::span<const record> records) {
   frame_.begin();
   changes_.clear();
+  std::size_t bytes = 256; // For the frame's header, the hard state and the padding
+  for (auto& r : records) bytes += raft::total_bytes(r.entries);
+  frame_.payload().reserve(bytes);
   for (auto& r : records) add(r);
   return append(std::any_of(records.begin(), records.end(), [](auto& r) { return r.must_sync; }));
 }
@@ -225,6 +232,7 @@ engine::result<void> journal::append(bool sync) {
   if (changes_.empty()) return {};
   auto ok = write_frame(sync);
   failed_ = !ok;
+  frame_.begin(); // This frees a large buffer.
   return ok;
 }
 

@@ -33,13 +33,14 @@ public:
   engine::result<void> compact(const raft::snapshot_meta& upto, raft::log_index keep_from) override;
   raft::hard_state hard() const override;
   bool fresh() const override;
+  std::uint64_t memory_bytes() const override;
   std::vector<engine::live_file> live_files() const override;
 
 private:
   using file_ptr = std::shared_ptr<journal_file>;
   void add_file(std::uint32_t number, file_ptr file, std::string_view content);
   void add(const record& r);
-  void add(change c, std::string_view entry = {});
+  void add(change c, std::string_view entry = {}, std::string_view tail = {});
   [[nodiscard]] engine::result<void> append(bool sync);
   [[nodiscard]] engine::result<void> write_frame(bool sync);
   [[nodiscard]] engine::result<void> begin_file(std::size_t room);

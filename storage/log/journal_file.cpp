@@ -112,16 +112,20 @@ engine::result<std::string> journal_file::read(std::uint64_t at, std::size_t byt
 engine::result<std::string> journal_file::read_all() const {
   // Holes would say where the data ends, but not every file system tells the truth about what it has just been given.
   constexpr std::size_t piece = 256 << 10;
-  std::string out;
-  for (std::uint64_t at = 0; at < size_; at += piece) {
-    auto some = read(at, std::min<std::uint64_t>(piece, size_ - at));
-    if (!some) return some;
-    auto last = some->find_last_not_of('\0');
-    if (last == std::string::npos) continue;
-    out.resize(at, '\0');
-    out.append(*some, 0, last + 1);
+  const std::string zeros(piece, '\0');
+  for (auto end = size_; end > 0;) {
+    const auto start = (end - 1) / piece * piece;
+    auto last = read(start, end - start);
+    if (!last) return last;
+    if (!zeros.starts_with(*last)) {
+      // Reading the whole piece leaves capacity for the padding that the caller restores.
+      auto out = read(0, end);
+      if (out) out->resize(start + last->find_last_not_of('\0') + 1);
+      return out;
+    }
+    end = start;
   }
-  return out;
+  return std::string();
 }
 
 engine::result<void> journal_file::clear_from(std::uint64_t end) {

@@ -60,18 +60,18 @@ std::optional<change> decode(std::size_t kind, std::string_view body, const plac
 
 } // namespace
 
-void put(std::string& payload, change& c, std::string_view entry) {
+void put(std::string& payload, change& c, std::string_view entry, std::string_view tail) {
   auto* e = std::get_if<stored_entry>(&c);
   std::string body;
   if (!e) entry = body = encode_body(c);
   payload.push_back(static_cast<char>(c.index()));
-  put_number(payload, entry.size(), 4);
+  put_number(payload, entry.size() + tail.size(), 4);
   if (e) {
     e->where.at = static_cast<std::uint32_t>(payload.size());
-    e->where.bytes = static_cast<std::uint32_t>(entry.size());
-    e->where.sum = engine::crc32c(entry);
+    e->where.bytes = static_cast<std::uint32_t>(entry.size() + tail.size());
+    e->where.sum = engine::crc32c(tail, engine::crc32c(entry));
   }
-  payload.append(entry);
+  payload.append(entry).append(tail);
 }
 
 std::optional<std::vector<change>> decode_changes(std::string_view payload, std::uint32_t file, std::size_t at) {

@@ -40,8 +40,8 @@ struct origin {
 using change = std::variant<stored_entry, raft::hard_state, installed, marked, started, origin>;
 
 /// Appends it to the payload of a frame. An entry is given encoded, and its place is filled in but for the file; `at`
-/// counts from the start of `payload`.
-void put(std::string& payload, change& c, std::string_view entry = {});
+/// counts from the start of `payload`. The encoded entry may continue in `tail`.
+void put(std::string& payload, change& c, std::string_view entry = {}, std::string_view tail = {});
 /// All changes of a frame whose payload lies at `at` of a file. Nothing = it does not decode.
 [[nodiscard]] std::optional<std::vector<change>> decode_changes(std::string_view payload, std::uint32_t file,
                                                                 std::size_t at);

@@ -30,7 +30,8 @@ public:
   [[nodiscard]] virtual raft::hard_state hard() const = 0;
   /// Nothing was ever written here: the caller must write a bootstrap record first.
   [[nodiscard]] virtual bool fresh() const = 0;
-  /// Any thread may call this.
+  /// Any thread may call these two.
+  [[nodiscard]] virtual std::uint64_t memory_bytes() const { return 0; }
   [[nodiscard]] virtual std::vector<engine::live_file> live_files() const { return {}; }
 };
 

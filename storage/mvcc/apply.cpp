@@ -107,13 +107,13 @@ result<reply> state::apply(const compact_request& r) {
 
 void state::attach(lease_id id, const std::string& key) {
   if (id == 0) return;
-  leases_[id].keys.insert(key);
+  if (leases_[id].keys.insert(key).second) ++attached_keys_;
   changes_.put(lease_family, lease_key(id, key), {});
 }
 
 void state::detach(lease_id id, const std::string& key) {
   if (id == 0) return;
-  if (auto it = leases_.find(id); it != leases_.end()) it->second.keys.erase(key);
+  if (auto it = leases_.find(id); it != leases_.end()) attached_keys_ -= it->second.keys.erase(key);
   changes_.remove(lease_family, lease_key(id, key));
 }
 

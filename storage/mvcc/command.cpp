@@ -18,20 +18,26 @@ std::string start(verb what) {
   return out;
 }
 
-/// About what the puts of a transaction take: most of it, in one piece.
-std::size_t bytes_of_puts(const txn_request& txn) {
-  constexpr std::size_t numbers = 32;
-  std::size_t bytes = numbers;
-  for (auto& op : txn.success)
-    if (auto* p = std::get_if<put_request>(&op)) bytes += numbers + p->key.size() + (p->value ? p->value->size() : 0);
-  return bytes;
-}
-
 } // namespace
+
+std::size_t estimated_bytes(const txn_request& txn) {
+  constexpr std::size_t numbers = 32;
+  std::size_t total = numbers;
+  for (const auto& condition : txn.compares) total += numbers + condition.keys.key.size() + condition.value.size();
+  for (const auto* branch : {&txn.success, &txn.failure})
+    for (const auto& op : *branch) {
+      total += numbers;
+      if (const auto* p = std::get_if<put_request>(&op)) total += p->key.size() + (p->value ? p->value->size() : 0);
+      else if (const auto* range = std::get_if<range_request>(&op)) total += range->keys.key.size();
+      else if (const auto* removal = std::get_if<delete_range_request>(&op)) total += removal->keys.key.size();
+      else if (const auto& nested = std::get<std::shared_ptr<const txn_request>>(op)) total += estimated_bytes(*nested);
+    }
+  return total;
+}
 
 std::string encode(const txn_request& txn) {
   auto out = start(verb::txn);
-  out.reserve(bytes_of_puts(txn));
+  out.reserve(estimated_bytes(txn));
   writer w(out);
   put(w, txn);
   return out;

@@ -21,6 +21,8 @@ inline constexpr std::uint8_t command_version = 2;
 [[nodiscard]] std::string encode(const command& c);
 /// Without a copy of the request into a variant first.
 [[nodiscard]] std::string encode(const txn_request& txn);
+/// Estimates the size of the encoding.
+[[nodiscard]] std::size_t estimated_bytes(const txn_request& txn);
 [[nodiscard]] result<command> decode_command(std::string_view data);
 
 } // namespace troupe::storage::mvcc

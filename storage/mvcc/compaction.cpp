@@ -26,13 +26,13 @@ engine::result<std::size_t> scrub_change(const engine::engine& store, const scru
     bytes_read += cursor->value().size();
     const auto record = decode_record(cursor->value());
     if (!record) return damaged("a version cannot be decoded");
-    if (record->removal && change.drop_removal) out.remove(kv_family, wanted);
+    if (record->removal && change.drop_removal) out.remove(kv_family, wanted, cursor->value().size());
     if (!change.prune || record->version == 1) return bytes_read;
     cursor->next();
   }
   if (cursor->valid() && cursor->key().starts_with(prefix)) {
     bytes_read += cursor->value().size();
-    out.remove(kv_family, cursor->key());
+    out.remove(kv_family, cursor->key(), cursor->value().size());
   }
   return cursor->status().map([&] { return bytes_read; });
 }

@@ -89,9 +89,8 @@ std::string unescaped(std::string_view prefix) {
   return out;
 }
 
-std::string encode_record(const key_value& kv, bool removal) {
+std::string encode_record_header(const key_value& kv, bool removal) {
   std::string out;
-  out.reserve(32 + (kv.value ? kv.value->size() : 0));
   writer w(out);
   w.byte(record_version);
   w.byte(removal ? 1 : 0);
@@ -99,7 +98,12 @@ std::string encode_record(const key_value& kv, bool removal) {
   w.signed_number(kv.create_revision);
   w.signed_number(kv.version);
   w.signed_number(kv.lease);
-  if (kv.value) out.append(*kv.value);
+  return out;
+}
+
+std::string encode_record(const key_value& kv, bool removal) {
+  auto out = encode_record_header(kv, removal);
+  if (kv.value && !removal) out.append(*kv.value);
   return out;
 }
 

@@ -52,6 +52,8 @@ struct version_record {
   std::string_view value; ///< into the input
 };
 [[nodiscard]] std::string encode_record(const key_value& kv, bool removal);
+/// Returns the part of the record that precedes the value.
+[[nodiscard]] std::string encode_record_header(const key_value& kv, bool removal);
 [[nodiscard]] std::optional<version_record> decode_record(std::string_view data);
 
 } // namespace troupe::storage::mvcc

@@ -172,7 +172,7 @@ result<void> state::forget_key(std::string_view prefix) {
       recent_.put(key, nullptr);
       newest = false;
     }
-    changes_.remove(kv_family, cursor->key());
+    changes_.remove(kv_family, cursor->key(), cursor->value().size());
     auto place = store_->find(revision_family, revision_key(stored->at));
     if (!place) return refuse(errc::storage, place.error().text());
     if (*place && **place == key) changes_.remove(revision_family, revision_key(stored->at));

@@ -16,15 +16,19 @@ engine::scan_options bounds(const key_range& keys) {
 
 } // namespace
 
-result<void> state::walk(const key_range& keys, revision at, const visitor& visit) const {
+result<void> state::walk(const key_range& keys, revision at, const visitor& visit, bool is_bulk) const {
   auto o = bounds(keys);
   if (!o.upper.empty() && o.upper <= o.lower) return {};
+  o.fill_cache = !is_bulk;
+  o.one_prefix = keys.range_end.empty();
   auto cursor = store_->scan(kv_family, o);
-  return walk_keys(*cursor, o.lower, at,
-                   [&](const stored_version& v) { return visit({v.prefix, v.at, v.record, nullptr}); });
+  // The Bloom filters apply only to a complete key. Moving on from a single key would read its neighbor's value.
+  const auto from = o.one_prefix ? version_key(o.lower, {at, newest_sub}) : o.lower;
+  return walk_keys(
+      *cursor, from, at, [&](const stored_version& v) { return visit({v.prefix, v.at, v.record, nullptr}); }, o.one_prefix);
 }
 
-result<void> state::walk_newest(const key_range& keys, const visitor& visit) const {
+result<void> state::walk_newest(const key_range& keys, const visitor& visit, bool is_bulk) const {
   auto at = pending_.lower_bound(keys.key);
   auto inside = [&] { return at != pending_.end() && keys.contains(at->first); };
   bool go_on = true;
@@ -34,7 +38,7 @@ result<void> state::walk_newest(const key_range& keys, const visitor& visit) con
     go_on = v.ready == nullptr || visit(v);
     ++at;
   };
-  auto done = walk(keys, mark_.current, [&](const live& stored) {
+  const auto merge = [&](const live& stored) {
     if (!inside()) return go_on = visit(stored);
     auto key = unescaped(stored.prefix);
     while (go_on && inside() && at->first < key) visit_pending();
@@ -42,8 +46,8 @@ result<void> state::walk_newest(const key_range& keys, const visitor& visit) con
     if (inside() && at->first == key) visit_pending();
     else go_on = visit(stored);
     return go_on;
-  });
-  if (!done) return done;
+  };
+  if (auto done = walk(keys, mark_.current, merge, is_bulk); !done) return done;
   while (go_on && inside()) visit_pending();
   return {};
 }
@@ -73,8 +77,9 @@ result<range_response> state::range_at(const range_request& r, revision at) cons
     page_bytes += kv.key.size() + (kv.value ? kv.value->size() : 0);
     return true;
   };
+  const bool is_bulk = r.bytes_max > 0 || r.keys.range_end.empty();
   // An explicit revision is never newer than what is committed, except the newest itself.
-  auto done = r.at == 0 ? walk_newest(r.keys, visit) : walk(r.keys, at, visit);
+  auto done = r.at == 0 ? walk_newest(r.keys, visit, is_bulk) : walk(r.keys, at, visit, is_bulk);
   if (!done) return tl::unexpected(done.error());
   if (r.skip_count && out.more) out.count = std::ssize(out.kvs);
   return out;

@@ -19,7 +19,14 @@ void recent_versions::put(std::string_view text, key_value_ptr kv) {
   heads_.put(key, kv ? head{kv->create_revision, kv->mod_revision, kv->version, kv->lease} : head{},
              text.size() + head_overhead);
   const auto cost = 2 * text.size() + overhead + (kv && kv->value ? kv->value->size() : 0);
-  values_.put(key, std::move(kv), cost);
+  constexpr std::size_t cost_max = 16 << 10; // A larger value would evict many, and its copy costs more than a lookup.
+  if (cost > cost_max) values_.erase(key);
+  else values_.put(key, std::move(kv), cost);
+}
+
+void recent_versions::set_limit(std::size_t bytes_max) noexcept {
+  values_.set_limit(bytes_max / 3 * 2);
+  heads_.set_limit(bytes_max / 3);
 }
 
 } // namespace troupe::storage::mvcc

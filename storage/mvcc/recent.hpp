@@ -31,7 +31,7 @@ public:
     if (cost_ > half_) age();
     auto it = young_.find(key);
     if (it == young_.end()) {
-      if (auto stale = old_.find(key); stale != old_.end()) old_.erase(stale);
+      erase_from(old_, old_cost_, key);
       it = young_.emplace(own_key{std::string(key.text), key.hash}, entry{}).first;
     }
     cost_ += cost - it->second.cost;
@@ -41,8 +41,14 @@ public:
   /// Forgets what was not used since the last call.
   void age() {
     old_ = std::exchange(young_, {});
-    cost_ = 0;
+    old_cost_ = std::exchange(cost_, 0);
   }
+  void erase(const hashed_key& key) {
+    erase_from(young_, cost_, key);
+    erase_from(old_, old_cost_, key);
+  }
+  void set_limit(std::size_t cost_max) noexcept { half_ = cost_max / 2; }
+  [[nodiscard]] std::size_t total_cost() const noexcept { return cost_ + old_cost_; }
 
 private:
   struct entry {
@@ -63,8 +69,15 @@ private:
   };
   using generation = std::unordered_map<own_key, entry, hash, equal>;
 
+  static void erase_from(generation& entries, std::size_t& total, const hashed_key& key) {
+    const auto found = entries.find(key);
+    if (found == entries.end()) return;
+    total -= found->second.cost;
+    entries.erase(found);
+  }
+
   std::size_t half_;
-  std::size_t cost_ = 0; ///< of young_
+  std::size_t cost_ = 0, old_cost_ = 0; ///< Of `young_` and `old_`
   generation young_, old_;
 };
 
@@ -73,10 +86,12 @@ private:
 /// most writes need of the version before.
 class recent_versions {
 public:
-  explicit recent_versions(std::size_t bytes_max) : values_(bytes_max / 3 * 2), heads_(bytes_max / 3) {}
+  explicit recent_versions(std::size_t bytes_max) : values_(0), heads_(0) { set_limit(bytes_max); }
   /// Nothing = unknown. Without `with_value` the value may be null.
   [[nodiscard]] std::optional<key_value_ptr> find(std::string_view key, bool with_value = true);
   void put(std::string_view key, key_value_ptr kv);
+  void set_limit(std::size_t bytes_max) noexcept;
+  [[nodiscard]] std::size_t memory_bytes() const noexcept { return values_.total_cost() + heads_.total_cost(); }
   /// Forgets what was not used since the last call.
   void age() {
     values_.age();

@@ -19,6 +19,7 @@ engine::result<void> state::reload() {
   changes_.clear();
   pending_.clear();
   leases_.clear();
+  attached_keys_ = 0;
   fences_.clear();
   floors_.clear();
   mark_ = {};
@@ -61,6 +62,7 @@ engine::result<void> state::load_leases() {
       if (!in.done()) return damaged("a lease cannot be decoded");
     } else if (auto it = leases_.find(id); it != leases_.end()) {
       it->second.keys.emplace(key.substr(8));
+      ++attached_keys_;
     } else {
       return damaged("a key is attached to a lease that does not exist");
     }
@@ -86,6 +88,7 @@ engine::result<void> state::commit() {
   changes_.clear();
   pending_.clear();
   dirty_ = false;
+  recent_.set_limit(config_.recent_bytes / store_->sharers());
   constexpr std::uint64_t spacing = 64; // Entries between checkpoints: the log keeps at most so many too many.
   if (checkpoints_.empty() || mark_.index >= checkpoints_.back().index + spacing)
     checkpoints_.push_back({store_->sequence(), mark_.index});
@@ -100,6 +103,11 @@ engine::result<void> state::commit_when_due() {
 engine::result<void> state::start_flush() {
   if (auto ok = commit(); !ok) return ok;
   return store_->flush(false);
+}
+
+std::size_t state::memory_bytes() const noexcept {
+  constexpr std::size_t node_bytes = 128; // A tree node with a typical key
+  return recent_.memory_bytes() + 2 * changes_.bytes() + node_bytes * (leases_.size() + attached_keys_);
 }
 
 void state::age() {

@@ -87,6 +87,10 @@ public:
   [[nodiscard]] std::uint64_t size_bytes() const { return store_->size_bytes() + changes_.bytes(); }
   [[nodiscard]] engine::result<std::shared_ptr<const engine::view>> snapshot();
 
+  [[nodiscard]] const engine::engine& database() const noexcept { return *store_; }
+  /// Estimates the memory that the state uses outside of its engine.
+  [[nodiscard]] std::size_t memory_bytes() const noexcept;
+
   /// Unlike the other methods, this one may be called by any thread.
   [[nodiscard]] engine::result<std::vector<engine::live_file>> live_files() const { return store_->live_files(); }
 

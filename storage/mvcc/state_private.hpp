@@ -24,8 +24,8 @@ engine::result<void> load_leases();
 
 /// The newest version with uncommitted changes; null if there is none. Without `with_value` its value may be missing.
 result<key_value_ptr> find_newest(const std::string& key, bool with_value) const;
-result<void> walk(const key_range& keys, revision at, const visitor& visit) const;
-result<void> walk_newest(const key_range& keys, const visitor& visit) const;
+result<void> walk(const key_range& keys, revision at, const visitor& visit, bool is_bulk = false) const;
+result<void> walk_newest(const key_range& keys, const visitor& visit, bool is_bulk = false) const;
 result<range_response> range_at(const range_request& r, revision at) const;
 static key_value_ptr materialize(const live& v, bool with_value);
 
@@ -65,6 +65,7 @@ std::shared_ptr<engine::engine> store_;
 state_config config_;
 mvcc::mark mark_;
 std::map<lease_id, lease> leases_;
+std::size_t attached_keys_ = 0; ///< Of all leases
 std::set<std::string, std::less<>> fences_;
 std::map<std::string, revision, std::less<>> floors_; ///< by prefix, those above the compaction
 

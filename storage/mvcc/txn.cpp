@@ -91,7 +91,8 @@ result<void> state::check_branch(const txn_request& txn, path& taken) const {
 
 void state::store_version(const key_value_ptr& kv, bool removal, txn_context& in) {
   version_at at{mark_.current + 1, in.sub++};
-  changes_.put(kv_family, version_key(version_prefix(kv->key), at), encode_record(*kv, removal));
+  changes_.put(kv_family, version_key(version_prefix(kv->key), at), encode_record_header(*kv, removal),
+               removal ? std::string_view() : std::string_view(*kv->value));
   changes_.put(revision_family, revision_key(at), kv->key);
   auto newest = removal ? nullptr : kv;
   pending_.insert_or_assign(kv->key, newest);

@@ -25,9 +25,10 @@ inline void leave_key(engine::cursor& cursor, const std::string& prefix, const v
 }
 
 /// Shows `visit` in their order the keys that exist at revision `at`, until it answers false. `cursor` walks over
-/// family kv; `from` is a `version_prefix`, or empty.
+/// family kv; `from` is a `version_prefix` or a `version_key`, or empty.
 template <class Visit>
-result<void> walk_keys(engine::cursor& cursor, std::string_view from, revision at, const Visit& visit) {
+result<void> walk_keys(engine::cursor& cursor, std::string_view from, revision at, const Visit& visit,
+                       bool single_key = false) {
   auto broken = [](std::string why) { return failure(error{errc::storage, std::move(why)}); };
   std::string prefix;
   for (cursor.seek(from); cursor.valid();) {
@@ -41,6 +42,7 @@ result<void> walk_keys(engine::cursor& cursor, std::string_view from, revision a
     auto record = decode_record(cursor.value());
     if (!record) return broken("a version cannot be decoded");
     if (!record->removal && !visit(stored_version{prefix, stored->at, *record})) return {};
+    if (single_key) return {};
     leave_key(cursor, prefix, *record);
   }
   if (auto ok = cursor.status(); !ok) return broken(ok.error().text());

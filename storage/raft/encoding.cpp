@@ -30,10 +30,13 @@ public:
     flag(c.auto_leave);
   }
   void put(const snapshot_meta& s) { put(s.index), put(s.term), put(s.members); }
-  void put(const entry& e) {
+  void put_header(const entry& e) {
     put(e.term), put(e.index);
     number(static_cast<std::uint64_t>(e.kind));
     number(e.view().size());
+  }
+  void put(const entry& e) {
+    put_header(e);
     out_.append(e.view());
   }
   void put(const append_request& m) {
@@ -185,6 +188,11 @@ std::string encode(const entry& value) {
   constexpr std::size_t numbers = 32;
   writer w(numbers + value.view().size());
   w.put(value);
+  return w.take();
+}
+std::string encode_header(const entry& value) {
+  writer w;
+  w.put_header(value);
   return w.take();
 }
 std::string encode(const configuration& value) { return encode_one(value); }

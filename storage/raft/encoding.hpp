@@ -19,6 +19,8 @@ enum class decode_errc : std::uint8_t {
 template <class T> using decoded = tl::expected<T, decode_errc>;
 
 [[nodiscard]] std::string encode(const entry& value);
+/// Returns the part of an entry's encoding that precedes its data.
+[[nodiscard]] std::string encode_header(const entry& value);
 [[nodiscard]] std::string encode(const hard_state& value);
 [[nodiscard]] std::string encode(const configuration& value);
 [[nodiscard]] std::string encode(const snapshot_meta& value);

@@ -1,6 +1,7 @@
 #include "storage/mvcc/families.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include "tests/storage/mvcc/fixture.hpp"
+#include <random>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/perf_level.h>
 
@@ -133,6 +134,23 @@ TEST_F(bounded_work_test, the_size_of_a_deletion_step_includes_old_versions) {
   apply(placement_request(forget_request{"h", 1}));
   EXPECT_EQ(work_of([&] { EXPECT_EQ(step(64), 9U); }).skipped, 0U);
   EXPECT_EQ(step(5), 5U);
+}
+
+TEST_F(bounded_work_test, a_read_of_one_key_at_a_revision_equals_a_scan_and_reads_one_value) {
+  std::mt19937 random(1);
+  const auto any_key = [&] { return std::string(1 + random() % 8, 'k'); };
+  for (int i = 0; i < 1000; ++i) {
+    if (random() % 4 == 0)
+      remove(any_key());
+    else
+      put(any_key(), value + std::to_string(i));
+    ASSERT_TRUE(engine_->flush(true));
+    const auto key = any_key();
+    const auto at = 1 + static_cast<revision>(random()) % kv->current();
+    std::string found;
+    ASSERT_LT(work_of([&] { found = list(key, "", at); }).bytes, 2 * value_bytes);
+    ASSERT_EQ(found, list(key, key + zero, at));
+  }
 }
 
 } // namespace

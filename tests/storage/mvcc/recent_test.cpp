@@ -81,5 +81,15 @@ TEST(recent_test, an_old_version_never_comes_back) {
   EXPECT_TRUE(!r.find("a").has_value() || (*r.find("a"))->key == "new");
 }
 
+TEST(recent_test, a_large_value_is_not_kept_and_hides_its_predecessor) {
+  recent_versions r(8 << 20);
+  r.put("a", kv("a", 100));
+  r.age();
+  r.put("a", std::make_shared<key_value>(key_value{"a", 3, 7, 2, 0, make_bytes(std::string(200'000, 'x'))}));
+  EXPECT_FALSE(r.find("a").has_value());
+  EXPECT_EQ(r.find("a", false).value()->mod_revision, 7);
+  EXPECT_LT(r.memory_bytes(), 200U);
+}
+
 } // namespace
 } // namespace troupe::storage::mvcc

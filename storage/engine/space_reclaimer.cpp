@@ -1,0 +1,46 @@
+#include "storage/engine/space_reclaimer.hpp"
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+namespace troupe::storage::engine {
+
+space_reclaimer::~space_reclaimer() {
+  if (!running_.valid()) return;
+  db_.DisableManualCompaction();
+  running_.wait();
+}
+
+rocksdb::Status space_reclaimer::poll() try {
+  if (running_.valid()) {
+    if (running_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
+    if (auto status = running_.get(); !status.ok()) return status;
+  }
+  if (garbage_ > 0) running_ = std::async(std::launch::async, [this] { return compact_while_due(); });
+  return {};
+} catch (const std::system_error&) {
+  return {}; // The process cannot start a thread now. The next flush tries again.
+}
+
+rocksdb::Status space_reclaimer::compact_while_due() {
+  constexpr std::uint64_t cheap_bytes = 4 << 20; // A family this small is rewritten for any garbage.
+  for (bool first = true;; first = false) {
+    rocksdb::TablePropertiesCollection tables;
+    if (auto status = db_.GetPropertiesOfAllTables(family_, &tables); !status.ok()) return status;
+    std::uint64_t bytes = 0, values = 0, deletions = 0;
+    for (const auto& [name, table] : tables) {
+      bytes += table->raw_key_size + table->raw_value_size;
+      values += table->num_entries - table->num_deletions;
+      deletions += table->num_deletions;
+    }
+    if (!std::exchange(estimated_, true)) garbage_ += deletions * (bytes / std::max<std::uint64_t>(values, 1));
+    if (garbage_ < std::max(bytes, cheap_bytes) / 3 && !(first && bytes <= cheap_bytes)) return {};
+    garbage_ = 0;
+    rocksdb::CompactRangeOptions options;
+    options.exclusive_manual_compaction = false;
+    options.allow_write_stall = true;
+    if (auto status = db_.CompactRange(options, family_, nullptr, nullptr); !status.ok()) return status;
+  }
+}
+
+} // namespace troupe::storage::engine
