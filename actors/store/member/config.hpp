@@ -69,7 +69,9 @@ struct store_config {
   /// sync, so only for processes whose scheduler has nothing else to do. 0: never.
   std::uint64_t write_here_entries = 0;
   std::uint64_t trim_entries = 1024; ///< the log is cut in steps of at least so many
+  std::uint64_t trim_bytes = 16 << 20; ///< or of this size
   std::uint64_t keep_entries = 4096; ///< behind the durable state, for slow members; none if there are no others
+  std::uint64_t keep_bytes = 64 << 20; ///< Limits those entries, unless a quarter of the database is more
 
   std::chrono::seconds read_timeout{5}; ///< a linearizable read that no leader confirmed fails
 
@@ -78,6 +80,17 @@ struct store_config {
   std::size_t cache_bytes = 8 << 20;
   std::size_t recent_bytes = 8 << 20;
   std::size_t log_cache_bytes = 1 << 20;
+  bool shares_memory = false;            ///< Whether the first three limits are for all shards of the process together
+  std::size_t queue_bytes = 64 << 20;    ///< Of writes that wait for the disk, a quorum or the leader
+  std::size_t inflight_bytes = 16 << 20; ///< Sent to one follower and not yet acknowledged
+  std::size_t batch_bytes = 4 << 20;     ///< Of the entries that are applied together, and of a batch of events
+  std::size_t remote_page_bytes = 8 << 20;
 };
+
+/// Sizes the buffers for a node with that memory budget in bytes.
+[[nodiscard]] store_config sized_for(store_config config, std::uint64_t budget);
+
+/// Whether a write may join a queue. Small writes, such as Lease renewals and deletions, have a quarter to themselves.
+[[nodiscard]] bool fits_in_queue(const store_config& config, std::size_t queued_bytes, std::size_t write_bytes);
 
 } // namespace troupe::actors::store

@@ -16,7 +16,12 @@ bool safe_to_retry(const caf::error& error) {
 } // namespace
 
 void forwarder::forward(asker caller, shared<mvcc::txn_request> txn, shared<command_request> command) {
-  route({std::move(caller), std::move(txn), std::move(command), member_.now() + config_.patience});
+  const auto bytes = txn ? mvcc::estimated_bytes(*txn) : 0;
+  if (!fits_in_queue(config_, queued_bytes_, bytes))
+    return caller.deliver(make_error(errc::overloaded, "too much data is waiting for the leader"));
+  queued_bytes_ += bytes;
+  route({std::move(caller), std::move(txn), std::move(command), member_.now() + config_.patience,
+         reservation(&queued_bytes_, release_bytes{bytes})});
 }
 
 void forwarder::route(write pending) {

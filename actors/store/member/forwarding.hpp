@@ -25,13 +25,20 @@ public:
   void check_leader();
   void expire_held();
   void stop();
+  [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
 
 private:
+  struct release_bytes {
+    std::size_t bytes;
+    void operator()(std::size_t* total) const { *total -= bytes; }
+  };
+  using reservation = std::unique_ptr<std::size_t, release_bytes>;
   struct write {
     asker caller;
     shared<mvcc::txn_request> txn;
     shared<command_request> command;
     std::chrono::nanoseconds deadline;
+    reservation reserved; ///< Its part of `queued_bytes_`
     std::uint64_t sent_to = 0;
     std::optional<std::chrono::nanoseconds> orphaned_at; ///< When `sent_to` was replaced as the leader.
   };
@@ -44,6 +51,7 @@ private:
   const store_config& config_;
   const peer_table& peers_;
   const membership_admin& membership_;
+  std::size_t queued_bytes_ = 0;
   std::deque<write> held_;
   std::map<std::uint64_t, write> in_flight_; ///< By ticket.
   std::uint64_t suspected_leader_ = 0;

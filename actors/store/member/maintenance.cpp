@@ -2,6 +2,7 @@
 #include "actors/store/interface/error.hpp"
 #include "policies/framework/tunable.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include <algorithm>
 
 namespace troupe::actors::store {
 
@@ -18,6 +19,16 @@ void tick_timer::hurry() {
 }
 
 bool tick_timer::drop_duplicate() { return hurried_ && member_.now() >= slow_until_ && std::exchange(hurried_, false); }
+
+void memory_reporter::update(const replica& member, std::size_t forwarded_bytes) {
+  if (member.stopped() || member.now() < next_update_) return;
+  next_update_ = member.now() + std::chrono::seconds(2);
+  const auto used = member.kv().database().memory();
+  write_buffers_.set(used.write_buffers);
+  caches_.set(used.block_cache + member.kv().memory_bytes());
+  indexes_.set(used.indexes);
+  log_.set(member.fsm().entries_log().memory_bytes() + member.files()->log->memory_bytes() + forwarded_bytes);
+}
 
 /// The newest revision that is outside the history window, by age or by number.
 mvcc::revision history_compactor::target() {
@@ -47,6 +58,16 @@ void history_compactor::scrub() {
   else member_.fail("scrub", more.error().text());
 }
 
+void log_trimmer::applied(const raft::entry& entry) {
+  const auto flushes = member_.kv().database().automatic_flushes();
+  if (std::exchange(automatic_flushes_, flushes) != flushes) mark_flushed();
+  unflushed_bytes_ += entry.bytes();
+  bytes_since_mark_ += entry.bytes();
+  if (bytes_since_mark_ < config_.trim_bytes) return;
+  bytes_since_mark_ = 0;
+  size_marks_.push_back(entry.index);
+}
+
 void log_trimmer::mark_flushed() {
   flushed_index_ = member_.kv().applied_index();
   unflushed_bytes_ = 0;
@@ -69,7 +90,9 @@ void log_trimmer::flush_and_trim(bool scrubbing) {
   }
   // Optional flushes lead to compactions, which could use up the disk reserve.
   const bool ample = storage::engine::current_disk_level() == storage::engine::disk_level::ample;
-  if (required || (ample && (quiet || aging) && (unflushed_bytes_ >= idle_flush_bytes || scrubbed))) {
+  const bool useful = ample && (quiet || aging) && (unflushed_bytes_ >= idle_flush_bytes || scrubbed);
+  // A failed flush stops the member. If its files are damaged or gone, its memory may have the only copy of the data.
+  if ((required || (useful && member_.files()->damage().empty())) && !kv.database().lost_directory()) {
     if (auto ok = kv.start_flush(); !ok) return member_.fail("flush", ok.error().text());
     mark_flushed();
     if (!scrubbing) flushed_compaction_ = kv.compacted();
@@ -82,12 +105,24 @@ void log_trimmer::trim() {
   if (snapshots_.sending() || trimming_) return; // The receiver of a snapshot needs the entries that follow it.
   const auto trimmed_index = member_.files()->log->snapshot().index;
   const bool requested = !requests_.empty() && durable.value >= requests_.begin()->first && durable > trimmed_index;
-  if (!requested && durable < trimmed_index + config_.trim_entries) return;
+  const auto next_mark = std::ranges::upper_bound(size_marks_, trimmed_index);
+  const bool is_large = next_mark != size_marks_.end() && *next_mark <= durable;
+  if (!requested && !is_large && durable < trimmed_index + config_.trim_entries) return;
   const auto upto = member_.fsm().describe(durable);
-  if (!upto) return;
-  const auto keep = raft::members(member_.fsm().members()).size() > 1 ? config_.keep_entries : 0;
+  if (!upto || member_.kv().database().lost_directory()) return;
+  const auto first = first_to_keep(durable);
+  size_marks_.erase(size_marks_.begin(), std::ranges::lower_bound(size_marks_, first));
   trimming_ = true;
-  log_.trim({*upto, durable.value > keep ? durable + 1 - keep : raft::log_index{1}});
+  log_.trim({*upto, first});
+}
+
+/// The larger the database, the more it costs to send a slow member a snapshot instead of the entries.
+raft::log_index log_trimmer::first_to_keep(raft::log_index durable) const {
+  if (raft::members(member_.fsm().members()).size() <= 1) return durable + 1;
+  const auto first = durable.value > config_.keep_entries ? durable + 1 - config_.keep_entries : raft::log_index{1};
+  const auto marks = std::max(config_.keep_bytes, member_.kv().size_bytes() / 4) / config_.trim_bytes + 1;
+  if (size_marks_.size() < marks) return first;
+  return std::clamp(size_marks_[size_marks_.size() - marks], first, durable + 1);
 }
 
 void log_trimmer::trimmed(const trim_done& done) {
@@ -105,6 +140,8 @@ command_result log_trimmer::trim_now() {
   if (member_.stopped()) return store_stopped();
   const auto index = member_.kv().applied_index();
   if (member_.files()->log->snapshot().index.value >= index) return share(member_.response());
+  if (member_.kv().database().lost_directory())
+    return make_error(errc::unavailable, "the store's directory is missing; run 'troupe store snapshot save'");
   if (auto ok = member_.kv().start_flush(); !ok) {
     member_.fail("flush", ok.error().text());
     return make_error(errc::storage_failed, ok.error().text());

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/memory.hpp"
 #include "actors/store/member/log_queue.hpp"
 #include "actors/store/member/proposals.hpp"
 #include "actors/store/member/snapshots.hpp"
@@ -22,6 +23,17 @@ private:
   std::chrono::milliseconds interval_;
   std::chrono::nanoseconds slow_until_{0};
   bool hurried_ = false;
+};
+
+/// Reports a member's memory to the process's accounts.
+class memory_reporter {
+public:
+  void update(const replica& member, std::size_t forwarded_bytes);
+
+private:
+  memory_account write_buffers_{"store_write_buffers"}, caches_{"store_caches"}, indexes_{"store_indexes"},
+      log_{"store_log"};
+  std::chrono::nanoseconds next_update_{0};
 };
 
 /// Removes old revisions from the key-value state.
@@ -60,7 +72,7 @@ public:
       : member_(member), config_(config), log_(log), snapshots_(snapshots), timer_(timer),
         flushed_index_(member.kv().applied_index()) {}
 
-  void applied(std::uint64_t bytes) { unflushed_bytes_ += bytes; }
+  void applied(const raft::entry& entry);
   void flush_and_trim(bool scrubbing);
   void trimmed(const trim_done& done);
   /// Records that all applied entries are on disk, or on their way there.
@@ -75,6 +87,7 @@ public:
 
 private:
   void trim();
+  [[nodiscard]] raft::log_index first_to_keep(raft::log_index durable) const;
 
   replica& member_;
   const store_config& config_;
@@ -84,6 +97,9 @@ private:
   std::multimap<std::uint64_t, pending_command> requests_; ///< By the index that must be trimmed.
   std::uint64_t flushed_index_;                            ///< The applied index when the last flush started.
   std::uint64_t unflushed_bytes_ = 0;
+  std::uint64_t automatic_flushes_ = 0;
+  std::deque<raft::log_index> size_marks_; ///< The log has about `trim_bytes` between two of these.
+  std::uint64_t bytes_since_mark_ = 0;
   std::uint64_t index_at_last_tick_ = 0;
   mvcc::revision flushed_compaction_ = 0; ///< The deletions of compactions up to this revision are on disk.
   std::chrono::nanoseconds idle_since_{0}, aged_at_{0};

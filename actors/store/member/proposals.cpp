@@ -5,7 +5,10 @@ namespace troupe::actors::store {
 
 tl::expected<raft::entry_id, caf::error> proposal_queue::propose(std::string encoded) {
   if (member_.stopped()) return tl::unexpected(store_stopped());
-  if (pending_.size() >= pending_max_) return tl::unexpected(make_error(errc::overloaded, "too many pending writes"));
+  // This includes entries that the followers have committed while this member's disk lags.
+  const auto queued_bytes = member_.fsm().entries_log().memory_bytes();
+  if (pending_.size() >= config_.waiting_max || !fits_in_queue(config_, queued_bytes, encoded.size()))
+    return tl::unexpected(make_error(errc::overloaded, "too many pending writes"));
   if (exceeds_bound(member_.kv().current() + std::ssize(pending_) + 1))
     return tl::unexpected(make_error(errc::overloaded, "the shard is waiting to reserve more revisions"));
   auto id = member_.fsm().propose(std::make_shared<const std::string>(std::move(encoded)));

@@ -15,7 +15,7 @@ using response_list = std::vector<std::pair<asker, caf::message>>;
 class proposal_queue {
 public:
   proposal_queue(replica& member, const store_config& config)
-      : member_(member), pending_max_(config.waiting_max), revision_bound_(config.revision_bound) {}
+      : member_(member), config_(config), revision_bound_(config.revision_bound) {}
 
   /// Appends a command to Raft's log. Pass the entry's ID to `track`.
   [[nodiscard]] tl::expected<raft::entry_id, caf::error> propose(std::string encoded);
@@ -49,7 +49,7 @@ private:
   };
 
   replica& member_;
-  std::size_t pending_max_;
+  const store_config& config_;
   mvcc::revision revision_bound_;
   std::deque<proposal> pending_; ///< In log order.
   raft::commit_rhythm rhythm_;

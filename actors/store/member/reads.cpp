@@ -5,9 +5,9 @@ namespace troupe::actors::store {
 
 namespace {
 
-/// Ends a page after about 8 MiB. The caller continues after its last key.
-mvcc::range_request remote_page(mvcc::range_request request) {
-  request.bytes_max = 8 << 20;
+/// The caller continues after the page's last key.
+mvcc::range_request remote_page(mvcc::range_request request, const store_config& config) {
+  request.bytes_max = config.remote_page_bytes;
   return request;
 }
 
@@ -67,7 +67,7 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
 void read_queue::respond(const read& pending) {
   if (!pending.request) return pending.caller.deliver(member_.kv().current());
   auto& kv = member_.kv();
-  auto found = pending.is_remote_page ? kv.range(remote_page(*pending.request)) : kv.range(*pending.request);
+  auto found = pending.is_remote_page ? kv.range(remote_page(*pending.request, config_)) : kv.range(*pending.request);
   if (found) return pending.caller.deliver(share(std::move(*found)));
   pending.caller.deliver(to_error(found.error()));
   if (found.error().code == mvcc::errc::storage) member_.fail("read", found.error().detail);

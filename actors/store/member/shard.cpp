@@ -33,9 +33,9 @@ tl::expected<std::unique_ptr<raft::fsm>, std::string> start_raft(const store_dep
   settings.log_cache_bytes = config.log_cache_bytes;
   settings.max_message_bytes = tunable("raft.message_bytes", settings.max_message_bytes, 256);
   settings.max_inflight_messages = tunable("raft.inflight_messages", settings.max_inflight_messages, 1);
-  settings.max_inflight_bytes = tunable("raft.inflight_bytes", settings.max_inflight_bytes, 1024);
+  settings.max_inflight_bytes = tunable("raft.inflight_bytes", config.inflight_bytes, 1024);
   settings.max_uncommitted_bytes = tunable("raft.uncommitted_bytes", settings.max_uncommitted_bytes, 16'384);
-  settings.max_apply_bytes = tunable("raft.apply_bytes", settings.max_apply_bytes, 1024);
+  settings.max_apply_bytes = tunable("raft.apply_bytes", config.batch_bytes, 1024);
   settings.max_unapplied_bytes = tunable("raft.unapplied_bytes", settings.max_unapplied_bytes, 4096);
   settings.max_waiting_reads = tunable("raft.waiting_reads", settings.max_waiting_reads, 4);
   auto source = std::make_shared<random_source>(with.environment->random());
@@ -55,8 +55,8 @@ shard::shard(shard_pointer self, store_dependencies with, store_config config, s
     : self_(self), env_(std::move(with.environment)), transport_(std::move(with.transport)), config_(std::move(config)),
       member_(self, std::move(with.files), std::move(fsm), [this](caf::error reason) { stop(std::move(reason)); }),
       log_(member_, config_, *env_, writer_id),
-      watches_(watch_callbacks(self), {config_.watches_max, static_cast<mvcc::revision>(config_.subscriber_lag_max),
-                                       config_.page_events_max}) {}
+      watches_(watch_callbacks(self), {.watches_max = config_.watches_max, .lag_max = static_cast<mvcc::revision>(config_.subscriber_lag_max),
+ .page_events_max = config_.page_events_max, .page_bytes_max = config_.batch_bytes}) {}
 
 shard_actor::behavior_type shard::start() {
   if (transport_ && config_.patience.count() > 0)
@@ -86,6 +86,8 @@ void shard::tick() {
   member_.wake();
   const bool alone = member_.is_leader() && raft::members(member_.fsm().members()).size() == 1;
   timer_.schedule(alone && trimmer_.idle() && !compactor_.scrubbing());
+  if (alone && trimmer_.idle()) member_.fsm().empty_cache(); // Only followers need entries that are applied.
+  memory_.update(member_, forwarder_.queued_bytes());
 }
 
 void shard::report_quorum() {

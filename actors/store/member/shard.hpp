@@ -63,6 +63,7 @@ private:
   history_compactor compactor_{member_, config_, proposals_};
   log_trimmer trimmer_{member_, config_, log_, snapshots_, timer_};
   watch_table watches_;
+  memory_reporter memory_;
   bool catch_up_scheduled_ = false;
   std::int64_t leaderless_ticks_ = 0;
 };

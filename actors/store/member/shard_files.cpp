@@ -27,14 +27,14 @@ bool kept(const store_config& c) { return !c.path.empty() && !c.forgetful; }
 /// Of a log that nobody wants back, and of those that were kept before there were journals.
 engine::options log_options(const store_config& c) {
   return {.path = c.path + "/log", .families = storage::log::families(), .write_buffer_bytes = c.write_buffer_bytes,
-          .cache_bytes = 1 << 20, .write_ahead_log = true, .forgetful = c.forgetful};
+          .cache_bytes = 1 << 20, .write_ahead_log = true, .forgetful = c.forgetful, .shares_memory = c.shares_memory};
 }
 
 /// Without a write-ahead log: the raft log is one.
 engine::options state_options(const store_config& c) {
   return {.path = c.path + "/state", .families = storage::mvcc::state::families(),
           .write_buffer_bytes = c.write_buffer_bytes, .cache_bytes = c.cache_bytes, .write_ahead_log = false,
-          .forgetful = c.forgetful, .compress = true};
+          .forgetful = c.forgetful, .compress = true, .shares_memory = c.shares_memory};
 }
 
 engine::result<std::shared_ptr<engine::engine>> open_engine(const engine::options& o, bool memory) {

@@ -28,6 +28,7 @@ public:
     mvcc::revision lag_max; ///< revisions
     std::size_t page_events_max;
     std::size_t pages_max = 256; ///< read in one `catch_up`, so that others get their turn
+    std::size_t page_bytes_max = 8 << 20;
   };
   watch_table(callbacks out, limits l);
   watch_table(const watch_table&) = delete;

@@ -79,6 +79,8 @@ protected:
     c.flush_entries = 16;
     c.trim_entries = 8;
     c.keep_entries = 8;
+    c.keep_bytes = c.trim_bytes = 1 << 20;
+    c.queue_bytes = 8 << 20;
     return c;
   }
   void start(std::uint64_t id, bool join) {
@@ -298,6 +300,28 @@ TEST_F(group_test, a_lost_quorum_is_reported_but_an_election_is_not) {
   start(2, true);
   pass(4s);
   EXPECT_FALSE(has_lost_quorum(sys));
+}
+
+TEST_F(group_test, writes_that_wait_for_a_leader_are_limited_in_bytes) {
+  start(2, true);
+  const mvcc::put_request request{.key = "k", .value = mvcc::make_bytes(std::string(1 << 20, 'x'))};
+  write_group burst;
+  burst.requests.assign(7, share(mvcc::txn_request{.success = {request}}));
+  for (int round = 0; round < 2; ++round) {
+    const auto responses = ask<group_answers>(2, write_atom::value, burst).value().answers;
+    EXPECT_EQ(code_of(responses[5].get_as<caf::error>(0)), errc::unavailable);
+    EXPECT_EQ(code_of(responses[6].get_as<caf::error>(0)), errc::overloaded);
+  }
+}
+
+TEST_F(group_test, the_log_for_slow_members_is_limited_in_bytes) {
+  start(1, false);
+  const command_request add_learner = member_change{{{member_change::kind::add_learner, 2}}};
+  ASSERT_TRUE(ask<shared<command_response>>(1, call_atom::value, share(add_learner)));
+  for (int i = 0; i < 4; ++i) put(1, "k", std::string(1 << 20, 'x'));
+  pass(1s);
+  const auto& log = *members[1].files->log;
+  EXPECT_EQ(log.first_index() + 1, log.last_index());
 }
 
 } // namespace

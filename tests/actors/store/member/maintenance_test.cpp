@@ -1,4 +1,5 @@
 #include "tests/actors/store/member/fixture.hpp"
+#include "tests/storage/engine/scratch.hpp"
 #include <filesystem>
 #include <random>
 #include <thread>
@@ -130,6 +131,23 @@ TEST_F(maintenance_test, a_snapshot_that_is_asked_for_does_not_wait_until_it_is_
   EXPECT_GT(files->log->first_index().value, 1U);
   EXPECT_TRUE(call(snapshot_request{}).has_value()) << "there is one already";
   EXPECT_EQ(put("a", "x"), 7);
+}
+
+TEST_F(maintenance_test, a_member_whose_directory_is_deleted_does_not_flush) {
+  const storage::engine::test::scratch directory;
+  stop();
+  settings = sized_for(settings, 256 << 20);
+  settings.path = directory.file("store");
+  start();
+  std::filesystem::remove_all(settings.path);
+  for (int i = 0; i < 6; ++i) put("large", std::string(1 << 20, 'x'));
+  pass(130s);
+  EXPECT_FALSE(call(snapshot_request{}));
+  EXPECT_EQ(files->state->database().automatic_flushes(), 0U);
+  EXPECT_GT(put("a", "kept"), 0);
+  EXPECT_EQ(list("a"), "a=kept");
+  stop();
+  files = nullptr;
 }
 
 } // namespace

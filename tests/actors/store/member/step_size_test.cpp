@@ -34,5 +34,34 @@ TEST_F(step_size_test, one_entry_deletes_8_mib_of_a_moved_type) {
   EXPECT_EQ(keys_left(), 0);
 }
 
+TEST_F(step_size_test, the_log_is_trimmed_after_a_few_large_entries) {
+  for (int i = 0; i < 17; ++i)
+    put("k", large);
+  pass(1s);
+  EXPECT_EQ(files->log->first_index(), files->log->last_index() + 1);
+}
+
+TEST_F(step_size_test, a_burst_of_large_writes_leaves_room_for_small_ones_and_arrives_in_small_batches) {
+  stop();
+  settings = sized_for(settings, 256 << 20);
+  start();
+  const auto live = std::make_shared<inbox>(), late = std::make_shared<inbox>();
+  ASSERT_TRUE(watch(watcher(live), {.keys = mvcc::key_range::prefix("k")}));
+  write_group burst;
+  for (int i = 0; i <= 20; ++i) {
+    const mvcc::put_request request{.key = "k" + std::to_string(i), .value = mvcc::make_bytes(i < 20 ? large : "")};
+    burst.requests.push_back(share(mvcc::txn_request{.success = {request}}));
+  }
+  const auto responses = ask<group_answers>(write_atom::value, std::move(burst)).value().answers;
+  ASSERT_TRUE(responses[19].match_element<caf::error>(0));
+  EXPECT_EQ(code_of(responses[19].get_as<caf::error>(0)), errc::overloaded);
+  EXPECT_EQ(list("k20"), "k20=");
+  EXPECT_EQ(keys_left(), 13);
+  ASSERT_TRUE(watch(watcher(late), {.keys = mvcc::key_range::prefix("k"), .from = 1}));
+  EXPECT_EQ(live->batches.size(), 13U);
+  EXPECT_EQ(late->batches.size(), 13U);
+  EXPECT_GT(put("k", large), 0);
+}
+
 } // namespace
 } // namespace troupe::actors::store
