@@ -102,7 +102,7 @@ tl::expected<void, std::string> from_endpoint(const snapshot_settings& s, const 
 }
 
 /// Reads the cluster's identity from the data directory of a stopped node.
-std::string identity_in(const actors::cluster::cluster_config& config, bool keys) {
+joining::cluster_identity identity_in(const actors::cluster::cluster_config& config, bool keys) {
   joining::cluster_identity out{settings_of(config), program_version(), {}, {}, {}};
   const auto directory = fs::path(config.data_dir) / "pki";
   out.authority = unwrap(net::certificates::load(directory / "ca.crt"));
@@ -114,12 +114,13 @@ std::string identity_in(const actors::cluster::cluster_config& config, bool keys
     out.authority_key = unwrap(net::certificates::load(directory / "ca.key"));
     out.service_account_key = unwrap(net::certificates::load(directory / "sa.key"));
   }
-  return joining::encode(out);
+  return out;
 }
 
 tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::int64_t now_seconds,
                                              const piece_sink& sink) {
   storage::backup::header head{now_seconds, {}};
+  std::optional<joining::cluster_identity> identity;
   auto path = s.data_dir;
   std::uint64_t own = 1;
   if (fs::exists(fs::path(path) / "cluster.json")) {
@@ -128,11 +129,15 @@ tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::in
       return failure(fmt::format("{} does not run the store: start the cluster, or save on a host that runs the store",
                                  config.node_name));
     own = config.node_id;
-    head.about = identity_in(config, s.keys);
+    identity = identity_in(config, s.keys);
     path += "/store";
   }
   auto found = unwrap(open_stopped(path, own));
-  if (head.about.empty() && found.shards.size() > 1)
+  if (identity) {
+    identity->omitted_shards = found.volatile_shards;
+    head.about = joining::encode(*identity);
+  }
+  if (!identity && found.shards.size() > 1)
     return failure(path + " is part of a cluster: pass the cluster's data directory");
   storage::backup::exporter out(head, std::move(found.shards));
   for (;;) {
@@ -175,6 +180,10 @@ int save_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::ost
     revisions += fmt::format("{}{}", revisions.empty() ? "" : ", ", each.which.revision);
   fmt::print(out, "Snapshot saved at {}: revision {}, {} keys, {} bytes\n", s.file, revisions, saved.keys,
              saved.file_bytes);
+  if (const auto identity = joining::decode_cluster_identity(saved.head.about))
+    for (const auto shard : identity->omitted_shards)
+      fmt::print(err, "Warning: the snapshot omits shard {}, which was unavailable and is volatile or has only Events. "
+                      "'troupe store shards' shows its types.\n", shard);
   return 0;
 } catch (const command_error& error) {
   return fail(err, error.what());

@@ -5,6 +5,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
 #include "actors/store/interface/stores.hpp"
+#include "policies/cluster/join/identity.hpp"
 #include "policies/store/interface/repair.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -18,7 +19,7 @@ namespace cluster = policies::cluster;
 
 /// Whether what was read by the one map is where the other one says. Volatile shards note much else in it.
 bool same_places(const shards::shard_map& a, const shards::shard_map& b) {
-  return a.types == b.types && a.shards.size() == b.shards.size() && !cluster::unfinished(b);
+  return a.types == b.types && a.shards.size() == b.shards.size() && a.moves == b.moves;
 }
 
 /// What the map waits for.
@@ -29,6 +30,13 @@ std::string described(const shards::shard_map& map) {
   for (auto& s : map.shards)
     if (s.founder != 0) out += fmt::format("{}shard {} is starting", out.empty() ? "" : ", ", s.id);
   return out;
+}
+
+void add_key(storage::backup::writer& file, const shards::shard_map& map, std::uint32_t shard, store::mvcc::key_value kv) {
+  if (cluster::is_surplus_copy(map, shard, kv.key)) return;
+  if (shard == 0 && kv.key == cluster::shard_map_key && cluster::unfinished(map))
+    kv.value = store::mvcc::make_bytes(encode(cluster::without_pending_work(map)));
+  file.add(kv);
 }
 
 struct source_client : basic_client<store::backup_source_actor> {
@@ -61,10 +69,8 @@ task<> session_state::prepare() {
         if (each.reader) self->send_exit(each.reader, caf::exit_reason::user_shutdown);
       sources.clear();
       const auto before = co_await read_map();
-      if (cluster::unfinished(*before)) {
-        if (self->clock().now() < until) co_return self->delayed_send(self, config.retry_delay, retry_atom::value);
-        co_return refuse(described(*before) + "; try again when 'troupe store shards' shows no move");
-      }
+      const bool is_busy = cluster::unfinished(*before);
+      if (is_busy && self->clock().now() < until) co_return self->delayed_send(self, config.retry_delay, retry_atom::value);
       map = before;
       shards_left = map->shards.size();
       while (shards_left > 0) {
@@ -72,7 +78,12 @@ task<> session_state::prepare() {
         co_await take_view_or_omit(shard.value());
       }
       shard.reset();
+      // A move that waits for a lost shard never finishes, so the backup has its type where that is served.
+      const auto blocks = [this](const source& s) { return !s.reader && cluster::waits_for(*map, s.shard); };
+      if (is_busy && std::ranges::none_of(sources, blocks))
+        co_return refuse(described(*before) + "; try again when 'troupe store shards' shows no move");
       const auto after = co_await read_map();
+      map = after;
       if (same_places(*before, *after)) co_return write_all();
     }
   } catch (const request_error& error) {
@@ -131,6 +142,11 @@ void session_state::write_all() {
     revisions += fmt::format("{}{}:{}", revisions.empty() ? "" : ",", s->shard, s->head->header_revision);
   spdlog::info("backup: begun revisions={}", revisions);
   auto now = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
+  if (auto identity = policies::joining::decode_cluster_identity(config.about)) {
+    for (auto s = sources.rbegin(); s != sources.rend(); ++s)
+      if (!s->reader) identity->omitted_shards.push_back(s->shard);
+    if (!identity->omitted_shards.empty()) config.about = policies::joining::encode(*identity);
+  }
   file = std::make_unique<storage::backup::writer>(storage::backup::header{now, config.about});
   const weak_handle<> me(self);
   to->begin([me] { me.notify(close_atom::value); }, [me] { me.notify(run_atom::value); });
@@ -149,7 +165,7 @@ task<> session_state::write_more() {
       const reader_client reader(self->core(), sources.back().reader, config.timeout);
       auto piece = share(store::mvcc::range_response{});
       if (sources.back().reader) piece = co_await reader.next_piece();
-      for (const auto& kv : piece->kvs) file->add(*kv);
+      for (const auto& kv : piece->kvs) add_key(*file, *map, sources.back().shard, *kv);
       if (!piece->more) sources.pop_back();
       if (sources.empty()) file->end();
       written += file->pending_bytes();

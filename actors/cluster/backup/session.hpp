@@ -23,7 +23,7 @@ struct session_config {
 ///
 /// First it takes a view of each shard, through a reader beside the member: shard 0 last, so that whatever an object of
 /// another shard refers to there is in it, unless it was deleted. The map of shards must name the same places before
-/// and after, and want no move; so each type is whole in the shard that the map in shard 0 names. Then it fetches and
+/// and the same moves after, so each type is whole in the shard that the map in shard 0 names. Then it fetches and
 /// writes one piece at a time, at the client's pace.
 struct session_state {
   static inline const char* name = "backup_session";

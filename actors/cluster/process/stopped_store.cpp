@@ -47,6 +47,7 @@ tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint6
     if (!command) throw command_error(fmt::format("entry {} does not decode", e.index.value));
     auto out = state.apply(e.index.value, e.term.value, *command);
     if (!out.answer && out.answer.error().code == mvcc::errc::storage) throw command_error(out.answer.error().detail);
+    unwrap(state.commit_when_due());
   });
   unwrap(state.commit());
   return {};
@@ -111,7 +112,10 @@ tl::expected<stopped_store, std::string> open_stopped(const std::string& path, s
                                m.type, m.from, m.to));
   stopped_store out;
   for (auto& s : map->shards) {
-    if (s.in_memory) continue; // It ended with its process.
+    if (s.in_memory) {
+      out.volatile_shards.push_back(s.id);
+      continue;
+    }
     // A replica on a former host is outdated.
     if (!s.hosts.empty() && !s.hosts.contains(own))
       return failure(fmt::format("shard {} is placed on other hosts: save on a host that has all shards, or from the "

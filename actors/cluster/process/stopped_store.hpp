@@ -15,7 +15,8 @@ namespace troupe::actors::cluster {
 
 /// The store of a stopped node, with all committed entries applied. It stays locked while the views exist.
 struct stopped_store {
-  std::vector<storage::backup::source> shards; ///< by id
+  std::vector<storage::backup::source> shards;  ///< by id
+  std::vector<std::uint32_t> volatile_shards{}; ///< Their data was lost when the process stopped.
 };
 
 /// Opens one shard, and applies its committed entries.

@@ -21,6 +21,7 @@ std::string encode(const cluster_identity& c) {
                    {"authority", c.authority}};
   if (c.has_keys()) out["authorityKey"] = c.authority_key;
   if (c.has_keys()) out["serviceAccountKey"] = c.service_account_key;
+  if (!c.omitted_shards.empty()) out["omittedShards"] = json::array(c.omitted_shards.begin(), c.omitted_shards.end());
   return json::serialize(out);
 }
 
@@ -38,6 +39,9 @@ tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_
   out.authority = text_of("authority");
   out.authority_key = text_of("authorityKey");
   out.service_account_key = text_of("serviceAccountKey");
+  if (const auto* omitted = o->if_contains("omittedShards"); omitted && omitted->is_array())
+    for (const auto& id : omitted->get_array())
+      if (id.is_int64()) out.omitted_shards.push_back(static_cast<std::uint32_t>(id.get_int64()));
   auto& s = out.settings;
   if (s.id.empty() || s.cluster_cidr.empty() || s.service_cidr.empty() || out.authority.empty() ||
       out.authority_key.empty() != out.service_account_key.empty())

@@ -10,6 +10,7 @@ struct cluster_identity {
   std::string program;                            ///< version of whoever wrote this
   std::string authority;                          ///< the CA's certificate, PEM
   std::string authority_key, service_account_key; ///< PEM; both empty if they were left out
+  std::vector<std::uint32_t> omitted_shards{};    ///< The backup lacks their objects.
   [[nodiscard]] bool has_keys() const noexcept { return !authority_key.empty(); }
   bool operator==(const cluster_identity&) const = default;
 };

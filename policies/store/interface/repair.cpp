@@ -81,8 +81,7 @@ std::vector<std::uint64_t> surplus_copies(const std::set<std::uint64_t>& numbers
 
 bool is_expendable(const shard_map& map, std::uint32_t id) {
   const auto* found = map.find(id);
-  const bool is_moving = std::ranges::any_of(map.moves, [id](const auto& m) { return m.from == id || m.to == id; });
-  if (id == 0 || !found || is_moving) return false;
+  if (id == 0 || !found) return false;
   return found->in_memory || std::ranges::all_of(map.types, [id](const auto& each) {
            return each.second.shard != id || each.first == "events";
          });
@@ -98,9 +97,37 @@ std::int64_t revision_ceiling(const shard_map& map, const shard& lost) {
   return known + margin;
 }
 
+bool waits_for(const shard_map& map, std::uint32_t id) {
+  const auto* found = map.find(id);
+  if (found && found->founder != 0) return true;
+  return !map.moves.empty() && (map.moves.front().from == id || map.moves.front().to == id);
+}
+
+bool is_surplus_copy(const shard_map& map, std::uint32_t id, std::string_view key) {
+  return std::ranges::any_of(map.moves, [&](const shard_move& move) {
+    return shard_of(map, move.type) != id && key.starts_with("/registry/" + move.type + "/");
+  });
+}
+
+shard_map without_pending_work(shard_map map) {
+  map.moves.clear();
+  for (auto& each : map.shards)
+    each.founder = 0;
+  return map;
+}
+
 shard_map with_restarted_shard(shard_map map, std::uint32_t id) {
   const auto lost = std::ranges::find(map.shards, id, &shard::id);
   if (!is_expendable(map, id)) return map;
+  for (auto& move : map.moves) {
+    if (move.to != id || lost->in_memory || move.type == "events") continue;
+    // The type must stay on disk. The last phase of the reverse move opens its fence again, and a gap in the count of
+    // moves makes the watch caches reload it.
+    std::swap(move.from, move.to);
+    move.phase = move_phase::placed;
+    move.fence = std::max<std::int64_t>(move.fence, 1);
+    map.types.try_emplace(move.type, type_location{.shard = move.to, .since = 1, .until = 1}).first->second.moves += 2;
+  }
   auto group = forsaken(lost->in_memory.value_or(volatile_group{}));
   group.reserved = revision_ceiling(map, *lost);
   ++group.losses;

@@ -68,7 +68,14 @@ enum class member_standing : std::uint8_t {
 
 /// Whether the cluster can do without the shard's data, because it is volatile or has only Events.
 [[nodiscard]] bool is_expendable(const shard_map& map, std::uint32_t id);
+/// Whether the shard's start or the current move cannot finish without that shard.
+[[nodiscard]] bool waits_for(const shard_map& map, std::uint32_t id);
+/// Whether the key belongs to a moving type that another shard serves.
+[[nodiscard]] bool is_surplus_copy(const shard_map& map, std::uint32_t id, std::string_view key);
+/// Returns the map for a backup that has no surplus copies.
+[[nodiscard]] shard_map without_pending_work(shard_map map);
 /// Starts an expendable shard again on all store hosts, empty and volatile, above any revision that it can have used.
+/// It cancels a move that would make durable data volatile.
 [[nodiscard]] shard_map with_restarted_shard(shard_map map, std::uint32_t id);
 /// Returns a revision above all that an unreachable shard can have used.
 [[nodiscard]] std::int64_t revision_ceiling(const shard_map& map, const shard& lost);

@@ -143,5 +143,17 @@ TEST_F(session_test, a_store_without_a_leader_reports_the_lost_quorum) {
   EXPECT_THAT(to->refused.message, HasSubstr("backed up now: the store has no quorum. Run 'troupe store members'"));
 }
 
+TEST_F(session_test, does_not_wait_forever_for_a_move_out_of_a_lost_shard_of_events) {
+  auto lost = with_shard(*map(), 0);
+  lost.shards[1].hosts = {2};
+  lost.types["events"] = {1, 5, 4, 1};
+  write_map(with_fence(with_move(lost, "events", 0).value(), "events", 9));
+  put({"", "events"}, "a", "partial-copy");
+  auto to = begin();
+  pass(37s);
+  EXPECT_EQ(content(to->bytes), "0:7 1:0 ");
+  EXPECT_THAT(to->bytes, HasSubstr(R"("moves":[])"));
+}
+
 } // namespace
 } // namespace troupe::actors::backup

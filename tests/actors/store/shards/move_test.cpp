@@ -1,3 +1,4 @@
+#include "policies/store/interface/repair.hpp"
 #include "tests/actors/store/shards/scene.hpp"
 
 namespace troupe::actors::shards {
@@ -175,6 +176,27 @@ TEST(move, two_movers_at_work_at_once_do_no_harm) {
     EXPECT_EQ(s.list()->items.size(), 5 + written.size()) << late;
     EXPECT_EQ(s.keys(0, things), 0) << late;
     ASSERT_FALSE(testing::Test::HasFailure()) << "the second began at message " << late;
+  }
+}
+
+TEST(move, a_move_into_an_abandoned_shard_is_cancelled) {
+  for (const bool is_recorded : {false, true}) {
+    move_scene s;
+    s.start();
+    const store::command_request fence = store::mvcc::placement_request(store::mvcc::fence_request{api::storage_prefix(things)});
+    const auto closed = s.ask<shared<store::command_response>>(s.member(0), call_atom::value, share(fence));
+    auto stalled = with_move(with_shard(*s.map(), 0), things.text(), 2).value();
+    stalled.shards[2].hosts = {2};
+    if (is_recorded) stalled = with_fence(stalled, things.text(), closed.value()->header_revision);
+    s.write_map(stalled);
+    s.pass(5s);
+    ASSERT_EQ(s.try_write("new"), 0);
+    s.write_map(with_restarted_shard(*s.map(), 2));
+    s.pass(30s);
+    EXPECT_TRUE(s.map()->moves.empty());
+    const auto revision = s.try_write("new");
+    EXPECT_EQ(s.keys(0, things), 6);
+    EXPECT_GE(s.list()->revision, revision);
   }
 }
 
