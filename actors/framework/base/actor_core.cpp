@@ -45,6 +45,19 @@ caf::error actor_core::crash(std::exception_ptr& thrown) {
   return on_exception(&self_, thrown);
 }
 
+void actor_core::before_enqueue(caf::mailbox_element_ptr& mail) {
+  timers_.substitute(self_, mail);
+  ++probe_.received;
+  if (probe_.attention.load(std::memory_order_relaxed) != 0) [[unlikely]]
+    note_arrival(mail.get());
+}
+
+void actor_core::on_exit() {
+  probe_table::instance().remove(&probe_);
+  timers_.clear();
+  monitors_.clear();
+}
+
 caf::invoke_message_result actor_core::consume(caf::mailbox_element& mail) {
   if (successor) [[unlikely]]
     release_successor(self_.home_system());
@@ -90,6 +103,7 @@ void actor_core::send(caf::abstract_actor* to, caf::message message) {
 
 void actor_core::delayed_send(caf::abstract_actor* to, caf::timespan delay, caf::message message) {
   if (!to) return;
+  if (to == &self_) return timers_.add(self_, delay, caf::make_message_id(), std::move(message));
   auto& clock = self_.clock();
   clock.schedule_message(clock.now() + delay, to->ctrl(),
                          caf::make_mailbox_element(self_.ctrl(), caf::make_message_id(), {}, std::move(message)));
@@ -111,9 +125,7 @@ caf::message_id actor_core::request(caf::abstract_actor* to, caf::timespan timeo
 
 caf::message_id actor_core::timer(caf::timespan delay) {
   const auto id = self_.new_request_id(caf::message_priority::normal).response_id();
-  auto& clock = self_.clock();
-  clock.schedule_message(clock.now() + delay, self_.ctrl(),
-                         caf::make_mailbox_element(self_.ctrl(), id, {}, caf::message()));
+  timers_.add(self_, delay, id, caf::message());
   return id;
 }
 

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/deadlines.hpp"
+#include "actors/framework/base/monitors.hpp"
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/base/timers.hpp"
 #include <caf/fwd.hpp>
 #include <caf/invoke_message_result.hpp>
 #include <caf/message_priority.hpp>
@@ -29,6 +31,11 @@ public:
   [[nodiscard]] bool crashed() const { return crashed_; }
 
   caf::invoke_message_result consume(caf::mailbox_element& mail);
+  /// Must see each message before it enters the mailbox. It runs on the sender's thread.
+  void before_enqueue(caf::mailbox_element_ptr& mail);
+  /// Releases everything that refers to the actor. It may be called more than once.
+  void on_exit();
+  void monitor(caf::abstract_actor* target) { monitors_.add(self_, target); }
 
   // A null receiver drops a one-way message and fails a request.
   void send(caf::abstract_actor* to, caf::message message);
@@ -53,6 +60,8 @@ private:
   caf::scheduled_actor& self_;
   probe probe_;
   deadlines deadlines_;
+  timer_table timers_;
+  monitor_set monitors_;
   std::map<std::string, provider_callback, std::less<>> providers_;
   bool crashed_ = false;
 };

@@ -56,6 +56,10 @@ public:
     return typename internal::signature<Handle, Ts...>::delegated_type();
   }
 
+  template <class Handle> void monitor(const Handle& target) {
+    core_.monitor(caf::actor_cast<caf::abstract_actor*>(target));
+  }
+
   /// Defers the response to the current request.
   template <class... Ts> response_promise<Ts...> make_promise() { return response_promise<Ts...>(core_); }
   untyped_promise make_untyped_promise() { return untyped_promise(core_); }
@@ -74,9 +78,7 @@ public:
 
   using Base::enqueue;
   void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit* unit) override {
-    ++core_.stats().received;
-    if (core_.stats().attention.load(std::memory_order_relaxed) != 0) [[unlikely]]
-      note_arrival(mail.get());
+    core_.before_enqueue(mail);
     TROUPE_RELEASE(this);
     Base::enqueue(std::move(mail), unit);
   }
@@ -96,13 +98,13 @@ public:
   }
 
   bool cleanup(caf::error&& reason, caf::execution_unit* unit) override {
-    probe_table::instance().remove(&core_.stats());
+    core_.on_exit();
     return Base::cleanup(std::move(reason), unit);
   }
 
   void on_destroy() override {
     TROUPE_ACQUIRE(this);
-    probe_table::instance().remove(&core_.stats());
+    core_.on_exit();
     Base::on_destroy();
   }
 

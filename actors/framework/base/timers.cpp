@@ -1,0 +1,31 @@
+#include "actors/framework/base/timers.hpp"
+#include <caf/actor_clock.hpp>
+#include <caf/scheduled_actor.hpp>
+
+namespace troupe::actors {
+
+void timer_table::add(caf::scheduled_actor& self, caf::timespan delay, caf::message_id id, caf::message content) {
+  const auto timeout = self.new_request_id(caf::message_priority::normal).response_id();
+  {
+    const std::lock_guard lock(mutex_);
+    pending_.try_emplace(timeout.integer_value(), id, std::move(content));
+  }
+  auto& clock = self.clock();
+  clock.set_request_timeout(clock.now() + delay, &self, timeout);
+}
+
+void timer_table::substitute(caf::scheduled_actor& self, caf::mailbox_element_ptr& mail) {
+  if (!mail->mid.is_response() || mail->sender.get() != self.ctrl()) return;
+  std::unique_lock lock(mutex_);
+  const auto due = pending_.extract(mail->mid.integer_value());
+  lock.unlock();
+  if (due) mail = caf::make_mailbox_element(self.ctrl(), due.mapped().first, {}, std::move(due.mapped().second));
+}
+
+void timer_table::clear() {
+  decltype(pending_) dropped; // A message's destructor can send messages, so it runs without the lock.
+  const std::lock_guard lock(mutex_);
+  dropped.swap(pending_);
+}
+
+} // namespace troupe::actors
