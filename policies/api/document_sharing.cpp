@@ -1,6 +1,7 @@
 #include "policies/api/document_sharing.hpp"
 #include "policies/api/document_memory.hpp"
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 namespace troupe::api {
@@ -27,6 +28,31 @@ const json::key_value_pair* counterpart(const json::object* model, std::size_t p
   return found == model->end() ? nullptr : found;
 }
 
+/// A short string is stored inside its value. One that is not has at least twice that capacity.
+std::size_t string_bytes(const json::string& text) {
+  static const std::size_t inline_max = json::string().capacity();
+  return text.size() > inline_max ? header_bytes + std::max(text.size(), 2 * inline_max) : 0;
+}
+
+std::size_t table_bytes(const json::object& members) {
+  const auto bucket = members.size() > unhashed_members_max ? sizeof(std::uint32_t) : 0;
+  return members.empty() ? 0 : header_bytes + members.size() * (sizeof(json::key_value_pair) + bucket);
+}
+
+std::size_t table_bytes(const json::array& items) {
+  return items.empty() ? 0 : header_bytes + items.size() * sizeof(json::value);
+}
+
+bool allocates(const json::value& value) {
+  if (value.is_object()) return !value.get_object().empty();
+  if (value.is_array()) return !value.get_array().empty();
+  return value.is_string() && string_bytes(value.get_string()) > 0;
+}
+
+std::size_t extend_hash(std::size_t hash, std::size_t part) {
+  return (std::rotl(hash, 23) ^ part) * 0x9E3779B97F4A7C15;
+}
+
 struct overlap : footprint {
   bool identical = false;
 
@@ -47,8 +73,7 @@ overlap borrow_members(json::object& draft, const json::object* model) {
   overlap out;
   out.identical = model && model->size() == draft.size();
   const bool hashed = draft.size() > unhashed_members_max;
-  if (!draft.empty())
-    out.add_own(header_bytes + draft.size() * (sizeof(json::key_value_pair) + (hashed ? sizeof(std::uint32_t) : 0)));
+  out.add_own(table_bytes(draft));
   std::size_t position = 0;
   for (auto& each : draft) {
     const auto* const other = counterpart(model, position, each.key());
@@ -64,7 +89,7 @@ overlap borrow_members(json::object& draft, const json::object* model) {
 overlap borrow_items(json::array& draft, const json::array* model) {
   overlap out;
   out.identical = model && model->size() == draft.size();
-  if (!draft.empty()) out.add_own(header_bytes + draft.size() * sizeof(json::value));
+  out.add_own(table_bytes(draft));
   for (std::size_t i = 0; i < draft.size(); ++i)
     out.add(borrow(draft[i], model ? model->if_contains(i) : nullptr));
   return out;
@@ -78,10 +103,7 @@ overlap borrow(json::value& draft, const json::value* model) {
     out = borrow_items(draft.get_array(), model ? model->if_array() : nullptr);
   } else {
     out.identical = model && identical(draft, *model);
-    // A short string is stored inside its value. One that is not has at least twice that capacity.
-    static const std::size_t inline_max = json::string().capacity();
-    if (draft.is_string() && draft.get_string().size() > inline_max)
-      out.add_own(header_bytes + std::max(draft.get_string().size(), 2 * inline_max));
+    if (draft.is_string()) out.add_own(string_bytes(draft.get_string()));
   }
   if (!out.identical || !model) return out;
   alias(draft, *model);
@@ -139,6 +161,83 @@ json::object copy_own_values(const json::object& draft, const json::object& mode
   json::object out(document_memory::resource());
   copy_own_members(out, draft, model);
   return out;
+}
+
+deduplicator::deduplicator(const json::object& draft) : draft_(draft), nodes_(1), recent_(std::size_t{1} << 15) {
+  scan_members(draft);
+}
+
+std::size_t deduplicator::scan_members(const json::object& members) {
+  bytes_ += table_bytes(members);
+  std::size_t hash = 1;
+  for (const auto& each : members) {
+    bytes_ += each.key().size() + 2;
+    hash = extend_hash(extend_hash(hash, std::hash<std::string_view>{}(each.key())), scan(each.value()));
+  }
+  return hash;
+}
+
+std::size_t deduplicator::scan(const json::value& value) {
+  if (!allocates(value)) return std::hash<json::value>{}(value);
+  const auto index = static_cast<std::uint32_t>(nodes_.size());
+  const auto bytes_before = bytes_;
+  nodes_.emplace_back();
+  std::size_t hash = 2;
+  if (const auto* members = value.if_object()) {
+    hash = scan_members(*members);
+  } else if (const auto* items = value.if_array()) {
+    bytes_ += table_bytes(*items);
+    for (const auto& each : *items)
+      hash = extend_hash(hash, scan(each));
+  } else {
+    bytes_ += string_bytes(value.get_string());
+    hash = std::hash<std::string_view>{}(value.get_string());
+  }
+  auto& slot = recent_[(hash >> 32) % recent_.size()];
+  const bool repeats = slot != 0 && nodes_[slot].hash == hash;
+  nodes_[index] = {hash, static_cast<std::uint32_t>(nodes_.size()), repeats ? slot : 0};
+  if (repeats)
+    bytes_ = bytes_before;
+  else
+    slot = index;
+  return hash;
+}
+
+json::object deduplicator::copy() {
+  json::object out(document_memory::resource());
+  copy_members(out, draft_);
+  return out;
+}
+
+void deduplicator::copy_members(json::object& to, const json::object& from) {
+  to.reserve(from.size()); // The nodes point to the values, so they must not move.
+  for (const auto& each : from)
+    copy_value(to.emplace(each.key(), nullptr).first->value(), each.value());
+}
+
+void deduplicator::copy_value(json::value& to, const json::value& from) {
+  if (!allocates(from)) {
+    to = from;
+    return;
+  }
+  auto& current = nodes_[next_++];
+  auto& original = nodes_[current.original];
+  if (original.copied && identical(*original.copied, from)) {
+    alias(to, *original.copied);
+    next_ = current.end;
+    return;
+  }
+  if (const auto* members = from.if_object()) {
+    copy_members(to.emplace_object(), *members);
+  } else if (const auto* items = from.if_array()) {
+    to.emplace_array().resize(items->size());
+    for (std::size_t i = 0; i < items->size(); ++i)
+      copy_value(to.get_array()[i], (*items)[i]);
+  } else {
+    to = from;
+  }
+  // The original has no copy if it is inside a value that was shared as a whole.
+  (current.original == 0 ? current : original).copied = &to;
 }
 
 } // namespace troupe::api

@@ -2,6 +2,7 @@
 #include "policies/api/json.hpp"
 #include <boost/version.hpp>
 #include <cstddef>
+#include <vector>
 
 /// Lets a document point to the equal values and keys of another one, its model, instead of having copies.
 ///
@@ -25,5 +26,33 @@ footprint borrow_values(json::object& draft, const json::object* model);
 /// Copies the result of `borrow_values` into the `document_memory` that is being filled. The copy still borrows those
 /// values, and also the keys that `model` has.
 [[nodiscard]] json::object copy_own_values(const json::object& draft, const json::object& model);
+
+/// Copies a document so that a value that occurs several times is stored once.
+class deduplicator {
+public:
+  /// `draft` must outlive this object.
+  explicit deduplicator(const json::object& draft);
+  /// The memory that the copy is expected to need.
+  [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+  /// Copies into the `document_memory` that is being filled. Call it once.
+  [[nodiscard]] json::object copy();
+
+private:
+  struct node {
+    std::size_t hash = 0;
+    std::uint32_t end = 0;      ///< The index after its last descendant
+    std::uint32_t original = 0; ///< An earlier node with the same hash, or 0
+    const json::value* copied = nullptr;
+  };
+  std::size_t scan(const json::value& value);
+  std::size_t scan_members(const json::object& members);
+  void copy_value(json::value& to, const json::value& from);
+  void copy_members(json::object& to, const json::object& from);
+
+  const json::object& draft_;
+  std::vector<node> nodes_;           ///< The root and all values that allocate memory, in document order
+  std::vector<std::uint32_t> recent_; ///< Nodes by hash. A collision replaces the entry and only reduces sharing.
+  std::size_t bytes_ = 0, next_ = 1;
+};
 
 } // namespace troupe::api

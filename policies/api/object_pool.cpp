@@ -30,6 +30,13 @@ object_ptr copy_of(const json::object& draft, std::size_t bytes, const object_pt
   return std::make_shared<object>(std::move(body), 0, std::move(memory), source);
 }
 
+object_ptr deduplicated(const json::object& draft, object::source_text source) {
+  deduplicator values(draft);
+  auto memory = std::make_unique<document_memory>(values.bytes());
+  const document_memory::filling here(*memory);
+  return std::make_shared<object>(values.copy(), 0, std::move(memory), source);
+}
+
 } // namespace
 
 // Objects drift from their model, for example in their timestamps. A new model pays off once that has cost as much.
@@ -70,6 +77,8 @@ object_ptr object_pool::copy(const json::object& document, object::source_text s
 }
 
 object_ptr object_pool::from_draft(json::object& draft, object::source_text source) {
+  // A CRD cannot refer to a schema, so it repeats the schema wherever the type is used.
+  if (!source.partial && string_at(draft, {"kind"}) == "CustomResourceDefinition") return deduplicated(draft, source);
   auto& similar = group_of(draft, source.partial ? 1 : source.bytes);
   auto model = similar.model.lock();
   if (model && is_version_of(*model, draft)) model = nullptr;

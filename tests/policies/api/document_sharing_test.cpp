@@ -1,7 +1,9 @@
 #include "policies/api/document_memory.hpp"
 #include "policies/api/document_sharing.hpp"
 #include "policies/api/object.hpp"
+#include "policies/api/object_pool.hpp"
 #include <gtest/gtest.h>
+#include <random>
 
 namespace troupe::api {
 namespace {
@@ -54,6 +56,50 @@ TEST(document_sharing, finds_the_members_of_objects_of_any_size) {
       EXPECT_EQ(b.made->body().at(key), value);
     EXPECT_FALSE(b.made->body().contains("absent"));
   }
+}
+
+/// Has many repeated values, and many that differ only in the order of members or the type of a number.
+json::value repetitive_value(std::mt19937& random, int depth) {
+  static const auto leaves = json::parse(R"([1,1.0,0.0,-0.0,null,true,"","a",[],{},"a string that is not inline"])");
+  if (depth == 0 || random() % 5 == 0) return leaves.at(random() % leaves.get_array().size());
+  const auto count = random() % 30 == 0 ? 40 : 1 + random() % 3;
+  json::value out = random() % 3 == 0 ? json::value(json::array()) : json::value(json::object());
+  for (std::size_t i = 0; i < count; ++i) {
+    auto child = repetitive_value(random, depth - 1);
+    if (out.is_array())
+      out.get_array().push_back(std::move(child));
+    else
+      out.get_object()[std::to_string(random() % count)] = std::move(child);
+  }
+  return out;
+}
+
+json::object definition_with(const json::array& schemas) {
+  return {{"kind", "CustomResourceDefinition"}, {"metadata", {{"name", "a"}}}, {"spec", {{"versions", schemas}}}};
+}
+
+TEST(document_sharing, a_deduplicated_definition_equals_a_plain_one) {
+  object_pool pool;
+  for (unsigned seed = 0; seed < 50; ++seed) {
+    std::mt19937 random(seed);
+    json::array schemas;
+    for (int i = 0; i < 20; ++i)
+      schemas.push_back(repetitive_value(random, 5));
+    const auto text = json::serialize(definition_with(schemas));
+    const auto parsed = pool.parse(text, 1);
+    ASSERT_EQ(json::serialize(parsed->body()), json::serialize(object::parse(text, 1)->body())) << seed;
+  }
+}
+
+TEST(document_sharing, a_definition_stores_repeated_schemas_once) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
+  const auto body = definition_with(json::array(100, json::object{{"description", std::string(10'000, 'x')}}));
+  auto parsed = object_pool().parse(json::serialize(body), 1);
+  EXPECT_LT(parsed->memory_bytes(), 20'000U);
+  auto copy = parsed->spec();
+  parsed = nullptr;
+  copy.at("versions").at(0).at("description") = "changed";
+  EXPECT_EQ(copy.at("versions").at(99), body.at("spec").at("versions").at(99));
 }
 
 } // namespace
