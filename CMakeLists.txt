@@ -17,6 +17,7 @@ include(Dependencies)
 include(Compiler)
 include(Targets)
 include(Generated)
+include(Layout)
 
 # A library contains every .cpp file below its SOURCES, so a new file needs no change here. Every build runs
 # tools/cmake/boundaries.py, which checks what each layer and component includes.
@@ -73,6 +74,7 @@ troupe_compile_as(troupe actor_cold)
 # The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
 target_link_libraries(troupe PRIVATE hot_actors hot_policies storage hot_net text tools troupe_allocator)
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
+troupe_order_functions(troupe)
 
 add_subdirectory(tools/package)
 if(TROUPE_TESTS)

@@ -107,11 +107,12 @@ function(_troupe_profile name header)
   endif()
 endfunction()
 
-_troupe_profile(pure pch_pure.hpp)
-_troupe_profile(actor pch_actor.hpp)
+# Layout.cmake needs a section for each function.
+_troupe_profile(pure pch_pure.hpp OPTIONS -ffunction-sections)
+_troupe_profile(actor pch_actor.hpp OPTIONS -ffunction-sections)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  _troupe_profile(pure_cold pch_pure.hpp OPTIONS ${TROUPE_COLD_OPTIONS})
-  _troupe_profile(actor_cold pch_actor.hpp OPTIONS ${TROUPE_COLD_OPTIONS})
+  _troupe_profile(pure_cold pch_pure.hpp OPTIONS -ffunction-sections ${TROUPE_COLD_OPTIONS})
+  _troupe_profile(actor_cold pch_actor.hpp OPTIONS -ffunction-sections ${TROUPE_COLD_OPTIONS})
 endif()
 if(TROUPE_TESTS)
   # Most test code runs once, so optimizing it costs more time than it saves.
