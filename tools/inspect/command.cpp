@@ -18,7 +18,7 @@ CLI::App* add(CLI::App& to, const settings_ptr& s, const std::string& name, cons
   declare_kubeconfig(*c, s->where.kubeconfig, s->where.context);
   c->add_option("--data-dir", s->where.data_dir,
                 "Data directory of a node. With a worker's directory, you can inspect only that worker");
-  declare_output(*c, s->where.format, {.wide = name == "tree", .lines = true});
+  declare_output(*c, s->where.format, {.wide = name == "tree" || name == "memory", .lines = true});
   c->footer("Examples:\n" + examples);
   return c;
 }
@@ -62,6 +62,14 @@ CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
   add_with_default(*c, "--sort", s->sort, "Column to sort by", CLI::IsMember(keys));
   c->add_option("--rows", s->rows, "Maximum number of rows, or 0 for all");
   c->add_option("--rounds", s->rounds, "Number of updates before exiting, or 0 to run until interrupted");
+  return c;
+}
+
+CLI::App* add_memory(CLI::App& to, const settings_ptr& s) {
+  auto* c = add(to, s, "memory", "Show the memory of each node's Troupe process by owner and resource type",
+                "  troupe inspect memory\n  troupe inspect memory --node host2 -o wide\n"
+                "  troupe inspect memory --direct host2 -o json");
+  add_node(c, s);
   return c;
 }
 
@@ -144,6 +152,7 @@ command_runner declare(CLI::App& app) {
       add(*inspect, s, "problems", "Show the health problems of all nodes, with their causes and fixes",
           "  troupe inspect problems\n  troupe inspect problems --direct host2 -o json");
   add_node(problems, s);
+  auto* memory = add_memory(*inspect, s);
   auto* tree = add_tree(*inspect, s);
   auto* top = add_top(*inspect, s);
   auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");
@@ -177,6 +186,7 @@ command_runner declare(CLI::App& app) {
   return [=]() -> std::optional<int> {
     if (*components) return show_components(*s);
     if (*problems) return show_problems(*s);
+    if (*memory) return show_memory(*s);
     if (*tree) return show_tree(*s);
     if (*top) return show_top(*s);
     if (*actor) return show_actor(*s);

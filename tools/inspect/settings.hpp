@@ -45,6 +45,7 @@ using settings_ptr = std::shared_ptr<inspect_settings>;
 [[nodiscard]] int set_log_level(const inspect_settings& s);
 [[nodiscard]] int show_components(const inspect_settings& s);
 [[nodiscard]] int show_problems(const inspect_settings& s);
+[[nodiscard]] int show_memory(const inspect_settings& s);
 [[nodiscard]] int show_store(const inspect_settings& s);
 [[nodiscard]] int take_snapshot(const inspect_settings& s);
 [[nodiscard]] int show_why(const inspect_settings& s);

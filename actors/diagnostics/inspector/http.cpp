@@ -37,6 +37,7 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
                                           const net::http::query_parameters& query) {
   if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}}};
   if (path == "store") return asked{{{"what", "store"}}};
+  if (path == "memory") return asked{{{"what", "memory"}}};
   if (path == "problems") return asked{{{"what", "problems"}}};
   if (path == "history")
     return asked{{{"what", "history"}, {"minutes", number(net::http::first(query, "minutes")).value_or(0)}}};

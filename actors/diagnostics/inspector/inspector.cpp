@@ -3,6 +3,7 @@
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/framework/metrics/memory_usage.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
@@ -64,6 +65,10 @@ task<json::object> query_peer(self_pointer self, std::uint64_t id, const peer_ta
   auto body = parse_object(*response);
   if (!body) co_return failed("the response is not valid JSON");
   co_return merged(std::move(*body), identity(id, node.name)); // A node must not claim to be another one.
+}
+
+json::object describe_memory(const environment_ptr& env) {
+  return metrics::memory_document(metrics::measure_memory(), env ? env->memory().get() : nullptr);
 }
 
 } // namespace
@@ -183,6 +188,7 @@ task<json::object> inspector_state::execute(const json::object& question) {
   if (kind == "resume") co_return local_.resume_actor(id, by);
   if (kind == "trace") co_return tracer_.trace(question);
   if (kind == "drain") co_return tracer_.drain_actor(id, flag("end"), by);
+  if (kind == "memory") co_return describe_memory(config_.env);
   if (kind == "history") co_return history_of(question);
   if (kind == "chaos") co_return co_await order_chaos(question);
   if (kind == "upgrade") co_return co_await run_upgrade_job(question);

@@ -10,6 +10,7 @@ namespace troupe::actors::inspector {
 ///   GET    inspect/actors[?all=true][&node=<name>]    a sample of all actors of each node
 ///   GET    inspect/actors/<id>?node=<name>            all that is known of one, and its state
 ///   GET    inspect/store[?node=<name>]                each node's member of each shard
+///   GET    inspect/memory[?node=<name>]               the memory of each node, by owner and resource type
 ///   GET    inspect/problems[?node=<name>]             the health problems of each node
 ///   GET    inspect/history[?minutes=<n>][&node=<name>]  CPU, memory, requests and latencies of the last hours
 ///   GET    inspect/steps?objects=<type>/[<ns>/]<name>,…  what each process has noted of these objects lately

@@ -1,4 +1,5 @@
 #include "actors/framework/metrics/process.hpp"
+#include "actors/framework/metrics/memory_usage.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/runtime/interface/cgroup.hpp"
 #include <filesystem>
@@ -51,7 +52,7 @@ std::string process_page() {
   add("process_start_time_seconds", "gauge", "Start time of the process since unix epoch in seconds.",
       static_cast<double>(policies::oci::stat_value(text_of("/proc/stat"), "btime")) + field(begun) / ticks);
   add("process_virtual_memory_bytes", "gauge", "Virtual memory size in bytes.", field(virtual_bytes));
-  return std::move(out).text();
+  return std::move(out).text() + memory_page(measure_memory());
 }
 
 } // namespace troupe::actors::metrics

@@ -1,0 +1,54 @@
+"""A node's memory stops growing under repeated work, and `troupe inspect memory` shows where it is.
+
+TROUPE_NIGHTLY=1 adds rounds of churn.
+"""
+
+import json
+import os
+
+from churn import Churn
+from extension_test import own_cluster
+from harness import config_map, expect, expect_equal, expect_in, run_command, wait_for
+
+RUNS = "clusters"
+NIGHTLY = os.environ.get("TROUPE_NIGHTLY") == "1"
+
+
+def memory(churn):
+    return churn.call("GET", "/troupe/v1/inspect/memory")["nodes"][0]
+
+
+def test_inspect_attributes_objects_to_their_type(outer):
+    with own_cluster(outer) as (cluster, k, _):
+
+        def inspect(*flags):
+            done = run_command([cluster.troupe, "inspect", "memory", *flags], env=k.env)
+            expect(done.returncode == 0, done.stderr)
+            return done.stdout
+
+        def config_map_bytes():
+            return {each["name"]: each["bytes"] for each in json.loads(inspect("-o", "json"))[0]["types"]}["configmaps"]
+
+        k.run("create", "-f", "-", stdin=[config_map(f"c{n}", text=os.urandom(2000).hex()) for n in range(40)])
+        wait_for("the ConfigMaps to be counted", lambda: 160_000 < config_map_bytes() < 2_000_000)
+        [node] = json.loads(inspect("-o", "json"))
+        rest = node["unattributedBytes"] + node["overheadBytes"] + node["fileBytes"]
+        expect_equal(sum(each["bytes"] for each in node["owners"]) + rest, node["residentBytes"])
+        expect(node["unattributedBytes"] > 0, f"the owners report more than the heap: {node['owners']}")
+        for text in ("watch_cache", "(unattributed heap)", "configmaps", "Budget:"):
+            expect_in(text, inspect("--node", node["name"]))
+        expect_in("heapBytes:", inspect("-o", "yaml"))
+        expect_in('troupe_memory_owner_bytes{owner="watch_cache",resource="configmaps"}', k.run("get", "--raw", "/metrics"))
+
+
+def test_closed_watches_keep_no_memory(outer):
+    with own_cluster(outer) as (cluster, _, _):
+        churn, count = Churn(cluster.kubeconfig), 10_000 if NIGHTLY else 300
+
+        def bytes_per_watch():
+            before = memory(churn)["heapBytes"]
+            churn.abandon_watches("/api/v1/pods", count)
+            return (memory(churn)["heapBytes"] - before) / count
+
+        # Startup and thread caches disturb single batches. A retained session would add over 3,000 bytes in all of them.
+        wait_for("a batch of watches that leaves the heap unchanged", lambda: abs(bytes_per_watch()) < 1000, seconds=600)
