@@ -200,7 +200,8 @@ void respond_error(const http_exchange& x, const api::status& error) {
   call c;
   read_query(x.request.query, c);
   const auto form = policies::routing::negotiate(x.request.fields.find("accept"));
-  const bool protobuf = form && form->bytes == policies::routing::representation::encoding::protobuf && error.code != 406;
+  const bool protobuf =
+      form && form->bytes == policies::routing::representation::encoding::protobuf && error.code != 406;
   if (!protobuf && !wants_indented(c, x.request.fields)) return respond_status(x.responder, error);
   auto fields = answer_headers(protobuf ? form->content_type() : "application/json");
   set_retry_after(fields, error.code, error.details.retry_after_seconds);

@@ -49,11 +49,13 @@ std::vector<object_handle> decode_objects(const shards::cipher_ptr& cipher, cons
 
 object_source object_reader::source_of(const policies::schema::descriptor_ptr& type, std::int64_t revision) const {
   object_source out{env_.shared_config(), type, {}, remote_.handle(), revision};
-  if (const auto found = caches_.all().find(type->storage.text()); found != caches_.all().end()) out.cache = found->second;
+  if (const auto found = caches_.all().find(type->storage.text()); found != caches_.all().end())
+    out.cache = found->second;
   return out;
 }
 
-task<api::result<bool>> object_reader::select(const operation& op, const policies::pipeline::list_filter& filter, std::span<const object_handle> objects, reply& page) {
+task<api::result<bool>> object_reader::select(const operation& op, const policies::pipeline::list_filter& filter,
+                                              std::span<const object_handle> objects, reply& page) {
   const auto limit = policies::pipeline::limit_of(op.what->query);
   const bool all = filter.selects_everything();
   std::vector<object_handle> loaded; // The served form of the objects from `loaded_from` on.

@@ -4,6 +4,7 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/printing/table.hpp"
 #include "policies/apiserver/registry/kind.hpp"
+#include "policies/apiserver/routing/list_encoder.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -22,10 +23,12 @@ api::json::object list_metadata(const reply& r) {
   return out;
 }
 
-policies::printing::table_request table_request_of(const policies::schema::descriptor& type, const rendering& how, api::time_point now) {
+policies::printing::table_request table_request_of(const policies::schema::descriptor& type, const rendering& how,
+                                                   api::time_point now) {
   namespace printing = policies::printing;
   if (how.form.what != representation::shape::table) return {};
-  printing::table_request request{how.form.beta ? "v1beta1" : "v1", how.include_object, now, policies::kinds::of(type.gvk).columns};
+  printing::table_request request{how.form.beta ? "v1beta1" : "v1", how.include_object, now,
+                                  policies::kinds::of(type.gvk).columns};
   if (type.custom) {
     auto& own = policies::custom_resources::version_of(type).columns();
     request.shown = &own.heads();
@@ -73,7 +76,8 @@ std::shared_ptr<const std::string> render(const reply& r, const policies::schema
   }
   const auto& object = *r.object;
   if (how.form.bytes != representation::encoding::protobuf) return object.encoded();
-  const auto* fields = schema::registry::builtin().type(api::group_version_kind::parse(object.api_version(), object.kind()));
+  const auto* fields =
+      schema::registry::builtin().type(api::group_version_kind::parse(object.api_version(), object.kind()));
   if (!fields) return object.encoded();
   const auto message = object.encoded_message([&] { return schema::encode_message(object.body(), *fields); });
   return bytes(schema::in_envelope(object.api_version(), object.kind(), *message));

@@ -3,17 +3,24 @@
 #include "net/http/responder.hpp"
 #include "policies/api/schema/descriptor.hpp"
 #include "policies/api/time.hpp"
-#include "policies/apiserver/interface/list_encoder.hpp"
 #include "policies/apiserver/interface/negotiation.hpp"
 #include <memory>
 #include <string>
+
+namespace troupe::policies::printing {
+enum class include_object : std::uint8_t;
+} // namespace troupe::policies::printing
+
+namespace troupe::policies::routing {
+class list_encoder;
+} // namespace troupe::policies::routing
 
 namespace troupe::actors::apiserver {
 
 /// How one client wants its answers.
 struct rendering {
   policies::routing::representation form;
-  policies::printing::include_object include_object = policies::printing::include_object::metadata; ///< For a Table.
+  policies::printing::include_object include_object{}; ///< For a Table.
   bool pretty = false;
   bool columns = true; ///< A watch sends the column definitions of a Table only with its first event.
 };

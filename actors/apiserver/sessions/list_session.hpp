@@ -2,7 +2,7 @@
 #include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/apiserver/object_source.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "policies/apiserver/interface/list_encoder.hpp"
+#include "policies/apiserver/routing/list_encoder.hpp"
 #include "policies/text/gzip.hpp"
 #include <optional>
 

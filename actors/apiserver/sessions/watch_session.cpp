@@ -100,8 +100,10 @@ void watch_session_state::follow(std::int64_t after) {
 }
 
 void watch_session_state::go_on() {
-  while (!over && flush() && (initial || !batches.empty()) && prepare_next())
+  while (!over && flush() && (initial || !batches.empty()) && prepare_next()) {
     initial ? next_initial() : next_event();
+    if (told == prepared_until) restart_at(told); // A slow client must not keep the bodies in memory.
+  }
 }
 
 void watch_session_state::next_initial() {
@@ -319,7 +321,8 @@ object_handle watch_session_state::shown(const object_handle& stored) const {
 }
 
 bool watch_session_state::may_match(const object_handle& stored) const {
-  return stored && (!config.filter.can_match_stored(*config.type, *stored) || config.filter.matches(*config.type, *stored));
+  return stored &&
+         (!config.filter.can_match_stored(*config.type, *stored) || config.filter.matches(*config.type, *stored));
 }
 
 void watch_session_state::restart_at(std::size_t position) {
@@ -332,7 +335,9 @@ bool watch_session_state::prepare_next() {
   if (loading || told < prepared_until) return !loading;
   const auto& type = *config.type;
   // The client reconnects and gets the new schema. If the type is gone, it still receives the last deletions.
-  const auto now = type.custom && told == 0 ? type_of(*config.context, type.gvk.group, type.gvk.version, type.resource.resource) : nullptr;
+  const auto now = type.custom && told == 0
+                       ? type_of(*config.context, type.gvk.group, type.gvk.version, type.resource.resource)
+                       : nullptr;
   if (now && now->custom && now->custom->identity() != type.custom->identity()) {
     close();
     return false;
@@ -361,7 +366,8 @@ bool watch_session_state::prepare_next() {
 }
 
 // A failure must be an ERROR event. After a plain end, the client would resume and miss the remaining initial objects.
-task<> watch_session_state::load(std::vector<object_handle> objects, std::vector<watch_cache::cached_event_ptr> events) {
+task<> watch_session_state::load(std::vector<object_handle> objects,
+                                 std::vector<watch_cache::cached_event_ptr> events) {
   const bool with_before = !config.filter.selects_everything();
   const watch_cache::body_client bodies(self->core(), config.cache, config.context->store_timeout);
   try {

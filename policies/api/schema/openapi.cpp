@@ -33,7 +33,8 @@ std::string hash_of(const registry& types, std::string_view name) {
 
 static_document_ptr make(std::string body, std::string_view type, const std::string& hash, bool gzipped = true) {
   body.shrink_to_fit();
-  return std::make_shared<static_document>(static_document{std::move(body), std::string(type), "\"" + hash + "\"", gzipped});
+  return std::make_shared<static_document>(
+      static_document{std::move(body), std::string(type), "\"" + hash + "\"", gzipped});
 }
 
 group_versions served(const registry& types) {
@@ -93,7 +94,9 @@ public:
   std::string write(const registry::group_version* only) {
     std::vector<const descriptor*> resources;
     std::vector<const type_info*> roots;
-    const auto is_wanted = [only](const auto& x) { return !only || (x.group == only->group && x.version == only->version); };
+    const auto is_wanted = [only](const auto& x) {
+      return !only || (x.group == only->group && x.version == only->version);
+    };
     for (const auto& gv : types_.group_versions())
       if (is_wanted(gv)) std::ranges::copy(types_of(types_, gv.group, gv.version), std::back_inserter(roots));
     for (const auto& each : types_.all())
@@ -112,7 +115,11 @@ public:
     const auto versions = served(types_);
     for (const auto name : names) {
       const auto* type = types_.type(name);
-      add([&](json::object& out) { out[name] = type ? openapi_schema(*type, version_, versions) : openapi_scalar(name, version_); }, {});
+      add(
+          [&](json::object& out) {
+            out[name] = type ? openapi_schema(*type, version_, versions) : openapi_scalar(name, version_);
+          },
+          {});
     }
     for (const auto* each : resources) {
       json::monotonic_resource scratch(64 << 10);
@@ -184,8 +191,8 @@ openapi::openapi(const registry& types) : types_(types) {
   }
   documents_.try_emplace(std::string(v2_path));
   documents_.try_emplace(std::string(v2_protobuf_slot));
-  index_ =
-      make(json::serialize(json::object{{"paths", std::move(paths)}}), "application/json", hash_of(types, v3_path), false);
+  index_ = make(json::serialize(json::object{{"paths", std::move(paths)}}), "application/json", hash_of(types, v3_path),
+                false);
 }
 
 static_document_ptr openapi::build(std::string_view path) const {
@@ -196,7 +203,8 @@ static_document_ptr openapi::build(std::string_view path) const {
   }
   for (auto& gv : types_.group_versions())
     if (auto name = name_of(gv); path == fmt::format("{}/{}", v3_path, name))
-      return make(document_writer(types_, openapi_version::v3, false).write(&gv), "application/json", hash_of(types_, name));
+      return make(document_writer(types_, openapi_version::v3, false).write(&gv), "application/json",
+                  hash_of(types_, name));
   return nullptr;
 }
 

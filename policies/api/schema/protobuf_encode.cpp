@@ -78,7 +78,9 @@ public:
   }
 
 private:
-  static std::uint64_t tag(std::uint32_t number, wire_type type) { return std::uint64_t{number} << 3 | static_cast<std::uint8_t>(type); }
+  static std::uint64_t tag(std::uint32_t number, wire_type type) {
+    return std::uint64_t{number} << 3 | static_cast<std::uint8_t>(type);
+  }
 
   void write_tagged(std::uint32_t number, wire_type type, std::uint64_t value) {
     out_.commit(put_varint(put_varint(out_.reserve(2 * varint_bytes_max), tag(number, type)), value));
@@ -132,7 +134,8 @@ private:
       return write_number(number, whole(value));
     case value_kind::number: {
       std::string field;
-      wire_writer(field).fixed64(number, std::bit_cast<std::uint64_t>(value && value->is_number() ? value->to_number<double>() : 0.0));
+      wire_writer(field).fixed64(
+          number, std::bit_cast<std::uint64_t>(value && value->is_number() ? value->to_number<double>() : 0.0));
       return out_ += field;
     }
     case value_kind::string:

@@ -150,7 +150,9 @@ bool list_filter::can_match_stored(const schema::descriptor& type, const api::ob
   // A conversion webhook may change labels.
   if (!labels_.selects_everything() && custom_resources::needs_webhook(type, stored.resident_fields())) return false;
   if (!type.custom && !type.convert && (!stored.is_partial() || type.gvk.kind == "Secret")) return true;
-  return std::ranges::all_of(fields_.terms(), [](const auto& term) { return term.field == "metadata.name" || term.field == "metadata.namespace"; });
+  return std::ranges::all_of(fields_.terms(), [](const auto& term) {
+    return term.field == "metadata.name" || term.field == "metadata.namespace";
+  });
 }
 
 } // namespace troupe::policies::pipeline

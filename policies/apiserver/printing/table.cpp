@@ -61,10 +61,12 @@ api::result<include_object> parse_include_object(std::string_view query_value) {
 std::string table_head(const json::object& metadata, const table_request& request, head columns_wanted) {
   return fmt::format(R"({{"kind":"Table","apiVersion":"meta.k8s.io/{}","metadata":{},"columnDefinitions":{},"rows":[)",
                      request.version, json::serialize(metadata),
-                     columns_wanted == head::with_columns ? json::serialize(column_definitions(columns_of(request))) : "null");
+                     columns_wanted == head::with_columns ? json::serialize(column_definitions(columns_of(request)))
+                                                          : "null");
 }
 
-void append_row(std::string& out, const api::group_version_kind& kind, const json::object& body, const table_request& request) {
+void append_row(std::string& out, const api::group_version_kind& kind, const json::object& body,
+                const table_request& request) {
   const row context{body, request.now};
   json::array cells = request.cells ? request.cells(context) : json::array();
   cells.reserve(columns_of(request).size());

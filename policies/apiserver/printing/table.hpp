@@ -14,8 +14,8 @@ namespace troupe::policies::printing {
 
 namespace json = boost::json;
 
-/// What a row carries beside its cells (query parameter `includeObject`).
-enum class include_object : std::uint8_t { none, metadata, object };
+/// What a row carries beside its cells (query parameter `includeObject`). The first value is the default.
+enum class include_object : std::uint8_t { metadata, none, object };
 /// Empty text means `metadata`; 400 for a word that is none of the three.
 [[nodiscard]] api::result<include_object> parse_include_object(std::string_view query_value);
 
@@ -33,7 +33,8 @@ enum class head : std::uint8_t { with_columns, without_columns };
 
 /// Returns the JSON of a Table up to its first row.
 [[nodiscard]] std::string table_head(const json::object& metadata, const table_request& request, head columns_wanted);
-void append_row(std::string& out, const api::group_version_kind& kind, const json::object& body, const table_request& request);
+void append_row(std::string& out, const api::group_version_kind& kind, const json::object& body,
+                const table_request& request);
 /// Returns the JSON of a Table with one row.
 [[nodiscard]] std::string table_of_event(const api::group_version_kind& kind, const json::object& body,
                                           const table_request& request, head columns_wanted);

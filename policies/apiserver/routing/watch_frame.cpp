@@ -16,7 +16,8 @@ std::string encode_watch_frame(std::string_view type, std::string_view object) {
   event.key(2, schema::wire_type::bytes);
   event.varint(extension.size() + object.size());
   out.append(extension).append(object);
-  for (std::size_t i = 0; i < length_bytes; ++i) out[i] = static_cast<char>((out.size() - length_bytes) >> (24 - 8 * i));
+  for (std::size_t i = 0; i < length_bytes; ++i)
+    out[i] = static_cast<char>((out.size() - length_bytes) >> (24 - 8 * i));
   return out;
 }
 

@@ -52,7 +52,8 @@ json::value random_field(const value_info& of, std::mt19937& random, int depth);
 json::object random_message(const type_info& type, std::mt19937& random, int depth) {
   json::object out;
   for (const auto& field : type.fields)
-    if (field.number != 0 && static_cast<int>(random() % 9) >= depth) out[field.name] = random_field(field.value, random, depth + 1);
+    if (field.number != 0 && static_cast<int>(random() % 9) >= depth)
+      out[field.name] = random_field(field.value, random, depth + 1);
   return out;
 }
 

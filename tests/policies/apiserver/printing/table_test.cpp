@@ -16,7 +16,8 @@ api::object_ptr some_map() {
 
 TEST(table, of_a_list) {
   const table_request request{.now = noon(), .shown = kinds::of(config_map).columns};
-  auto text = table_head({{"resourceVersion", "7"}, {"continue", "token"}, {"remainingItemCount", 3}}, request, head::with_columns);
+  auto text = table_head({{"resourceVersion", "7"}, {"continue", "token"}, {"remainingItemCount", 3}}, request,
+                         head::with_columns);
   append_row(text, config_map, some_map()->body(), request);
   const auto out = json::parse(text + "]}");
   EXPECT_EQ(out.at("kind"), "Table");
@@ -53,13 +54,15 @@ TEST(table, rows_show_managed_fields_as_objects) {
 
 TEST(table, later_events_come_without_columns) {
   auto object = some_map();
-  EXPECT_EQ(json::parse(table_of_event(config_map, object->body(), {.shown = kinds::of(config_map).columns}, head::with_columns))
+  EXPECT_EQ(json::parse(table_of_event(config_map, object->body(), {.shown = kinds::of(config_map).columns},
+                                       head::with_columns))
                 .at("columnDefinitions")
                 .as_array()
                 .size(),
             3u);
-  EXPECT_TRUE(
-      json::parse(table_of_event(config_map, object->body(), {}, head::without_columns)).at("columnDefinitions").is_null());
+  EXPECT_TRUE(json::parse(table_of_event(config_map, object->body(), {}, head::without_columns))
+                  .at("columnDefinitions")
+                  .is_null());
 }
 
 TEST(table, finished_pods_are_marked) {

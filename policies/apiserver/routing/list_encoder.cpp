@@ -1,4 +1,4 @@
-#include "policies/apiserver/interface/list_encoder.hpp"
+#include "policies/apiserver/routing/list_encoder.hpp"
 #include "policies/api/document_text.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/registry.hpp"

@@ -1,6 +1,6 @@
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/registry.hpp"
-#include "policies/apiserver/interface/list_encoder.hpp"
+#include "policies/apiserver/routing/list_encoder.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::routing {
