@@ -14,7 +14,7 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
   sandbox_record wanted;
   wanted.status.id = fresh_id();
   wanted.status.config = *config;
-  pool->submit(wanted.status.id, [=, this, m = machine]() -> job_work {
+  auto job = [=, this, m = machine]() -> job_work {
     return [=, this]() -> then {
       auto made = m->meters.run_sandbox([&] { return m->make_sandbox(wanted); });
       return [=, this]() mutable {
@@ -27,7 +27,9 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
         if (made->pause_pid != 0) sandbox_broke(made->status.id);
       };
     };
-  });
+  };
+  // Pods that have a sandbox start first. They are ready sooner, and runc has fewer mounts of other pods to read.
+  pool->submit(wanted.status.id, std::move(job), worker_pool::priority::low);
   return answer;
 }
 

@@ -51,7 +51,7 @@ worker_pool::worker_pool(caf::local_actor* owner, environment_ptr env, std::size
 
 void worker_pool::check_progress() {
   is_check_scheduled_ = false;
-  if (!has_progressed_ && !ready_.empty()) limit_ = std::min(2 * limit_, on_demand_max);
+  if (!has_progressed_ && has_ready_lane()) limit_ = std::min(2 * limit_, on_demand_max);
   pump();
 }
 
@@ -68,17 +68,25 @@ std::size_t worker_pool::jobs_in(const std::string& lane) const {
   return found == lanes_.end() ? 0 : found->second.jobs.size() + (found->second.busy ? 1 : 0);
 }
 
-void worker_pool::submit(const std::string& lane, job j) {
+void worker_pool::submit(const std::string& lane, job j, priority level) {
   auto& l = lanes_[lane];
   l.jobs.push_back(std::move(j));
-  if (!l.busy && l.jobs.size() == 1) ready_.push_back(lane);
+  if (!l.busy && l.jobs.size() == 1) (level == priority::low ? ready_low_ : ready_).push_back(lane);
   pump();
 }
 
+std::string worker_pool::take_next_lane() {
+  const bool low = !ready_low_.empty() && (ready_.empty() || ++turns_since_low_ >= low_priority_interval);
+  if (low) turns_since_low_ = 0;
+  auto& queue = low ? ready_low_ : ready_;
+  auto lane = std::move(queue.front());
+  queue.pop_front();
+  return lane;
+}
+
 void worker_pool::pump() {
-  while (!ready_.empty() && has_free_worker()) {
-    auto lane = std::move(ready_.front());
-    ready_.pop_front();
+  while (has_ready_lane() && has_free_worker()) {
+    auto lane = take_next_lane();
     auto& l = lanes_[lane];
     auto j = std::move(l.jobs.front());
     l.jobs.pop_front();
@@ -99,7 +107,7 @@ void worker_pool::pump() {
     }
     actors::notify(workers_[index], run_atom::value, index, lane, work{std::move(w)});
   }
-  if (ready_.empty() || !schedule_check_ || std::exchange(is_check_scheduled_, true)) return;
+  if (!has_ready_lane() || !schedule_check_ || std::exchange(is_check_scheduled_, true)) return;
   has_progressed_ = false;
   schedule_check_();
 }

@@ -41,7 +41,11 @@ public:
   /// Doubles the number of running jobs if lanes are waiting and no job has finished since the check was scheduled.
   void check_progress();
 
-  void submit(const std::string& lane, job j);
+  enum class priority : std::uint8_t { normal, low };
+  /// While other lanes are waiting, jobs of low priority get one turn in `low_priority_interval`. The priority applies
+  /// only if the lane is empty.
+  void submit(const std::string& lane, job j, priority level = priority::normal);
+  static constexpr std::size_t low_priority_interval = 16;
   void done(std::uint32_t worker, const std::string& lane, const continuation& then);
   /// Jobs that wait for a worker or for their lane.
   [[nodiscard]] std::size_t waiting() const;
@@ -58,6 +62,8 @@ private:
     bool busy = false;
   };
   void pump();
+  std::string take_next_lane();
+  [[nodiscard]] bool has_ready_lane() const { return !ready_.empty() || !ready_low_.empty(); }
   bool has_free_worker();
   [[nodiscard]] std::size_t running() const { return workers_.size() - idle_.size(); }
   std::function<caf::actor()> spawn_; ///< Null if the size is fixed.
@@ -67,7 +73,8 @@ private:
   std::vector<caf::actor> workers_;
   std::vector<std::uint32_t> idle_;
   std::map<std::string, line> lanes_;
-  std::deque<std::string> ready_; ///< lanes with a job that could start
+  std::deque<std::string> ready_, ready_low_; ///< Lanes with a job that could start, by priority
+  std::size_t turns_since_low_ = 0;
 };
 
 } // namespace troupe::actors::runtime

@@ -451,13 +451,33 @@ backend::result<container_record> container_manager::start(const container_recor
   status.started_us = now_us();
   // Saved before it runs: whoever finds it running must find it in the file too.
   if (auto done = save(started); !done) return fail(done.error());
-  auto done = net::process::run({.argv = {program, "--root", where_.state_of(program), "start", status.id}});
-  if (!done.ok()) return fail("failed to start task: OCI runtime start failed: " + oci::program_message(done.err));
-  if (!wait_for_exec(status.pid, started.start_ticks))
-    return fail("failed to start task: timed out waiting for the OCI runtime to execute the command");
+  if (auto done = execute(started); !done) return fail("failed to start task: " + done.error());
   exits_.watch(status.id, status.pid);
   exits_.watch(status.id, conmon_pid(bundle));
   return started;
+}
+
+backend::outcome container_manager::execute(const container_record& c) const {
+  const auto& id = c.status.id;
+  const auto program = program_of(where_, id), root = where_.state_of(program);
+  const auto fifo = id + "/exec.fifo", fifo_path = root + "/" + fifo;
+  const auto executed = [&]() -> outcome {
+    if (wait_for_exec(c.status.pid, c.start_ticks)) return {};
+    return tl::unexpected(std::string("timed out waiting for the OCI runtime to execute the command"));
+  };
+  // Without hooks, which only CDI devices add, `runc start` just reads and removes the FIFO. The reader is a separate
+  // process, because the container would fail with EPIPE if this one died after opening it.
+  if (program == oci::default_program && c.status.config.cdi_devices.empty() && is_runc_init(c.status.pid) &&
+      files::exists(fifo_path))
+    if (const auto reader = net::process::start({.argv = {"cat", fifo_path}, .new_session = true})) {
+      const auto done = executed();
+      net::owned::signal_child(*reader, SIGKILL); // It would wait forever for a container that was killed.
+      (void)net::process::reap(*reader);
+      return done ? net::owned::directory(root).remove(fifo) : done;
+    }
+  const auto done = net::process::run({.argv = {program, "--root", root, "start", id}});
+  if (!done.ok()) return tl::unexpected("OCI runtime start failed: " + oci::program_message(done.err));
+  return executed();
 }
 
 backend::outcome container_manager::signal(const container_record& c, int number) {

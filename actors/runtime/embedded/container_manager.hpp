@@ -22,6 +22,8 @@ public:
   backend::result<std::string> installed_program(const std::string& handler) const;
   backend::result<container_record> create(const sandbox_record& s, container_record c);
   backend::result<container_record> start(const container_record& c);
+  /// Lets the process that the OCI runtime has created execute the command.
+  outcome execute(const container_record& c) const;
   outcome signal(const container_record& c, int number);
   container_record collect(const container_record& c);
   void release(const container_record& c);

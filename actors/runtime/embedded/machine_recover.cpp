@@ -152,8 +152,10 @@ void machine::resume_container(const container_record& c) {
     if (const auto process = running_process(c.status.pid, c.start_ticks)) kill_and_wait(*process);
     (void)signal(c, SIGKILL); // A shared PID namespace can hold more of its processes.
   } else if (files::exists(state + "/exec.fifo")) {
-    // The container was saved as running, but it still waits for the start command.
-    (void)net::process::run({.argv = {program, "--root", root, "start", id}});
+    // The container was saved as running, but its start was interrupted.
+    const bool runs = program == oci::default_program && has_executed(c.status.pid);
+    if (const auto done = runs ? owned::directory(state).remove("exec.fifo") : containers_.execute(c); !done)
+      spdlog::warn("runtime: container_not_resumed id={} error=\"{}\"", id, done.error());
   }
 }
 

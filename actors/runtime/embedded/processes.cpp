@@ -70,14 +70,17 @@ std::uint64_t stat_field(std::string_view stat, int number) {
   return text::leading_number<std::uint64_t>(stat);
 }
 
-/// Any command can take this name, but only the kernel sets the flag.
-bool is_runc_init(std::uint32_t pid) {
+} // namespace
+
+bool has_executed(std::uint32_t pid) {
   constexpr std::uint64_t forked_without_exec = 0x40; // PF_FORKNOEXEC
-  const auto stat = process_stat(pid);
-  return stat.find("(runc:[2:INIT])") != std::string::npos && (stat_field(stat, 9) & forked_without_exec) != 0;
+  return (stat_field(process_stat(pid), 9) & forked_without_exec) == 0;
 }
 
-} // namespace
+/// Any command can take this name, but only the kernel sets the flag.
+bool is_runc_init(std::uint32_t pid) {
+  return process_stat(pid).find("(runc:[2:INIT])") != std::string::npos && !has_executed(pid);
+}
 
 std::uint64_t start_ticks(std::uint32_t pid) { return stat_field(process_stat(pid), 22); }
 

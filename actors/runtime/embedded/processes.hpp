@@ -16,6 +16,9 @@ inline constexpr std::chrono::seconds kill_timeout{5};
 [[nodiscard]] std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint64_t ticks);
 /// Signals it if it still is that process; false if it is gone.
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number);
+/// False if the process has not called exec since it was forked.
+[[nodiscard]] bool has_executed(std::uint32_t pid);
+[[nodiscard]] bool is_runc_init(std::uint32_t pid);
 /// Waits until runc's init process has executed the container's command or has exited. `runc start` returns earlier,
 /// and a signal in between would reach Go's handlers, which exit with code 2. Returns false after a timeout.
 [[nodiscard]] bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks);
