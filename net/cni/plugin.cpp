@@ -1,4 +1,5 @@
 #include "net/cni/plugin.hpp"
+#include "net/cni/bridge.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -9,19 +10,6 @@
 namespace troupe::net::cni {
 
 namespace json = api::json;
-
-tl::expected<result, std::string> parse_result(std::string_view text) {
-  auto doc = api::parse_or_null(text);
-  if (!doc.is_object()) return tl::unexpected(std::string("the plugin's result is not a JSON object"));
-  result out;
-  for (auto& ip : api::list_at(doc, {"ips"})) {
-    auto address = api::string_at(ip, {"address"});
-    if (!address.empty()) out.ips.emplace_back(address.substr(0, address.find('/')));
-  }
-  if (out.ips.empty()) return tl::unexpected(std::string("the plugin's result has no IP address"));
-  out.document = std::move(doc.as_object());
-  return out;
-}
 
 std::string parse_error(std::string_view plugin, int exit_code, std::string_view out, std::string_view err) {
   auto doc = api::parse_or_null(out);
@@ -62,10 +50,9 @@ tl::expected<std::string, std::string> plugins::call(std::string_view verb, cons
 
 tl::expected<result, std::string> plugins::add(const bridge_network& network, const std::vector<port>& ports,
                                                const attachment& to) const {
-  auto out = call("ADD", to, bridge_config(network)).and_then(parse_result);
+  auto out = attach_to_bridge(network, to);
   if (!out) {
-    // The plugin may have come to the address before it failed.
-    (void)call("DEL", to, bridge_config(network));
+    (void)detach_from_bridge(network, to); // The caller's `remove` repeats this and reports a failure.
     return out;
   }
   if (ports.empty()) return out;
@@ -90,7 +77,7 @@ tl::expected<void, std::string> plugins::remove(const bridge_network& network, c
   if (!ports.empty())
     if (auto done = call("DEL", to, portmap_config(network, ports, previous)); !done)
       out = tl::unexpected(done.error());
-  if (auto done = call("DEL", to, bridge_config(network)); !done) out = tl::unexpected(done.error());
+  if (auto done = detach_from_bridge(network, to); !done) out = tl::unexpected(done.error());
   return out;
 }
 

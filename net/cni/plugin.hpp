@@ -14,9 +14,6 @@ struct result {
   api::json::object document;   ///< for the next plugin's `prevResult`
 };
 
-/// Reads what a plugin wrote after a successful ADD.
-[[nodiscard]] tl::expected<result, std::string> parse_result(std::string_view text);
-
 /// The reason of a failed call: the plugin's own words from its standard output, else from its standard error.
 [[nodiscard]] std::string parse_error(std::string_view plugin, int exit_code, std::string_view out,
                                       std::string_view err);
@@ -34,7 +31,7 @@ class plugins {
 public:
   explicit plugins(std::string path) : path_(std::move(path)) {}
 
-  /// Attaches a pod; what was done is undone on failure.
+  /// Attaches a pod to the built-in network, and undoes that on failure. Only host ports need a plugin.
   [[nodiscard]] tl::expected<result, std::string> add(const bridge_network& network, const std::vector<port>& ports,
                                                       const attachment& to) const;
   /// Makes the rules of its host ports again, which somebody has flushed. `previous` is what `add` answered.

@@ -56,6 +56,7 @@ tl::expected<void, std::string> add_address(const std::string& device, const ip_
   if (index == 0) return failure("interface " + device, errno);
   request<ifaddrmsg> m(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
   name_address(m, index, ip, bits);
+  if (!ip.v6 && bits < 31) put_address(m.header, IFA_BROADCAST, text::ip_range{ip, bits}.last());
   if (ip.v6) mnl_attr_put_u32(m.header, IFA_FLAGS, IFA_F_NODAD | (bits == ip.bits() ? IFA_F_NOPREFIXROUTE : 0));
   auto error = exchange(m.header);
   if (error != 0 && error != EEXIST) return failure("add an address to interface " + device, error);

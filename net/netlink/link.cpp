@@ -1,11 +1,14 @@
 #include "net/netlink/link.hpp"
 #include "net/netlink/request.hpp"
+#include "net/process/fd.hpp"
 #include <algorithm>
 #include <arpa/inet.h>
 #include <cerrno>
 #include <cstring>
+#include <fcntl.h>
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
+#include <linux/veth.h>
 #include <net/if.h>
 
 namespace troupe::net::netlink {
@@ -62,6 +65,7 @@ link read_link(const nlmsghdr* h) {
   link out;
   out.index = static_cast<std::uint32_t>(info->ifi_index);
   out.up = (info->ifi_flags & IFF_UP) != 0;
+  out.running = (info->ifi_flags & IFF_RUNNING) != 0;
   out.loopback = (info->ifi_flags & IFF_LOOPBACK) != 0;
   constexpr unsigned lower_up = 1U << 16; // IFF_LOWER_UP, which <net/if.h> lacks
   out.has_carrier = (info->ifi_flags & lower_up) != 0;
@@ -79,6 +83,18 @@ void describe(request<ifinfomsg>& m, const std::string& name, const hardware_add
 }
 
 constexpr int fresh = NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL;
+
+outcome enable_hairpin(const std::string& port) {
+  request<ifinfomsg> m(RTM_NEWLINK, NLM_F_ACK);
+  mnl_attr_put_strz(m.header, IFLA_IFNAME, port.c_str());
+  auto* nest = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
+  auto* data = mnl_attr_nest_start(m.header, IFLA_INFO_SLAVE_DATA);
+  mnl_attr_put_u8(m.header, IFLA_BRPORT_MODE, 1);
+  mnl_attr_nest_end(m.header, data);
+  mnl_attr_nest_end(m.header, nest);
+  if (auto error = exchange(m.header)) return failure("enable hairpin mode on " + port, error);
+  return {};
+}
 
 } // namespace
 
@@ -129,6 +145,39 @@ outcome make_vxlan(const std::string& name, const vxlan& kind, const hardware_ad
   mnl_attr_nest_end(m.header, data);
   mnl_attr_nest_end(m.header, nest);
   if (auto error = exchange(m.header)) return failure("create VXLAN device " + name, error);
+  return {};
+}
+
+outcome make_bridge_port(const std::string& name, std::uint32_t bridge_index, const std::string& peer,
+                         const std::string& peer_netns, std::uint32_t mtu) {
+  if (!fits(name) || !fits(peer)) return bad_name(fits(name) ? peer : name);
+  const process::fd netns(::open(peer_netns.c_str(), O_RDONLY | O_CLOEXEC));
+  if (const int error = errno; !netns) return failure("open " + peer_netns, error);
+  request<ifinfomsg> m(RTM_NEWLINK, fresh);
+  m.body->ifi_flags = m.body->ifi_change = IFF_UP;
+  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
+  mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
+  mnl_attr_put_u32(m.header, IFLA_MASTER, bridge_index);
+  auto* nest = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
+  mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "veth");
+  auto* data = mnl_attr_nest_start(m.header, IFLA_INFO_DATA);
+  auto* other = mnl_attr_nest_start(m.header, VETH_INFO_PEER);
+  mnl_nlmsg_put_extra_header(m.header, sizeof(ifinfomsg));
+  mnl_attr_put_strz(m.header, IFLA_IFNAME, peer.c_str());
+  mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
+  mnl_attr_put_u32(m.header, IFLA_NET_NS_FD, static_cast<std::uint32_t>(netns.number()));
+  for (auto* each : {other, data, nest})
+    mnl_attr_nest_end(m.header, each);
+  if (auto error = exchange(m.header)) return failure("create veth pair " + name, error);
+  return enable_hairpin(name);
+}
+
+outcome set_hardware_address(const std::string& name, const hardware_address& hardware) {
+  if (!fits(name)) return bad_name(name);
+  request<ifinfomsg> m(RTM_NEWLINK, NLM_F_ACK);
+  mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
+  mnl_attr_put(m.header, IFLA_ADDRESS, hardware.size(), hardware.data());
+  if (auto error = exchange(m.header)) return failure("set the MAC address of " + name, error);
   return {};
 }
 

@@ -28,6 +28,7 @@ struct link {
   std::optional<netlink::vxlan> tunnel; ///< of kind "vxlan"
   bool has_carrier = true;
   bool has_next_hops = true; ///< False for a layer-3 device such as WireGuard or TUN, which ignores a route's gateway
+  bool running = false;      ///< The kernel has processed the carrier, so that packets pass.
 };
 
 [[nodiscard]] tl::expected<std::vector<link>, std::string> links();
@@ -42,6 +43,13 @@ struct link {
 /// number.
 [[nodiscard]] tl::expected<void, std::string> make_vxlan(const std::string& name, const vxlan& kind,
                                                          const hardware_address& hardware, std::uint32_t mtu);
+/// Creates a veth pair. `name` is up, and is a port of the bridge in hairpin mode. `peer` is down, and is in the
+/// network namespace that `peer_netns` pins.
+[[nodiscard]] tl::expected<void, std::string> make_bridge_port(const std::string& name, std::uint32_t bridge_index,
+                                                               const std::string& peer, const std::string& peer_netns,
+                                                               std::uint32_t mtu);
+[[nodiscard]] tl::expected<void, std::string> set_hardware_address(const std::string& name,
+                                                                   const hardware_address& hardware);
 /// Creates a WireGuard device that is down. Returns false if the kernel does not support WireGuard.
 [[nodiscard]] tl::expected<bool, std::string> make_wireguard(const std::string& name);
 /// Fine if it does not exist.

@@ -94,6 +94,14 @@ tl::expected<void, std::string> put_route(const route& r) {
   return {};
 }
 
+tl::expected<void, std::string> add_default_route(std::uint32_t index, const text::ip_address& gateway) {
+  request<rtmsg> m(RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE);
+  describe(m, {.to = text::ip_address::any(gateway.family()), .via = gateway, .index = index, .protocol = RTPROT_BOOT});
+  put_address(m.header, RTA_GATEWAY, gateway);
+  if (auto error = exchange(m.header)) return failure("add a default route via " + gateway.to_string(), error);
+  return {};
+}
+
 tl::expected<void, std::string> remove_route(const route& r) {
   request<rtmsg> m(RTM_DELROUTE, NLM_F_ACK);
   describe(m, r);

@@ -33,6 +33,7 @@ source_address_for(const text::ip_address& destination);
 /// Adds the route, in place of one to the same destination with the same metric. An IPv4 next hop need not be in a
 /// range of the interface.
 [[nodiscard]] tl::expected<void, std::string> put_route(const route& r);
+[[nodiscard]] tl::expected<void, std::string> add_default_route(std::uint32_t index, const text::ip_address& gateway);
 /// Removes a route to this destination with this interface, metric and protocol; fine if there is none.
 [[nodiscard]] tl::expected<void, std::string> remove_route(const route& r);
 

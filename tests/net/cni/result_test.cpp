@@ -1,3 +1,4 @@
+#include "net/cni/network.hpp"
 #include "net/cni/plugin.hpp"
 #include <gtest/gtest.h>
 #include <random>
@@ -9,15 +10,13 @@ const std::string answer = R"({"cniVersion":"1.0.0","interfaces":[{"name":"eth0"
   "ips":[{"address":"10.244.1.2/24","gateway":"10.244.1.1","interface":0},{"address":"fd00::2/64"}]})";
 
 TEST(cni_result, addresses_lose_their_prefix) {
-  auto r = parse_result(answer);
-  ASSERT_TRUE(r) << r.error();
-  EXPECT_EQ(r->ips, (std::vector<std::string>{"10.244.1.2", "fd00::2"}));
-  EXPECT_EQ(api::string_at(r->document, {"cniVersion"}), "1.0.0");
+  EXPECT_EQ(interface_addresses(api::parse_or_empty(answer), "eth0"),
+            (std::vector<std::string>{"10.244.1.2", "fd00::2"}));
 }
 
-TEST(cni_result, an_answer_without_an_address_is_refused) {
+TEST(cni_result, an_invalid_result_has_no_address) {
   for (auto* bad : {"", "[]", "{}", R"({"ips":[]})", R"({"ips":[{"address":5}]})", "{", "not json"})
-    EXPECT_FALSE(parse_result(bad)) << bad;
+    EXPECT_TRUE(interface_addresses(api::parse_or_empty(bad), "eth0").empty()) << bad;
 }
 
 TEST(cni_result, the_plugins_own_words_explain_a_failure) {
@@ -34,7 +33,7 @@ TEST(cni_result, damaged_answers_are_read_without_harm) {
   for (int i = 0; i < 20'000; ++i) {
     auto text = answer;
     for (auto n = random() % 5; n > 0; --n) text[random() % text.size()] = static_cast<char>(random());
-    (void)parse_result(text), (void)parse_error("p", 1, text, text);
+    (void)interface_addresses(api::parse_or_empty(text), "eth0"), (void)parse_error("p", 1, text, text);
   }
 }
 
