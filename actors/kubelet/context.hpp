@@ -97,6 +97,8 @@ struct node_context {
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
   std::shared_ptr<lifecycle_counts> lifecycle = std::make_shared<lifecycle_counts>();
   std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
+  /// The volume content that pods have sent to the disk actor and that is not written yet
+  std::shared_ptr<std::atomic<std::size_t>> unwritten_bytes = std::make_shared<std::atomic<std::size_t>>(0);
   std::shared_ptr<offline_flags> offline = std::make_shared<offline_flags>();
   std::shared_ptr<metrics::histogram> pod_starts = metrics::instruments::instance().measure(
       {"kubelet_pod_start_duration_seconds", "histogram",

@@ -21,7 +21,15 @@ constexpr std::size_t message_limit = 4096, log_message_limit = 2048;
 constexpr std::int64_t log_message_lines = 80;
 
 std::string end_of_log(const std::string& path) {
-  auto text = files::read(path).value_or("");
+  // This holds the message even if each byte is a line of its own. The formatter drops a first line that is cut.
+  constexpr off_t window = off_t{256} * 1024;
+  const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return {};
+  std::string text(window, '\0');
+  const auto begin = std::max<off_t>(0, ::lseek(file.number(), 0, SEEK_END) - window);
+  const auto size = ::pread(file.number(), text.data(), text.size(), begin);
+  if (size < 0) return files::failure("read " + path).value();
+  text.resize(static_cast<std::size_t>(size));
   std::string out;
   oci::log_formatter formatter({});
   auto rest = std::string_view(text).substr(oci::tail_offset(text, log_message_lines));

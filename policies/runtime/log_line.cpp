@@ -1,4 +1,5 @@
 #include "policies/runtime/log_line.hpp"
+#include <utility>
 
 namespace troupe::policies::oci {
 
@@ -73,11 +74,8 @@ bool log_formatter::append(std::string_view line, std::string& out) {
   return true;
 }
 
-std::size_t tail_offset(std::string_view text, std::int64_t lines) {
-  if (lines < 0) return 0;
-  auto end = text.size();
-  if (lines == 0) return end;
-  auto at = end;
+std::optional<std::size_t> tail_finder::search(std::string_view text) {
+  auto at = text.size();
   while (at > 0) {
     // [begin, stop) is one stored line, its newline included.
     auto stop = at;
@@ -85,13 +83,17 @@ std::size_t tail_offset(std::string_view text, std::int64_t lines) {
     auto begin = newline == std::string_view::npos ? 0 : newline + 1;
     auto parsed = parse_log_line(text.substr(begin, stop - begin - (text[stop - 1] == '\n')));
     // A piece belongs to the whole line after it.
-    if (!parsed || !parsed->partial || stop == end) {
-      if (lines == 0) return at;
-      --lines;
+    if (std::exchange(at_end_, false) || !parsed || !parsed->partial) {
+      if (lines_ == 0) return at;
+      --lines_;
     }
     at = begin;
   }
-  return 0;
+  return std::nullopt;
+}
+
+std::size_t tail_offset(std::string_view text, std::int64_t lines) {
+  return lines < 0 ? 0 : tail_finder(lines).search(text).value_or(0);
 }
 
 } // namespace troupe::policies::oci

@@ -40,6 +40,19 @@ private:
   bool inside_[2] = {false, false}; ///< by stream: the last piece was a partial one
 };
 
+/// Finds the last lines of a log that is read backwards in blocks.
+class tail_finder {
+public:
+  explicit tail_finder(std::int64_t lines) : lines_(lines) {}
+  /// `text` starts at the beginning of a line, and ends where the previous block starts. Returns the offset at which
+  /// the lines begin, or nothing if that may be in an earlier block.
+  [[nodiscard]] std::optional<std::size_t> search(std::string_view text);
+
+private:
+  std::int64_t lines_;
+  bool at_end_ = true;
+};
+
 /// Offset in `text`, a log file's content, at which the last `lines` whole lines begin. Pieces count as one line.
 [[nodiscard]] std::size_t tail_offset(std::string_view text, std::int64_t lines);
 

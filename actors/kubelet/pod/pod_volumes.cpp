@@ -27,6 +27,24 @@ constexpr api::duration trust_bundles_grace = std::chrono::seconds(2);
 constexpr api::duration token_check_interval = std::chrono::seconds(30);
 constexpr api::duration saved_token_retry = std::chrono::seconds(10);
 
+/// Each pod sends its own copy of a ConfigMap. Above `unwritten_max` bytes on the node, only small writes proceed.
+constexpr std::size_t unwritten_max = 8 << 20, small_write_max = 64 << 10;
+constexpr api::duration write_poll_interval = std::chrono::milliseconds(50), write_wait_max = std::chrono::seconds(60);
+
+std::size_t content_bytes(const pod_order& order) {
+  std::size_t sum = 0;
+  for (const auto& volume : order.volumes)
+    for (const auto& [path, file] : volume.files)
+      sum += node::cost_of_file(path, file.bytes);
+  return sum;
+}
+
+/// Adds to the counter until the result is destroyed.
+std::shared_ptr<void> count_bytes(const std::shared_ptr<std::atomic<std::size_t>>& counter, std::size_t bytes) {
+  *counter += bytes;
+  return {nullptr, [counter, bytes](void*) { *counter -= bytes; }};
+}
+
 volume_error set_up_failed(std::string_view volume, std::string_view reason) {
   return volume_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", volume, reason));
 }
@@ -133,13 +151,7 @@ task<> pod_volumes::update() {
       }
     }
     require_trust_bundles();
-    const auto order = share(files_to_write(found, errors));
-    if (!mounted_ && !errors.empty()) throw volume_error(errors.front());
-    const auto writing = context_.files().write_volumes(order);
-    if (mounted_)
-      co_await writing;
-    else
-      co_await context_.abandon_on_deletion(writing);
+    co_await write_files(found, errors);
     if (!errors.empty()) throw volume_error(errors.front());
   } catch (const request_error& error) {
     throw back_off(user_text(error.cause()));
@@ -148,6 +160,28 @@ task<> pod_volumes::update() {
   }
   backoff_ = {};
   schedule_token_check();
+}
+
+task<> pod_volumes::write_files(shared<found_objects> found, std::vector<volume_error>& errors) {
+  const auto unwritten = context_.ctx->unwritten_bytes;
+  auto files = files_to_write(found, errors);
+  if (*unwritten >= unwritten_max && content_bytes(files) > small_write_max) {
+    files.volumes.clear();
+    const auto deadline = context_.steady_now() + write_wait_max;
+    while (*unwritten >= unwritten_max) {
+      if (context_.steady_now() > deadline) throw volume_error("timed out waiting for the volumes of other pods");
+      co_await wait_for(context_.self->core(), write_poll_interval);
+    }
+    files = files_to_write(found, errors);
+  }
+  if (!mounted_ && !errors.empty()) throw volume_error(errors.front());
+  const auto counted = count_bytes(unwritten, content_bytes(files));
+  const auto order = share(std::move(files));
+  const auto writing = context_.files().write_volumes(order);
+  if (mounted_)
+    co_await writing;
+  else
+    co_await context_.abandon_on_deletion(writing);
 }
 
 task<> pod_volumes::publish_claims(shared<found_objects> found) {
@@ -222,7 +256,7 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::v
   for (auto volume : context_.view().spec().volumes())
     volumes.emplace(volume.name(), volume);
   pod_order order{context_.directory(), {}, node::volume_group(pod).value_or(-1), context_.now()};
-  auto bytes_left = node::volume_content_max;
+  auto bytes_left = context_.ctx->env->memory()->share(8, unwritten_max, node::volume_content_max);
   for (const auto& place : *places) {
     volume_order volume{place, {}};
     if (place.kind == node::volume_kind::memory && place.page_size.empty())

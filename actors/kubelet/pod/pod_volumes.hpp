@@ -54,6 +54,8 @@ private:
   task<> run_refresh();
   task<> run_release();
   task<> update();
+  /// Adds the volumes whose content is not available to `errors`.
+  task<> write_files(shared<found_objects> found, std::vector<volume_error>& errors);
   task<> publish_claims(shared<found_objects> found);
   void require_trust_bundles() const;
   task<> fetch_token(policies::node::token_need need);

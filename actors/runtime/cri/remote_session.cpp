@@ -133,6 +133,10 @@ void remote_session::flush_input() {
 void remote_session::input(std::string bytes) {
   if (over_) return;
   early_ += bytes;
+  if (early_.size() + under_way_ > streams::initial_credit + streams::chunk_limit) {
+    finish("the client sent more input than it was allowed to");
+    return stop();
+  }
   flush_input();
 }
 

@@ -25,6 +25,7 @@ log_pump::log_pump(boost::asio::io_context& io, weak_handle<> session, std::shar
 
 void log_pump::start() {
   if (request_.tail_lines >= 0) skip_to_tail();
+  if (stopped_) return;
   if (request_.follow) watch();
   if (!file_ && !next_file() && !request_.follow) {
     auto why = request_.files.empty() ? std::string("no log") : request_.files.back() + ": " + std::strerror(errno);
@@ -46,39 +47,32 @@ bool log_pump::next_file() {
   return false;
 }
 
-/// Finds the file and the place in it at which the last lines begin, reading backwards in growing pieces.
+/// Finds the file and the offset at which the last lines begin.
 void log_pump::skip_to_tail() {
-  auto wanted = request_.tail_lines;
+  oci::tail_finder tail(request_.tail_lines);
+  std::string block;
   for (auto at = request_.files.size(); at-- > 0;) {
     net::process::fd file(::open(request_.files[at].c_str(), O_RDONLY | O_CLOEXEC));
     if (!file) continue;
-    auto size = ::lseek(file.number(), 0, SEEK_END);
-    std::string text;
-    std::size_t offset = 0;
-    for (off_t window = 64 * 1024;; window *= 4) {
-      auto begin = std::max<off_t>(0, size - window);
-      text.resize(static_cast<std::size_t>(size - begin));
-      auto got = ::pread(file.number(), text.data(), text.size(), begin);
-      text.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-      if (begin > 0) { // Not the line that the piece begins within.
-        auto newline = text.find('\n');
-        auto cut = newline == std::string::npos ? text.size() : newline + 1;
-        text.erase(0, cut);
-        begin += static_cast<off_t>(cut);
-      }
-      offset = oci::tail_offset(text, wanted);
-      if (offset > 0 || begin == 0 || wanted == 0) {
-        ::lseek(file.number(), begin + static_cast<off_t>(offset), SEEK_SET);
-        break;
-      }
-    }
     path_ = request_.files[at];
     file_ = std::move(file);
     next_ = at + 1;
-    auto lines =
-        std::count_if(text.begin() + static_cast<std::ptrdiff_t>(offset), text.end(), [](char c) { return c == '\n'; });
-    wanted -= lines;
-    if (wanted <= 0 || offset > 0) return;
+    for (auto stop = ::lseek(file_.number(), 0, SEEK_END); stop > 0;) {
+      const auto begin = std::max<off_t>(0, stop - static_cast<off_t>(line_limit));
+      block.resize(static_cast<std::size_t>(stop - begin));
+      const auto got = ::pread(file_.number(), block.data(), block.size(), begin);
+      if (got < 0) return end("failed to read log file " + path_ + ": " + std::strerror(errno));
+      block.resize(static_cast<std::size_t>(got));
+      // The line that is cut belongs to the next block, unless it fills this one.
+      const auto newline = block.find('\n');
+      const auto cut = begin > 0 && newline != std::string::npos && newline + 1 < block.size() ? newline + 1 : 0;
+      stop = begin + static_cast<off_t>(cut);
+      if (const auto offset = tail.search(std::string_view(block).substr(cut))) {
+        ::lseek(file_.number(), stop + static_cast<off_t>(*offset), SEEK_SET);
+        return;
+      }
+    }
+    ::lseek(file_.number(), 0, SEEK_SET);
   }
 }
 

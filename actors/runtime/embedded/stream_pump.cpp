@@ -98,7 +98,7 @@ void stream_pump::take(source& from, std::size_t size) {
 /// Output that comes before the command runs is the runtime's complaint, unless the command was faster than the file.
 void stream_pump::hold_early(std::string bytes, channel c) {
   credit_ -= static_cast<std::int64_t>(bytes.size());
-  early_.emplace_back(c, std::move(bytes));
+  if (!bytes.empty()) early_.emplace_back(c, std::move(bytes));
   early_timer_.expires_after(std::chrono::milliseconds(10));
   early_timer_.async_wait([me = shared_from_this()](auto ec) {
     if (ec || me->stopped_ || me->started_) return;
@@ -111,7 +111,7 @@ void stream_pump::release_early() {
   if (started_ || !files::exists(ends_.started_file)) return;
   started_ = true;
   for (auto& [c, bytes] : early_)
-    if (!bytes.empty()) say(c, std::move(bytes));
+    say(c, std::move(bytes));
   early_.clear();
 }
 

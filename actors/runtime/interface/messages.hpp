@@ -70,7 +70,8 @@ struct exec_result {
   bool timed_out = false; ///< killed by the time limit; the code means nothing then
   std::string out, err;   ///< at most `exec_output_limit` bytes each
 };
-constexpr std::size_t exec_output_limit = 16 * 1024 * 1024;
+/// The output of probes and hooks only appears in events, and all containers can run one at the same time.
+constexpr std::size_t exec_output_limit = 16 * 1024;
 
 /// Other limits for what runs already.
 struct pod_limits {

@@ -61,8 +61,7 @@ or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume, con
     auto& file = files[clean_path(source.path())];
     file.bytes = merged_anchors(*selected);
     bytes += file.bytes.size();
-    if (bytes > bytes_max)
-      return tl::unexpected(fmt::format("the files in the volumes of the pod exceed {} bytes", volume_content_max));
+    if (bytes > bytes_max) return tl::unexpected(std::string(volume_content_error));
   }
   return {};
 }

@@ -56,7 +56,7 @@ struct collector {
   or_text<void> add(std::string_view path, std::string bytes, std::uint32_t mode) {
     const auto size = cost_of_file(path, bytes);
     if (size > bytes_left)
-      return tl::unexpected(fmt::format("the files in the volumes of the pod exceed {} bytes", volume_content_max));
+      return tl::unexpected(std::string(volume_content_error));
     bytes_left -= size;
     out[clean_path(path)] = {std::move(bytes), mode};
     return {};

@@ -38,6 +38,8 @@ using token_table = std::map<token_need, std::string>;
 /// Bytes of all configMap, secret, downwardAPI and projected volumes of a pod. They are held in memory while they are
 /// written, and a small pod can name one large key thousands of times.
 inline constexpr std::size_t volume_content_max = 128 << 20;
+inline constexpr std::string_view volume_content_error =
+    "the files in the volumes of the pod exceed 128 MiB or an eighth of the node's memory budget";
 /// How much of that limit one file uses.
 [[nodiscard]] inline std::size_t cost_of_file(std::string_view path, std::string_view bytes) {
   constexpr std::size_t overhead = 256;

@@ -34,6 +34,27 @@ TEST_F(pod_objects, a_pod_waits_for_the_config_map_of_its_volume_and_starts_when
   EXPECT_EQ(rt.find("app")->config.mounts[0].host_path, "/pods/u-web/volumes/kubernetes.io~configmap/v");
 }
 
+TEST_F(pod_objects, many_pods_take_turns_to_write_a_large_config_map) {
+  start();
+  config_map("cm", "1");
+  for (int i = 0; i < 12; ++i)
+    create_pod(with_volume, "p" + std::to_string(i));
+  volumes.clear();
+  config_map("cm", std::string(1 << 20, 'x'));
+  EXPECT_EQ(volumes["v"].size(), 8U);
+  advance(1s);
+  EXPECT_EQ(volumes["v"].size(), 12U);
+}
+
+TEST_F(pod_objects, the_memory_budget_limits_the_files_of_a_pod) {
+  env->memory()->set_limit(64 << 20, "setting");
+  start();
+  config_map("cm", std::string(9 << 20, 'x'));
+  create_pod(with_volume);
+  EXPECT_TRUE(saw_event("FailedMount: MountVolume.SetUp failed for volume \"v\" : " +
+                        std::string(policies::node::volume_content_error)));
+}
+
 TEST_F(pod_objects, a_volume_follows_its_config_map) {
   start();
   config_map("cm", "1");

@@ -130,6 +130,20 @@ TEST_F(session_test, port_forward_reaches_a_server_in_the_pod_and_says_when_ther
   EXPECT_NE(run(request).status.find("connection refused"), std::string::npos);
 }
 
+TEST_F(session_test, long_logs_and_outputs_are_read_in_bounded_steps) {
+  auto c = container("l", {"seq", "100000"});
+  session_request request;
+  request.container = start(sandbox, c);
+  wait_for_exit(request.container);
+  request.log_files = {c.log_path};
+  request.what.what = kind::logs;
+  request.what.tail_lines = 70'000;
+  EXPECT_TRUE(run(request).out == shell("seq 30001 100000"));
+  const auto probe = ask<exec_result>(runtime.pods, exec_atom::value, container_id{sleeper()}, c.command, 60000u);
+  EXPECT_EQ(probe.exit_code, 0);
+  EXPECT_EQ(probe.out.size(), exec_output_limit);
+}
+
 TEST_F(session_test, logs_are_followed_over_a_rotation_to_the_end_of_the_container) {
   auto c = container("l", {"sh", "-c", "echo one; while [ ! -e /tmp/go ]; do sleep 0.05; done; echo two; echo three"});
   auto id = start(sandbox, c);

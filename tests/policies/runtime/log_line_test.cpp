@@ -60,6 +60,17 @@ TEST(tail_offset, counts_whole_lines_from_the_end) {
   EXPECT_EQ(tail_offset("\n", 1), 0u);
 }
 
+TEST(tail_finder, finds_the_same_offset_wherever_the_blocks_are_divided) {
+  std::string text;
+  for (auto& l : lines) text += l + "\n";
+  for (std::int64_t count = 0; count < 7; ++count)
+    for (std::size_t cut = 0; cut < text.size(); cut = text.find('\n', cut) + 1) {
+      tail_finder tail(count);
+      const auto late = tail.search(text.substr(cut));
+      EXPECT_EQ(late ? cut + *late : tail.search(text.substr(0, cut)).value_or(0), tail_offset(text, count));
+    }
+}
+
 TEST(log_formatter, any_bytes_are_read_without_harm) {
   std::mt19937_64 random(3);
   for (int i = 0; i < 20'000; ++i) {
