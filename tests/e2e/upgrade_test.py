@@ -128,6 +128,42 @@ def test_the_previous_release_upgrades_without_lost_writes_or_pod_restarts(c):
             expect(down.wait(180) == 0, down.text())
 
 
+def test_each_release_adopts_and_stops_the_pods_of_the_other(c):
+    if not c.previous:
+        raise Skipped("pass --previous with the binary of an earlier release")
+    with Hosts(1) as hosts:
+        host = hosts[0]
+        fleet = Fleet(c, hosts, "embedded")
+        fleet.programs = {host: c.previous}
+        fleet.up(host)
+        load = host.start(c.previous, "image", "load", "--data-dir", host.data, c.image())
+        expect(load.wait(180) == 0, load.text())
+        k = fleet.kubectl(host)
+
+        def ready_pods():
+            def found():
+                pods = {p["metadata"]["name"]: (p["status"]["podIP"], s["containerID"]) for p in k.json("get", "pods")["items"]
+                        for s in p["status"].get("containerStatuses", []) if s["ready"]}
+                return len(pods) == 3 and pods
+            return wait_for("three ready pods", found, 180)
+
+        k.apply(deployment("web", 3, readinessProbe=PAGE), service("web", "web"))
+        pods = ready_pods()
+        newest = min(pods)
+        for program in (c.troupe, c.previous, c.troupe):
+            upgrade(fleet, host, program, host)
+            check_service(k, list(pods))
+            expect_equal(ready_pods(), pods)
+            k.run("delete", "pod", newest, "--grace-period=1")
+            before, pods = pods, ready_pods()
+            (newest,) = pods.keys() - before.keys()
+            leases = host.inside("sh", "-c", "cd /run/troupe*/ipam/* && ls 10.*")
+            addresses = sorted(address for address, _ in pods.values())
+            wait_for("one lease for each pod", lambda: sorted(run_command(leases).stdout.split()) == addresses)
+        down = host.start(c.troupe, "down", "--data-dir", host.data, "--purge")
+        expect(down.wait(180) == 0, down.text())
+
+
 def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
     if not c.previous:
         raise Skipped("pass --previous with the binary of an earlier release")

@@ -84,6 +84,15 @@ TEST_F(adoption_test, containers_survive_the_death_of_their_owner) {
   EXPECT_TRUE(eventually([&] { return lines() > before + 2; }));
 }
 
+TEST_F(adoption_test, a_start_that_was_interrupted_after_the_exec_is_completed) {
+  auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
+  auto id = start(s->id, container("a", {"sleep", "1000"}));
+  shut_down();
+  shell(fmt::format("mkfifo {}/runc/{}/exec.fifo", config.run_dir, id));
+  spawn();
+  EXPECT_NE(shell(fmt::format("runc --root {}/runc state {}", config.run_dir, id)).find("running"), std::string::npos);
+}
+
 /// What is on disk until a sandbox is complete says neither of its network nor that it is ready.
 TEST_F(adoption_test, a_sandbox_whose_making_was_cut_short_can_be_removed) {
   auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));

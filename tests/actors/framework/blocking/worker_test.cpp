@@ -46,6 +46,20 @@ TEST_F(worker_pool_test, exceeds_its_limit_only_while_jobs_hang) {
   EXPECT_EQ(started, 2);
 }
 
+TEST_F(worker_pool_test, a_job_of_low_priority_is_overtaken_but_does_not_starve) {
+  int started_before = 0;
+  submit(2);
+  const auto note = [&] {
+    started_before = started;
+    return nullptr;
+  };
+  pool.submit("low", note, worker_pool::priority::low);
+  submit(40);
+  for (int i = 0; i < 42; ++i)
+    finish_one();
+  EXPECT_EQ(started_before, 2 + static_cast<int>(worker_pool::low_priority_interval) - 1);
+}
+
 TEST_F(worker_pool_test, keeps_its_limit_while_jobs_finish) {
   submit(5);
   finish_one();
