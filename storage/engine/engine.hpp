@@ -68,6 +68,8 @@ public:
   virtual void rest() {}
   /// Lets go of what was read lately: a cache never gives back by itself what a burst of work has put there.
   virtual void empty_cache() {}
+  /// Lets the next flush free the disk space of fewer deletions than usual. Call it when there are few writes.
+  virtual void reclaim_eagerly() {}
   /// Counts the changes written; grows with every write.
   [[nodiscard]] virtual std::uint64_t sequence() const = 0;
   /// Everything up to this sequence survives a crash, without any write-ahead log.

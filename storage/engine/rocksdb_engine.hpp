@@ -28,6 +28,9 @@ public:
   result<void> write(const batch& changes, durability wanted) override;
   result<void> flush(bool wait) override;
   void rest() override;
+  void reclaim_eagerly() override {
+    if (reclaimer_) reclaimer_->lower_threshold();
+  }
   void empty_cache() override { cache_->EraseUnRefEntries(); }
   std::uint64_t sequence() const override;
   std::uint64_t flushed_sequence() const override;

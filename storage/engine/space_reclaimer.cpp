@@ -34,7 +34,8 @@ rocksdb::Status space_reclaimer::compact_while_due() {
       deletions += table->num_deletions;
     }
     if (!std::exchange(estimated_, true)) garbage_ += deletions * (bytes / std::max<std::uint64_t>(values, 1));
-    if (garbage_ < std::max(bytes, cheap_bytes) / 3 && !(first && bytes <= cheap_bytes)) return {};
+    const auto threshold = std::max(bytes, cheap_bytes) / (eager_.exchange(false) ? 20 : 3);
+    if (garbage_ < threshold && !(first && bytes <= cheap_bytes)) return {};
     garbage_ = 0;
     rocksdb::CompactRangeOptions options;
     options.exclusive_manual_compaction = false;

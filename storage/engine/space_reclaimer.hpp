@@ -17,6 +17,8 @@ public:
   space_reclaimer& operator=(const space_reclaimer&) = delete;
 
   void deleted(std::uint64_t bytes) noexcept { garbage_ += bytes; }
+  /// For the next decision, a twentieth is enough. That is less than the etcd API's quota alarm needs to clear.
+  void lower_threshold() noexcept { eager_ = true; }
   /// Starts a compaction if one is due. Returns the error of the previous one.
   [[nodiscard]] rocksdb::Status poll();
 
@@ -27,6 +29,7 @@ private:
   rocksdb::ColumnFamilyHandle* family_;
   std::atomic<std::uint64_t> garbage_{0}; ///< Uncompressed bytes that were deleted since the last compaction began
   bool estimated_ = false;                ///< Whether `garbage_` includes the deletions from before the start
+  std::atomic<bool> eager_{false};
   std::future<rocksdb::Status> running_;
 };
 

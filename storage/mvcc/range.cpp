@@ -25,7 +25,8 @@ result<void> state::walk(const key_range& keys, revision at, const visitor& visi
   // The Bloom filters apply only to a complete key. Moving on from a single key would read its neighbor's value.
   const auto from = o.one_prefix ? version_key(o.lower, {at, newest_sub}) : o.lower;
   return walk_keys(
-      *cursor, from, at, [&](const stored_version& v) { return visit({v.prefix, v.at, v.record, nullptr}); }, o.one_prefix);
+      *cursor, from, at, [&](const stored_version& v) { return visit({v.prefix, v.at, v.record, nullptr}); },
+      o.one_prefix);
 }
 
 result<void> state::walk_newest(const key_range& keys, const visitor& visit, bool is_bulk) const {

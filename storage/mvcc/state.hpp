@@ -74,6 +74,7 @@ public:
   [[nodiscard]] result<std::size_t> lease_bytes(lease_id id, std::size_t bytes_max) const;
   /// Starts to make the state durable, so that the log before can be dropped.
   [[nodiscard]] engine::result<void> start_flush();
+  void reclaim_eagerly() { store_->reclaim_eagerly(); }
   /// Forgets what was read or written lately and not used since the last call.
   void age();
 

@@ -32,7 +32,8 @@ std::string described(const shards::shard_map& map) {
   return out;
 }
 
-void add_key(storage::backup::writer& file, const shards::shard_map& map, std::uint32_t shard, store::mvcc::key_value kv) {
+void add_key(storage::backup::writer& file, const shards::shard_map& map, std::uint32_t shard,
+             store::mvcc::key_value kv) {
   if (cluster::is_surplus_copy(map, shard, kv.key)) return;
   if (shard == 0 && kv.key == cluster::shard_map_key && cluster::unfinished(map))
     kv.value = store::mvcc::make_bytes(encode(cluster::without_pending_work(map)));
@@ -70,7 +71,8 @@ task<> session_state::prepare() {
       sources.clear();
       const auto before = co_await read_map();
       const bool is_busy = cluster::unfinished(*before);
-      if (is_busy && self->clock().now() < until) co_return self->delayed_send(self, config.retry_delay, retry_atom::value);
+      if (is_busy && self->clock().now() < until)
+        co_return self->delayed_send(self, config.retry_delay, retry_atom::value);
       map = before;
       shards_left = map->shards.size();
       while (shards_left > 0) {

@@ -62,6 +62,7 @@ void log_trimmer::applied(const raft::entry& entry) {
   const auto flushes = member_.kv().database().automatic_flushes();
   if (std::exchange(automatic_flushes_, flushes) != flushes) mark_flushed();
   unflushed_bytes_ += entry.bytes();
+  bytes_since_aging_ += entry.bytes();
   bytes_since_mark_ += entry.bytes();
   if (bytes_since_mark_ < config_.trim_bytes) return;
   bytes_since_mark_ = 0;
@@ -83,8 +84,11 @@ void log_trimmer::flush_and_trim(bool scrubbing) {
   const bool scrubbed = !scrubbing && kv.compacted() != flushed_compaction_;
   const bool quiet = member_.now() >= idle_since_ + config_.idle_flush;
   const bool aging = member_.now() >= aged_at_ + config_.aging;
+  constexpr std::uint64_t light_load_bytes = 4 << 20;
+  const bool has_light_load = quiet || (aging && bytes_since_aging_ < light_load_bytes);
   if (aging) {
     aged_at_ = member_.now();
+    bytes_since_aging_ = 0;
     kv.age();
     member_.fsm().empty_cache();
   }
@@ -93,6 +97,7 @@ void log_trimmer::flush_and_trim(bool scrubbing) {
   const bool useful = ample && (quiet || aging) && (unflushed_bytes_ >= idle_flush_bytes || scrubbed);
   // A failed flush stops the member. If its files are damaged or gone, its memory may have the only copy of the data.
   if ((required || (useful && member_.files()->damage().empty())) && !kv.database().lost_directory()) {
+    if (has_light_load) kv.reclaim_eagerly();
     if (auto ok = kv.start_flush(); !ok) return member_.fail("flush", ok.error().text());
     mark_flushed();
     if (!scrubbing) flushed_compaction_ = kv.compacted();

@@ -99,7 +99,7 @@ private:
   std::uint64_t unflushed_bytes_ = 0;
   std::uint64_t automatic_flushes_ = 0;
   std::deque<raft::log_index> size_marks_; ///< The log has about `trim_bytes` between two of these.
-  std::uint64_t bytes_since_mark_ = 0;
+  std::uint64_t bytes_since_mark_ = 0, bytes_since_aging_ = 0;
   std::uint64_t index_at_last_tick_ = 0;
   mvcc::revision flushed_compaction_ = 0; ///< The deletions of compactions up to this revision are on disk.
   std::chrono::nanoseconds idle_since_{0}, aged_at_{0};

@@ -55,8 +55,10 @@ shard::shard(shard_pointer self, store_dependencies with, store_config config, s
     : self_(self), env_(std::move(with.environment)), transport_(std::move(with.transport)), config_(std::move(config)),
       member_(self, std::move(with.files), std::move(fsm), [this](caf::error reason) { stop(std::move(reason)); }),
       log_(member_, config_, *env_, writer_id),
-      watches_(watch_callbacks(self), {.watches_max = config_.watches_max, .lag_max = static_cast<mvcc::revision>(config_.subscriber_lag_max),
- .page_events_max = config_.page_events_max, .page_bytes_max = config_.batch_bytes}) {}
+      watches_(watch_callbacks(self), {.watches_max = config_.watches_max,
+                                       .lag_max = static_cast<mvcc::revision>(config_.subscriber_lag_max),
+                                       .page_events_max = config_.page_events_max,
+                                       .page_bytes_max = config_.batch_bytes}) {}
 
 shard_actor::behavior_type shard::start() {
   if (transport_ && config_.patience.count() > 0)

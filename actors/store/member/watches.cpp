@@ -252,7 +252,8 @@ storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv) {
 
 storage::mvcc::result<void> watch_table::read_page(slot at, storage::mvcc::state& kv) {
   auto& w = watches_[at];
-  auto page = kv.history(ranges_.keys(w.range), w.next, w.prev_kv, {.events_max = limits_.page_events_max, .bytes_max = limits_.page_bytes_max});
+  auto page = kv.history(ranges_.keys(w.range), w.next, w.prev_kv,
+                         {.events_max = limits_.page_events_max, .bytes_max = limits_.page_bytes_max});
   if (!page) return tl::unexpected(page.error());
   std::erase_if(page->events, [&](auto& e) { return !wants(w, e); });
   w.behind = page->upto < kv.current();

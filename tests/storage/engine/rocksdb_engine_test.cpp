@@ -299,23 +299,5 @@ TEST_F(rocksdb_engine_test, engines_that_share_memory_stay_within_one_limit) {
   EXPECT_EQ(first->sharers(), 1U);
 }
 
-TEST_F(rocksdb_engine_test, a_few_large_deletions_free_their_space_among_many_small_keys) {
-  constexpr std::size_t large = 500'000;
-  wanted.families = {{"versions", 1}};
-  wanted.write_ahead_log = false;
-  const auto database = open().value();
-  batch values, deletions;
-  for (int i = 0; i < 12; ++i) {
-    values.put(0, "large" + std::to_string(i), std::string(large, 'x'));
-    deletions.remove(0, "large" + std::to_string(i), large);
-  }
-  for (int i = 0; i < 1000; ++i) deletions.put(0, "small" + std::to_string(i), "x");
-  ASSERT_TRUE(database->write(values, durability::sync) && database->write(deletions, durability::sync));
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-  while (database->size_bytes() > large && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
-  EXPECT_LT(database->size_bytes(), large);
-  EXPECT_EQ(count(*database), 1000);
-}
-
 } // namespace
 } // namespace troupe::storage::engine

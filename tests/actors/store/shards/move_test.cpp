@@ -183,7 +183,8 @@ TEST(move, a_move_into_an_abandoned_shard_is_cancelled) {
   for (const bool is_recorded : {false, true}) {
     move_scene s;
     s.start();
-    const store::command_request fence = store::mvcc::placement_request(store::mvcc::fence_request{api::storage_prefix(things)});
+    const store::command_request fence =
+        store::mvcc::placement_request(store::mvcc::fence_request{api::storage_prefix(things)});
     const auto closed = s.ask<shared<store::command_response>>(s.member(0), call_atom::value, share(fence));
     auto stalled = with_move(with_shard(*s.map(), 0), things.text(), 2).value();
     stalled.shards[2].hosts = {2};
