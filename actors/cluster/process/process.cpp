@@ -144,7 +144,7 @@ struct cluster_process::impl {
 };
 
 store::store_config cluster_process::impl::store_settings() const {
-  auto store = store_settings_of(config);
+  auto store = store::sized_for(store_settings_of(config), env->memory()->limit());
   store.syncs = syncs;
   store.channels = channels;
   return store;
