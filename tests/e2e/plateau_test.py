@@ -52,3 +52,25 @@ def test_closed_watches_keep_no_memory(outer):
 
         # Startup and thread caches disturb single batches. A retained session would add over 3,000 bytes in all of them.
         wait_for("a batch of watches that leaves the heap unchanged", lambda: abs(bytes_per_watch()) < 1000, seconds=600)
+
+
+if NIGHTLY:
+
+    def test_the_resting_heap_reaches_a_plateau(outer):
+        with own_cluster(outer) as (cluster, _, _):
+            churn = Churn(cluster.kubeconfig)
+
+            def owned_by(node, prefix):
+                return sum(each["bytes"] for each in node["owners"] if each["name"].startswith(prefix))
+
+            def resting_heap_after(rounds):
+                for number in rounds:
+                    churn.run_round(f"round{number}")
+                # Only the renewals of Leases stay in the history.
+                wait_for("the history to expire", lambda: owned_by(memory(churn), "watch_history") < 2 << 20, seconds=900)
+                node = memory(churn)
+                return node["heapBytes"] - owned_by(node, "store")  # Its buffers fill and empty within their own limits.
+
+            # The first rounds fill the caches that have a fixed size.
+            first, second = resting_heap_after(range(48)), resting_heap_after(range(48, 96))
+            expect(second - first < 6 << 20, f"48 rounds grew the heap from {first} to {second} bytes")

@@ -50,6 +50,7 @@ void step_board::note(std::string_view key, api::time_point at, policies::inspec
   }
   bool grows = r.slots.size() < ring_size;
   auto& s = grows ? r.slots.emplace_back() : r.slots[r.next];
+  if (grows) memory_.add(sizeof(slot), 1);
   if (!grows) r.next = (r.next + 1) % ring_size;
   s.object = object;
   s.at = at;

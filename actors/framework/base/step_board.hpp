@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/memory.hpp"
 #include "policies/framework/tracing/steps.hpp"
 #include <array>
 #include <cstdint>
@@ -53,6 +54,7 @@ private:
     [[nodiscard]] const slot& newest(std::size_t back) const;
   };
   std::array<ring, rings_count> rings_;
+  memory_account memory_{"timelines"};
 };
 
 } // namespace troupe::actors
