@@ -1,15 +1,21 @@
 #include "policies/api/encoding_cache.hpp"
 #include "policies/api/object.hpp"
-#include <deque>
-#include <mutex>
+#include <algorithm>
+#include <array>
 
 namespace troupe::api {
 
 namespace {
 
+/// A ring of the slots that were filled. If threads race, an entry is cleared early, or when it is overwritten.
 struct encoding_queue {
-  std::mutex mutex;
-  std::deque<std::weak_ptr<encoding_slot>> slots; ///< Oldest first
+  std::array<std::atomic<std::weak_ptr<encoding_slot>>, object::encodings_kept + 1> slots;
+  std::atomic<std::size_t> oldest{0}, next{0};
+
+  void replace(std::size_t position, std::weak_ptr<encoding_slot> slot) {
+    if (const auto previous = slots[position % slots.size()].exchange(std::move(slot)).lock())
+      clear_encoding(*previous);
+  }
 };
 
 constinit std::atomic<std::size_t> encoded_bytes{0}, encoded_bytes_limit{encoding_bytes_max};
@@ -27,12 +33,10 @@ void admit_encoding(const std::shared_ptr<encoding_slot>& slot, std::shared_ptr<
   }
   const std::size_t limit = encoded_bytes_limit;
   const auto entries_max = std::min(object::encodings_kept, limit / bytes_per_entry);
-  const std::lock_guard lock(queue.mutex);
-  queue.slots.emplace_back(slot);
-  while (queue.slots.size() > entries_max || (encoded_bytes > limit && !queue.slots.empty())) {
-    if (const auto oldest = queue.slots.front().lock()) clear_encoding(*oldest);
-    queue.slots.pop_front();
-  }
+  const auto end = ++queue.next;
+  queue.replace(end - 1, slot);
+  for (std::size_t at = queue.oldest; at < end && (end - at > entries_max || encoded_bytes > limit);)
+    if (queue.oldest.compare_exchange_weak(at, at + 1)) queue.replace(at++, {});
 }
 
 void clear_encoding(encoding_slot& slot) noexcept {

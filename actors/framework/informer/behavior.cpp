@@ -141,7 +141,9 @@ task<shared<watch_cache::list_result>> informer_state::list() {
       // Unchanged objects are shared, so that a relist does not hold the type twice.
       const auto kept = to_keep(item);
       const object_handle known{kept ? objects.find(kept->key()) : nullptr};
-      all.items.push_back(known && known->is_partial() == kept->is_partial() && known->resident_fields() == kept->resident_fields() ? known : kept);
+      const bool unchanged =
+          known && known->is_partial() == kept->is_partial() && known->resident_fields() == kept->resident_fields();
+      all.items.push_back(unchanged ? known : kept);
     }
   }
 }

@@ -140,7 +140,8 @@ private:
     if (!type) return tl::unexpected(fmt::format("{} does not implement the scale subresource", owner.kind()));
     if (!found) return missing(owner);
     // The cache loads the bodies within a minute after the CRD gains the subresource.
-    if (found->is_partial()) return tl::unexpected(fmt::format("{} \"{}\" is not loaded yet", owner.kind(), owner.name()));
+    if (found->is_partial())
+      return tl::unexpected(fmt::format("{} \"{}\" is not loaded yet", owner.kind(), owner.name()));
     const auto* value = schema::value_at(found->body(), type->replicas_path);
     if (!value || !value->is_int64())
       return tl::unexpected(fmt::format("{} \"{}\" has no replica count", owner.kind(), owner.name()));

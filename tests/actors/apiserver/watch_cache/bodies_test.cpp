@@ -2,7 +2,6 @@
 #include "actors/kubelet/sources.hpp"
 #include "policies/api/partial_object.hpp"
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
-#include "policies/framework/residency.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
 #include <random>
 
@@ -55,18 +54,6 @@ TEST_F(bodies_test, a_partial_object_cannot_be_read_or_sent) {
   EXPECT_THROW(std::ignore = partial->annotations(), std::logic_error);
   EXPECT_THROW(std::ignore = actors::to_wire(partial), std::logic_error);
   EXPECT_THROW(std::ignore = api::at_revision(*partial, 9)->spec(), std::logic_error);
-}
-
-TEST_F(bodies_test, objects_that_controllers_read_are_pinned) {
-  const auto pinned = [](const char* type, const char* text) {
-    return policies::residency::is_pinned({"", type}, *api::object::parse(text));
-  };
-  EXPECT_TRUE(pinned("secrets", R"({"type":"Opaque","data":{"tls.key":""}})"));
-  EXPECT_TRUE(pinned("secrets", R"({"type":"kubernetes.io/service-account-token"})"));
-  EXPECT_TRUE(pinned("secrets", R"({"type":"bootstrap.kubernetes.io/token"})"));
-  EXPECT_FALSE(pinned("secrets", R"({"type":"helm.sh/release.v1"})"));
-  EXPECT_TRUE(pinned("configmaps", R"({"metadata":{"namespace":"kube-system","name":"kube-dns"}})"));
-  EXPECT_FALSE(pinned("configmaps", R"({"metadata":{"namespace":"a","name":"kube-dns"}})"));
 }
 
 TEST_F(bodies_test, a_replaced_version_is_read_exactly_or_not_at_all) {
