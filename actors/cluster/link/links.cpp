@@ -7,6 +7,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/cluster/roster_updates.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
@@ -57,6 +58,7 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   auto fresh = nodes ? policies::cluster::with_newest_placements(*received, *nodes) : *received;
   if (nodes) fresh = policies::cluster::with_address_hints(std::move(fresh), *nodes);
   if (nodes && *nodes == fresh) return;
+  const auto urgent = policies::cluster::urgent_recipients(nodes ? *nodes : node_list{}, fresh);
   nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
   if (!config.nodes_file.empty() && !retries_save) save_roster();
@@ -65,12 +67,13 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   for (auto& r : *nodes)
     if (!r.removed && policies::cluster::dials(config.self, identity_of(r))) dial(r.id);
   for (auto& subscriber : subscribers) actors::notify(subscriber, nodes_atom::value, nodes);
-  const auto encoded = policies::cluster::encode(*nodes);
   for (auto& [number, l] : links) {
     if (!l.other) continue;
     apply_record(l);
-    send_nodes(l, encoded);
+    l.needs_nodes = config.self.control_plane;
   }
+  send_nodes_to([&](const peer_link& l) { return urgent.contains(l.peer.id); });
+  if (!paces_nodes) start_task(pace_nodes());
   tell_linked();
   schedule_member_check();
 }

@@ -66,6 +66,7 @@ struct links_state {
     caf::actor api;                  ///< The node API, if the peer needs one
     std::optional<policies::cluster::component_set> components; ///< From its record, once that is known
     bool knows_placement = false;
+    bool needs_nodes = false; ///< The peer has not been sent the current node records.
     std::map<std::string, caf::strong_actor_ptr> conditional; ///< Its offers that depend on its components
   };
   struct dialing {
@@ -90,6 +91,9 @@ struct links_state {
   void apply_record(peer_link& l);
   void admit_offers(const peer_link& l);
   void send_nodes(const peer_link& l, const std::string& encoded);
+  /// Updates the selected peers that need it, and returns whether there were any.
+  bool send_nodes_to(const std::function<bool(const peer_link&)>& selected);
+  task<> pace_nodes();
   [[nodiscard]] bool is_for(const peer_link& l, std::string_view role) const;
   void offer_all(peer_link& l);
   void offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player);
@@ -116,6 +120,7 @@ struct links_state {
   std::set<std::pair<std::string, std::string>> missing; ///< The reasons and subjects that `check_members` has raised
   bool checks_members = false;                           ///< The timer for `check_members` is set.
   std::uint64_t last = 0;
+  bool paces_nodes = false; ///< `pace_nodes` is running.
   bool retries_save = false; ///< The timer for the next `save_roster` is set.
 };
 

@@ -1,5 +1,6 @@
 #include "actors/cluster/link/links.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/cluster/roster_updates.hpp"
 #include <caf/send.hpp>
 
 // What crosses a link: roles in both directions, and the node records.
@@ -32,6 +33,29 @@ void links_state::send_nodes(const peer_link& l, const std::string& encoded) {
     caf::send_as(l.gateway, l.other, nodes_atom::value, encoded);
   else if (!l.peer.control_plane)
     caf::send_as(l.gateway, l.other, nodes_atom::value, nodes);
+}
+
+bool links_state::send_nodes_to(const std::function<bool(const peer_link&)>& selected) {
+  std::string encoded;
+  for (auto& [number, l] : links) {
+    if (!l.needs_nodes || !selected(l)) continue;
+    if (encoded.empty()) encoded = policies::cluster::encode(*nodes);
+    send_nodes(l, encoded);
+    l.needs_nodes = false;
+  }
+  return !encoded.empty();
+}
+
+/// The first change after a quiet period is sent at once.
+task<> links_state::pace_nodes() {
+  paces_nodes = true;
+  const std::function<bool(const peer_link&)> all = [](const peer_link&) { return true; };
+  while (send_nodes_to(all)) {
+    const caf::timespan interval = policies::cluster::roster_update_interval(nodes->size());
+    if (interval == caf::timespan::zero()) break;
+    co_await wait_for(self->core(), interval);
+  }
+  paces_nodes = false;
 }
 
 bool links_state::is_for(const peer_link& l, std::string_view role) const {
