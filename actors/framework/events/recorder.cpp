@@ -13,7 +13,23 @@ namespace {
 const apiserver::resource_path events_path{"", "v1", "events"};
 
 api::object_key key_of(const api::json::object& event) { return corev1::event(event).key(); }
+
+std::size_t bytes_of(const recorder_state::pending& p) {
+  constexpr std::size_t document_bytes = 2048;
+  return document_bytes + corev1::event(p.write.event).message().size();
+}
 } // namespace
+
+void recorder_state::write_queue::push_back(pending p) { bytes_ += bytes_of(writes_.emplace_back(std::move(p))); }
+
+void recorder_state::write_queue::push_front(pending p) { bytes_ += bytes_of(writes_.emplace_front(std::move(p))); }
+
+recorder_state::pending recorder_state::write_queue::take() {
+  auto first = std::move(writes_.front());
+  writes_.pop_front();
+  bytes_ -= bytes_of(first);
+  return first;
+}
 
 void recorder_state::drop(const std::string& cause) {
   ++dropped;
@@ -22,7 +38,7 @@ void recorder_state::drop(const std::string& cause) {
 }
 
 void recorder_state::record_audit(const report& r) {
-  if (audits.size() >= config.audits_max) {
+  if (audits.bytes() >= config.audit_bytes_max) {
     drop("the queue of audit Events is full");
     spdlog::error("events: audit_dropped reason={} message=\"{}\"", r.what.reason, r.what.message);
     return;
@@ -33,7 +49,7 @@ void recorder_state::record_audit(const report& r) {
 
 void recorder_state::record(const report& r) {
   if (policies::node::is_audit(r.what)) return record_audit(r);
-  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2)) return drop("the queue is full");
+  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2) || waiting.bytes() >= config.waiting_bytes_max) return drop("the queue is full");
   auto write = correlator.observe(r.what, env->now());
   if (!write) return;
   waiting.push_back({r.who, std::move(*write), 0});
@@ -42,14 +58,12 @@ void recorder_state::record(const report& r) {
 
 void recorder_state::push() {
   if (api && !audit_under_way && !audits.empty() && !retry_armed) {
-    auto next = std::move(audits.front());
-    audits.pop_front();
+    auto next = audits.take();
     audit_under_way = true;
     send(std::move(next));
   }
   while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() && !retry_armed) {
-    auto next = std::move(waiting.front());
-    waiting.pop_front();
+    auto next = waiting.take();
     send(std::move(next));
   }
 }
@@ -84,7 +98,8 @@ void recorder_state::finished(pending& p, const apiserver::reply& reply) {
   if (reply.code == 404 && p.write.repeat) { // The Event has expired: begin a new one under its name.
     p.write.repeat = false;
     waiting.push_front(std::move(p));
-  } else if (reply.code == 429 || reply.code >= 500) {
+  } else if (reply.code == 429 || (reply.code >= 500 && (reply.code != 507 || p.audit))) {
+    // A namespace that has no room (507) must not hold up the Events of all others.
     failed(p);
   } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
     drop(std::string(reply.message()));

@@ -14,11 +14,10 @@ namespace troupe::actors::events {
 struct recorder_config {
   std::size_t in_flight_max = 16;  ///< writes that wait for the API server
   std::size_t waiting_max = 1000;  ///< reports that wait to be written; more are dropped
-  /// The same for audits, which only those make who may act; it bounds the memory while there is no API server.
-  std::size_t audits_max = 100'000;
   int tries_max = 12;              ///< of one write, as client-go; audits are tried until they are written
   caf::timespan call_timeout = std::chrono::seconds(5);
   caf::timespan retry_after = std::chrono::seconds(10);
+  std::size_t waiting_bytes_max = std::size_t{4} << 20, audit_bytes_max = std::size_t{32} << 20;
 };
 
 struct recorder_state {
@@ -31,6 +30,21 @@ struct recorder_state {
     policies::node::event_write write;
     int tries = 0;
     bool audit = false;
+  };
+
+  /// Writes that wait, with an estimate of their memory.
+  class write_queue {
+  public:
+    void push_back(pending p);
+    void push_front(pending p);
+    [[nodiscard]] pending take();
+    [[nodiscard]] bool empty() const noexcept { return writes_.empty(); }
+    [[nodiscard]] std::size_t size() const noexcept { return writes_.size(); }
+    [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+
+  private:
+    std::deque<pending> writes_;
+    std::size_t bytes_ = 0;
   };
 
   void record(const report& r);
@@ -49,8 +63,8 @@ struct recorder_state {
   recorder_config config;
   apiserver::apiserver_actor api; ///< null while there is no API server
   policies::node::event_correlator correlator;
-  std::deque<pending> waiting;
-  std::deque<pending> audits;  ///< written one after another, so that the store has them in their order
+  write_queue waiting;
+  write_queue audits;  ///< written one after another, so that the store has them in their order
   bool audit_under_way = false;
   std::size_t in_flight = 0;
   std::uint64_t dropped = 0;

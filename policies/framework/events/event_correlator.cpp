@@ -77,7 +77,8 @@ api::json::object event_patch(const api::json::object& event) {
 }
 
 template <class T> T& event_correlator::recent<T>::at(const std::string& key) {
-  auto found = index.find(key);
+  const auto hash = std::hash<std::string>{}(key);
+  auto found = index.find(hash);
   if (found != index.end()) {
     order.splice(order.begin(), order, found->second);
     return order.front().second;
@@ -86,8 +87,8 @@ template <class T> T& event_correlator::recent<T>::at(const std::string& key) {
     index.erase(order.back().first);
     order.pop_back();
   }
-  order.emplace_front(key, T{});
-  index.emplace(key, order.begin());
+  order.emplace_front(hash, T{});
+  index.emplace(hash, order.begin());
   return order.front().second;
 }
 
@@ -109,7 +110,7 @@ bool event_correlator::combined(const std::string& key, const std::string& messa
   auto& s = similar_.at(key);
   if (now - s.last > similar_window) s.messages.clear();
   s.last = now;
-  s.messages.insert(message);
+  s.messages.insert(std::hash<std::string>{}(message));
   if (s.messages.size() < messages_max) return false;
   s.messages.erase(s.messages.begin());
   return true;

@@ -35,17 +35,17 @@ private:
     std::int64_t count = 0;
   };
   struct similar {
-    std::set<std::string> messages;
+    std::set<std::size_t> messages; ///< Hashes
     api::time_point last;
   };
   struct bucket {
     double tokens = 0;
     api::time_point filled;
   };
-  /// Map that forgets the entry that was not used for longest.
+  /// An LRU map. It keeps only the hash of each key, so its size does not depend on the length of messages.
   template <class T> struct recent {
-    std::list<std::pair<std::string, T>> order;
-    std::unordered_map<std::string, typename std::list<std::pair<std::string, T>>::iterator> index;
+    std::list<std::pair<std::size_t, T>> order;
+    std::unordered_map<std::size_t, typename std::list<std::pair<std::size_t, T>>::iterator> index;
     T& at(const std::string& key);
   };
 

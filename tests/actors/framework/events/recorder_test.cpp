@@ -147,5 +147,23 @@ TEST_F(recorder_test, audits_are_all_written_in_their_order_though_reports_wait_
   EXPECT_EQ(written(), acts);
 }
 
+TEST_F(recorder_test, the_queue_is_limited_in_bytes) {
+  start();
+  for (char letter = 'a'; letter < 'i'; ++letter) report(std::string(std::size_t{1} << 20, letter));
+  offer();
+  EXPECT_EQ(log.calls.size(), 4U);
+  report("there is room again");
+  EXPECT_EQ(log.calls.size(), 5U);
+}
+
+TEST_F(recorder_test, an_event_without_room_in_the_store_delays_no_other) {
+  start();
+  offer();
+  log.codes = {507};
+  report("first");
+  report("second");
+  EXPECT_EQ(written(), (std::vector<std::string>{"first", "second"}));
+}
+
 } // namespace
 } // namespace troupe::actors::events
