@@ -123,7 +123,9 @@ task<> garbage_state::work(std::string uid) {
     decided = controllers::plan_garbage({graph, absent}, uid);
   }
   const auto* owner = graph.find(uid);
-  if (owner && owner->object->deleting() && !decided.steps.batches.empty()) {
+  // A plan that has a continuation keeps the owner's finalizer, so it need not know all dependents.
+  const auto continuation = decided.steps.requeue_after;
+  if (owner && owner->object->deleting() && !decided.steps.batches.empty() && !continuation) {
     const bool confirmed = co_await confirm_dependents(owner->object, error);
     if (!confirmed && error.empty()) queue.add(uid);
     if (!confirmed) co_return done(uid, error);
@@ -134,6 +136,7 @@ task<> garbage_state::work(std::string uid) {
     co_await when_all(std::move(requests));
     if (!error.empty()) break;
   }
+  if (continuation && error.empty()) queue.add_after(uid, self->clock().now(), *continuation);
   done(uid, error);
 }
 

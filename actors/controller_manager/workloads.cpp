@@ -3,9 +3,11 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/cron_job/cron_job.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_index.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/controller_manager/disruption/disruption.hpp"
@@ -39,19 +41,21 @@ bool offers_the_same_place(const api::object& a, const api::object& b) {
          corev1::node(a).spec().taints().document() == corev1::node(b).spec().taints().document();
 }
 
-void sets_of_node(const informer::change& c, const api::object_table& sets, const enqueue& add) {
+void sets_of_node(const informer::change& c, const api::object_table& sets, controllers::daemon_index& index, const enqueue& add) {
   if (sets.empty() || (c.before && c.after && offers_the_same_place(*c.before, *c.after))) return;
   for (auto& set : sets) {
     controllers::daemon_places places(*set);
     controllers::daemon_places::verdict nowhere;
-    if ((c.before ? places.on(*c.before) : nowhere) != (c.after ? places.on(*c.after) : nowhere)) add(set->key());
+    if ((c.before ? places.on(*c.before) : nowhere) == (c.after ? places.on(*c.after) : nowhere)) continue;
+    if (auto* known = index.find(*set)) known->node_changed(std::string((c.after ? c.after : c.before)->name()));
+    add(set->key());
   }
 }
 
-/// Whether no owner has a new reason to adopt the object.
-bool was_the_same_orphan(const informer::change& c) {
-  return c.before && !c.before->controller_owner() && c.before->uid() == c.after->uid() &&
-         c.before->labels() == c.after->labels();
+/// Whether the object was deleted, replaced or given another spec.
+bool ends_generation(const informer::change& c) {
+  return c.before &&
+         (!c.after || c.before->uid() != c.after->uid() || c.before->generation() != c.after->generation());
 }
 
 bool is_scalable(const policies::schema::descriptor& type) {
@@ -76,7 +80,7 @@ binding replicated(std::string name, const api::group_resource& owners, std::str
                   tally->pod_changed(c.before.pointer().get(), c.after.pointer().get());
                   return owners_of_change(c, kind, view.of(owners), add);
                 }
-                if (c.before && (!c.after || c.after->uid() != c.before->uid())) tally->forget(*c.before);
+                if (ends_generation(c)) tally->forget(*c.before);
                 own_key(c, add);
               },
           .plan = [=](const tables& view, const api::object_key& key,
@@ -102,8 +106,9 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
   auto before = owner_of(c.before, kind), after = owner_of(c.after, kind);
   if (before && before != after) add(*before);
   if (after) add(*after);
-  if (c.after && !c.after->controller_owner() && !was_the_same_orphan(c))
-    for (auto& o : owners.in_namespace(c.after->ns())) add(o->key());
+  if (!controllers::is_new_orphan(c.before.pointer().get(), c.after.pointer().get())) return;
+  for (auto& owner : owners.in_namespace(c.after->ns()))
+    if (controllers::may_select(*owner, *c.after)) add(owner->key());
 }
 
 void own_key(const informer::change& c, const enqueue& add) { add((c.after ? c.after : c.before)->key()); }
@@ -135,37 +140,38 @@ binding replication_controller() {
 }
 
 binding disruption(environment_ptr env) {
+  const auto tally = std::make_shared<controllers::budget_tally>();
   return {
       .name = "disruption",
       .types = {controllers::budgets_type, pods, deployments, replica_sets, replication_controllers, stateful_sets},
       .keys =
-          [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-            if (type == controllers::budgets_type) return own_key(c, add);
-            if (type == pods && c.after)
-              if (const auto key = controllers::disruption_target_key(*c.after)) add(*key);
-            auto& any = c.after ? c.after : c.before;
-            auto concerned = [&](const api::object& budget) {
-              if (type == pods)
-                return (c.before && controllers::protects(budget, *c.before)) ||
-                       (c.after && controllers::protects(budget, *c.after));
+          [tally](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+            if (type == controllers::budgets_type) {
+              if (ends_generation(c)) tally->forget(c.before->key());
+              own_key(c, add);
+            } else if (type == pods) {
+              if (const auto key = c.after ? controllers::disruption_target_key(*c.after) : std::nullopt) add(*key);
+              const auto& budgets = view.of(controllers::budgets_type);
+              std::ranges::for_each(tally->pod_changed(c.before.pointer(), c.after.pointer(), budgets), add);
+            } else if (!c.before || ends_generation(c) || c.before->is_partial()) {
               // Only the replica count of a workload matters, and a change of it raises the generation.
-              return !c.before || !c.after || c.before->generation() != c.after->generation() || c.before->is_partial();
-            };
-            for (auto& budget : view.of(controllers::budgets_type).in_namespace(any->ns()))
-              if (concerned(*budget)) add(budget->key());
+              for (auto& budget : view.of(controllers::budgets_type).in_namespace((c.after ? c.after : c.before)->ns()))
+                add(budget->key());
+            }
           },
       .plan =
-          [env = std::move(env)](const tables& view, const api::object_key& key, api::time_point now) {
+          [env = std::move(env), tally](const tables& view, const api::object_key& key, api::time_point now) {
             const auto types = env->types();
             std::vector<controllers::scalable_type> custom;
             for (auto& type : types->all())
               if (is_scalable(type)) custom.push_back({type.gvk, type.scale().wanted, &view.of(type.storage)});
             controllers::disruption_view all{view.of(controllers::budgets_type), view.of(pods), view.of(deployments),
                                              view.of(replica_sets), view.of(replication_controllers),
-                                             view.of(stateful_sets), custom};
+                                             view.of(stateful_sets), custom, tally.get()};
             return controllers::plan_disruption_budget(all, key, now);
           },
-      .more_types = scalable_types};
+      .more_types = scalable_types,
+      .on_replace = [tally] { *tally = {}; }};
 }
 
 binding stateful_set() {
@@ -198,27 +204,29 @@ binding stateful_set() {
 binding daemon_set() {
   // A new controller forgets how long to wait after failures, as Kubernetes' does.
   auto backoff = std::make_shared<controllers::daemon_backoff>();
+  const auto index = std::make_shared<controllers::daemon_index>();
   return {.name = "daemonset",
           .types = {controllers::daemon_sets_type, pods, nodes, controllers::revisions_type},
           .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+              [=](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
                 auto& sets = view.of(controllers::daemon_sets_type);
+                if (type == pods) index->pod_changed(c.before.pointer().get(), c.after.pointer().get());
+                if (type == controllers::daemon_sets_type && ends_generation(c)) index->forget(*c.before);
                 if (type == controllers::daemon_sets_type)
                   own_key(c, add);
                 else if (type == nodes)
-                  sets_of_node(c, sets, add);
+                  sets_of_node(c, sets, *index, add);
                 else if (type != controllers::revisions_type || c.before ||
                          !controllers::is_copy(*c.after, view.of(controllers::revisions_type)))
                   owners_of_change(c, "DaemonSet", sets, add);
               },
           .plan =
-              [backoff](const tables& view, const api::object_key& key, api::time_point now) {
-                auto out = controllers::plan_daemon_set({view.of(controllers::daemon_sets_type), view.of(pods),
-                                                         view.of(nodes), view.of(controllers::revisions_type)},
-                                                        key, *backoff, now);
-                if (view.of(controllers::daemon_sets_type).find(key)) out.cool_down(view.of(nodes).size());
-                return out;
-              }};
+              [=](const tables& view, const api::object_key& key, api::time_point now) {
+                return controllers::plan_daemon_set({view.of(controllers::daemon_sets_type), view.of(pods),
+                                                     view.of(nodes), view.of(controllers::revisions_type), index.get()},
+                                                    key, *backoff, now);
+              },
+          .on_replace = [index] { *index = {}; }};
 }
 
 binding job() {

@@ -13,15 +13,6 @@
 /// The loop: informers fill the queue, the queue feeds plans.
 namespace troupe::actors::controller {
 
-namespace {
-
-bool changes_intent(const informer::change& c) {
-  return !c.before || !c.after || c.before->uid() != c.after->uid() ||
-         c.before->generation() != c.after->generation() || c.after->deleting();
-}
-
-} // namespace
-
 const api::object_table& tables::of(const api::group_resource& type) const {
   static const api::object_table none;
   auto found = all_.find(type);
@@ -90,15 +81,9 @@ void controller_state::add_keys(const api::group_resource& type, const informer:
       if (const auto owner = pod_owner ? view.of(what.key_type()).find(key) : nullptr;
           owner && owner->uid() == api::string_at(*pod_owner, {"uid"}))
         loops.pod_changed(*owner, *c.before, c.after.pointer().get(), seen[type], env->now());
-      const auto now = self->clock().now();
-      const auto cooling = cooldowns.find(key);
-      if (cooling == cooldowns.end() || (type == what.key_type() && changes_intent(c))) {
-        queue.add(key);
-      } else {
-        ++cooling->second.changes;
-        queue.add_after(key, now, cooling->second.end - now);
-      }
-      added.try_emplace(key, now);
+      if (!c.after && type == what.key_type() && key == c.before->key()) queue.cancel_delay(key);
+      queue.add(key);
+      added.try_emplace(key, self->clock().now());
       meter->adds->fetch_add(1, std::memory_order_relaxed);
     });
   } catch (const std::exception& e) {
@@ -136,10 +121,26 @@ void controller_state::arm_timer() {
   self->delayed_send(self, std::chrono::duration_cast<caf::timespan>(delay), tick_atom::value);
 }
 
+/// A new spec ends the backoff, because scaling down is how an administrator frees capacity.
+policies::queueing::duration controller_state::capacity_backoff_left(const api::object_key& key, const job& next) {
+  const auto found = out_of_capacity.find(key);
+  if (found == out_of_capacity.end()) return {};
+  const auto& [owner, until] = found->second;
+  if (next.owner && next.owner->uid() == owner->uid() && next.owner->generation() == owner->generation() &&
+      next.begun < until)
+    return until - next.begun;
+  out_of_capacity.erase(found);
+  return {};
+}
+
 void controller_state::begin(const api::object_key& key) {
   job j;
   j.begun = self->clock().now();
-  const auto last = cooldowns.extract(key);
+  j.owner = view.of(what.key_type()).find(key);
+  if (const auto left = capacity_backoff_left(key, j); left > policies::queueing::duration::zero()) {
+    queue.add_after(key, j.begun, left);
+    return queue.done(key);
+  }
   try {
     j.plan = what.plan(view, key, env->now());
   } catch (const std::exception& e) {
@@ -147,12 +148,9 @@ void controller_state::begin(const api::object_key& key) {
     queue.retry(key, self->clock().now());
     return queue.done(key);
   }
-  j.owner = view.of(what.key_type()).find(key);
   throttle(key, j);
   if (unconfirmed) j.owner ? unconfirmed->assign_names(key, j.plan, view.of({"", "pods"})) : unconfirmed->forget(key);
   j.round = ++rounds;
-  if (j.plan.cooldown_max > api::duration::zero())
-    cooldowns[key].end = j.begun + j.plan.cooldown(last ? last.mapped().changes : 0);
   env->note(what.key_type(), key, policies::inspection::stage::reconciled, what.name + " controller",
             intent_of(j.plan));
   for (auto& e : j.plan.events) record(e, {}, {});

@@ -91,9 +91,10 @@ struct controller_state {
     std::int64_t revision = 0;   ///< of any other write
     bool created = false;
   };
-  struct cooldown {
-    policies::queueing::instant end;
-    std::size_t changes = 0; ///< since the last pass
+  /// The API server had no memory or storage for a pod of this owner.
+  struct capacity_backoff {
+    api::object_ptr owner;
+    policies::queueing::instant until;
   };
   /// One key in work.
   struct job {
@@ -117,6 +118,7 @@ struct controller_state {
   void add_keys(const api::group_resource& type, const informer::change& c);
   void pump();
   void arm_timer();
+  [[nodiscard]] policies::queueing::duration capacity_backoff_left(const api::object_key& key, const job& next);
   void begin(const api::object_key& key);
   [[nodiscard]] bool synced() const noexcept {
     return types_known && backlog.empty() && seen.size() == what.types.size() &&
@@ -163,7 +165,7 @@ struct controller_state {
   std::map<api::group_resource, std::int64_t> seen; ///< revision that each type's informer has told everything up to
   policies::queueing::retry_queue<api::object_key> queue;
   std::map<api::object_key, policies::queueing::instant> added; ///< since when keys of changed objects wait
-  std::map<api::object_key, cooldown> cooldowns; ///< of keys whose last plan had a `cooldown_max`
+  std::map<api::object_key, capacity_backoff> out_of_capacity;
   std::map<api::object_key, job> jobs;
   std::optional<metrics::queue_meter> meter;
   std::uint64_t rounds = 0;

@@ -18,6 +18,9 @@ namespace troupe::actors::controller {
 
 namespace {
 
+/// Without this delay, each change of an existing pod would cause another create that fails.
+constexpr std::chrono::seconds capacity_retry_delay{5};
+
 apiserver::user identity() { return apiserver::component("system:kube-controller-manager"); }
 
 apiserver::resource_path path_of(const policies::schema::registry& types, const api::group_resource& type) {
@@ -230,13 +233,17 @@ void controller_state::note(const api::object_key& key, const controllers::step&
 
 void controller_state::step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r) {
   const bool review = s.what == controllers::action::confirm_allowed;
+  auto& j = jobs.at(key);
+  const bool created = s.what == controllers::action::create;
+  if (r.code == 507 && created && j.owner && s.type.resource == "pods") {
+    out_of_capacity[key] = {j.owner, self->clock().now() + capacity_retry_delay};
+    j.plan.look_again_after(capacity_retry_delay);
+  }
   if (!is_success(s, r)) {
     if (!r.ok()) return step_failed(key, s, std::string(r.message()));
     return step_failed(key, s, review ? "access is not allowed" : s.type.text() + " still exist");
   }
   if (review || s.what == controllers::action::confirm_gone) return;
-  auto& j = jobs.at(key);
-  const bool created = s.what == controllers::action::create;
   if (created && unconfirmed) unconfirmed->confirm(key, s.key.name);
   if (j.owner && has_changed(s, r)) loops.written(*j.owner, s, self->clock().now());
   std::string_view object_name = s.key.name;

@@ -1,5 +1,6 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/text/formats.hpp"
@@ -50,11 +51,34 @@ std::vector<api::object_ptr> owned_and_orphans(const api::object_table& table, c
   return out;
 }
 
+bool is_new_orphan(const api::object* before, const api::object* after) {
+  if (!after || after->controller_owner()) return false;
+  return !before || before->controller_owner() || before->uid() != after->uid() || before->labels() != after->labels();
+}
+
+bool may_select(const api::object& owner, const api::object& dependent) {
+  for (const auto [key, value] : appsv1::replica_set(owner).spec().selector().match_labels())
+    if (label_of(dependent, key) != value) return false;
+  return true;
+}
+
+api::object_key uid_key(const api::object& owner) { return {std::string(owner.ns()), std::string(owner.uid())}; }
+
+api::object_key controller_uid_key(const api::object& dependent) {
+  return {std::string(dependent.ns()), std::string(controller_of(dependent).uid())};
+}
+
 claims claim(const claimant& who, const api::group_resource& type, const api::label_selector& selector,
              const std::vector<api::object_ptr>& candidates) {
   claims out;
   bool leaving = who.owner.deleting();
+  std::size_t changes_max = steps_together_max;
+  const auto change = [&](json::object body) {
+    changes_max = copies_per_plan(body, changes_max);
+    out.changes.push_back(update(type, std::move(body)));
+  };
   for (auto& candidate : candidates) {
+    const bool has_room = out.changes.size() < changes_max;
     bool selected = selector.matches(candidate->labels());
     const auto controller = controller_of(*candidate);
     bool own = controller && controller.uid() == who.owner.uid();
@@ -62,17 +86,18 @@ claims claim(const claimant& who, const api::group_resource& type, const api::la
     if (own) {
       if (selected) {
         out.owned.push_back(candidate);
-      } else if (!leaving) {
+      } else if (!leaving && has_room) {
         auto body = editable(*candidate);
         drop_owner(body, who.owner.uid());
-        out.changes.push_back(update(type, std::move(body)));
+        change(std::move(body));
       }
     } else if (selected && !leaving && !candidate->deleting()) {
+      out.owned.push_back(candidate);
+      if (!has_room) continue;
       auto body = editable(*candidate);
       if (controller) drop_owner(body, controller.uid());
       add_owner(body, controller_reference(who.owner, who.api_version, who.kind));
-      out.changes.push_back(update(type, std::move(body)));
-      out.owned.push_back(candidate);
+      change(std::move(body));
     }
   }
   return out;

@@ -31,7 +31,7 @@ void drop_owner(json::object& body, std::string_view uid);
 /// What belongs to a controller, and what must be written so that everybody sees it.
 struct claims {
   std::vector<api::object_ptr> owned; ///< in the order of the candidates; includes what is adopted
-  batch changes;                      ///< references to add or to take away
+  batch changes;                      ///< Adoptions and releases, as many as fit into one plan
 };
 
 /// Who claims.
@@ -43,6 +43,15 @@ struct claimant {
 
 /// Returns the objects that the owner controls, followed by the orphans in its namespace.
 [[nodiscard]] std::vector<api::object_ptr> owned_and_orphans(const api::object_table& table, const api::object& owner);
+
+/// Whether a change gives owners a new reason to adopt the object. Either version may be null.
+[[nodiscard]] bool is_new_orphan(const api::object* before, const api::object* after);
+/// A quick test that rules out most owners. It compares only the `matchLabels` of the owner's selector.
+[[nodiscard]] bool may_select(const api::object& owner, const api::object& dependent);
+/// The namespace and the UID, because a reference to an owner is valid with any name.
+[[nodiscard]] api::object_key uid_key(const api::object& owner);
+/// The `uid_key` of the controlling owner. Its name is empty for an orphan.
+[[nodiscard]] api::object_key controller_uid_key(const api::object& dependent);
 
 /// Kubernetes' rule of ownership: what the owner controls and selects is its own; what it controls and no longer
 /// selects is released; what nobody controls and the owner selects is adopted, unless either is being deleted.

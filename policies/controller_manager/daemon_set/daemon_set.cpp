@@ -6,6 +6,7 @@
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/common/template_match.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_index.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 #include "policies/framework/controller/condition.hpp"
@@ -19,24 +20,25 @@ namespace {
 
 constexpr api::duration first_pause = std::chrono::seconds(1), longest_pause = std::chrono::minutes(15);
 
-/// The number of pods that one pass may create, and also delete. Each pass reads all nodes, so a fixed number would
-/// make the cost of a new DaemonSet quadratic.
+/// The number of pods that one pass may create, and also delete. Each pass reads all nodes that are
+/// changing, so a fixed number would make the cost of removing all pods quadratic.
 std::size_t burst_max(std::size_t nodes) { return std::max<std::size_t>(250, (nodes + 7) / 8); }
 
 /// One turn of work on one DaemonSet.
 class daemon_turn {
 public:
   daemon_turn(const daemon_set_view& view, api::object_ptr set, const daemon_revisions& revisions,
-              const std::vector<api::object_ptr>& pods, daemon_backoff& backoff, api::time_point now)
-      : set_(std::move(set)), revisions_(revisions), owned_(pods), backoff_(backoff), now_(now),
+              const daemon_selection& selected, daemon_backoff& backoff, api::time_point now)
+      : set_(std::move(set)), revisions_(revisions), all_pods_(view.pods), owned_(selected.pods),
+        omitted_(selected.omitted), backoff_(backoff), now_(now),
         min_ready_seconds_(appsv1::daemon_set(*set_).spec().min_ready_seconds()), surges_(allows_surge(*set_)),
         burst_max_(burst_max(view.nodes.size())) {
-    for (auto& pod : pods)
+    for (auto& pod : owned_)
       if (auto node = target_node_of(*pod); !node.empty()) by_node_[std::string(node)].push_back(pod);
     for (auto& [node, here] : by_node_)
       sort_daemons(here);
     daemon_places places(*set_);
-    for (auto& node : view.nodes)
+    for (auto& node : selected.nodes)
       look_at(*node, places.on(*node));
     drop_strays(view.nodes);
   }
@@ -48,12 +50,14 @@ public:
       auto with_all = by_node_;
       for (auto& node : wanted_)
         with_all.try_emplace(node);
-      changes = roll_daemons({*set_, revisions_.hash, wanted_, now_}, with_all);
+      changes = roll_daemons({*set_, revisions_.hash, wanted_, now_, omitted_}, with_all);
     }
     remove_pods(changes.removals);
     create_pods(changes.nodes);
     write_status();
-    out_.then(remove_old_daemon_revisions(*set_, revisions_.old, owned_));
+    // A revision that no selected pod has may still be in use on an omitted node.
+    if (!remove_old_daemon_revisions(*set_, revisions_.old, owned_).empty())
+      out_.then(remove_old_daemon_revisions(*set_, revisions_.old, all_pods_.controlled_by(set_->ns(), set_->uid())));
     return std::move(out_);
   }
 
@@ -139,19 +143,23 @@ private:
     if (nodes.empty()) return;
     auto body = daemon_pod(*set_, revisions_.hash);
     std::vector<step> steps;
+    const auto burst = copies_per_plan(body, burst_max_);
     for (auto& node : nodes) {
-      if (steps.size() == burst_max_) break;
+      if (steps.size() == burst) break;
       auto pinned = body;
       pin_to_node(pinned, node);
       steps.push_back(pod_creation(set_, std::move(pinned)));
     }
-    out_.reason = fmt::format("creates {} pods for {} nodes", steps.size(), wanted_.size());
+    out_.reason = fmt::format("creates {} pods for {} nodes", steps.size(), wanted_count());
     for (auto& b : slow_start(std::move(steps)))
       out_.then(std::move(b));
   }
 
+  [[nodiscard]] std::int64_t wanted_count() const { return std::ssize(wanted_) + omitted_.total(); }
+
   json::object counted() {
-    std::int64_t current = 0, ready = 0, available = 0, updated = 0;
+    std::int64_t current = omitted_.total() - omitted_.missing, updated = omitted_.starting + omitted_.available;
+    std::int64_t ready = omitted_.outdated + omitted_.available, available = ready;
     for (auto& [node, here] : by_node_) {
       if (!wanted_.contains(node)) continue;
       auto& first = *here.front();
@@ -160,7 +168,7 @@ private:
       available += is_available(first, min_ready_seconds_, now_);
       updated += is_updated(*set_, first, revisions_.hash);
     }
-    auto wanted = static_cast<std::int64_t>(wanted_.size());
+    auto wanted = wanted_count();
     json::object status(set_->status(), json::storage_ptr());
     const appsv1::daemon_set_status_editor editor(status);
     editor.set_current_number_scheduled(current)
@@ -188,7 +196,9 @@ private:
 
   api::object_ptr set_;
   const daemon_revisions& revisions_;
+  const api::object_table& all_pods_;
   const std::vector<api::object_ptr>& owned_;
+  daemon_node_counts omitted_;
   daemon_backoff& backoff_;
   api::time_point now_;
   std::int64_t min_ready_seconds_;
@@ -200,6 +210,18 @@ private:
   daemon_changes changes_;
   plan out_;
 };
+
+/// Returns nothing if the pass must read all pods, because the set or its revisions have changed.
+std::optional<plan> plan_from_index(const daemon_set_view& view, const api::object_ptr& set,
+                                    const revision_list& revisions, daemon_backoff& backoff, api::time_point now) {
+  auto* nodes = view.index ? view.index->find(*set) : nullptr;
+  if (!nodes || !revisions.adoptions.empty()) return std::nullopt;
+  if (!record_equivalent_templates(set, revisions_type, revisions.all).empty()) return std::nullopt;
+  const auto known = daemon_revisions_of(*set, revisions.all, {}, view.revisions);
+  if (!known.changes.empty() || known.hash != nodes->hash()) return std::nullopt;
+  const auto selected = nodes->select(view.nodes, view.pods, burst_max(view.nodes.size()), now);
+  return daemon_turn(view, set, known, selected, backoff, now).run();
+}
 
 } // namespace
 
@@ -231,6 +253,8 @@ plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, da
   }
   claimant who{*set, "apps/v1", "DaemonSet"};
   auto revisions = revisions_of(who, *selector, view.revisions);
+  if (auto incremental = plan_from_index(view, set, revisions, backoff, now)) return std::move(*incremental);
+  if (view.index) view.index->forget(*set);
   auto pods = claim(who, pods_type, *selector, owned_and_orphans(view.pods, *set));
   std::ranges::move(pods.changes, std::back_inserter(revisions.adoptions));
   // What changes hands is not changed with the same breath: the second update would find a newer version.
@@ -242,7 +266,11 @@ plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, da
   out.then(record_equivalent_templates(set, revisions_type, revisions.all));
   if (!out.batches.empty()) return out;
   auto known = daemon_revisions_of(*set, revisions.all, pods.owned, view.revisions);
-  if (known.changes.empty()) return daemon_turn(view, set, known, pods.owned, backoff, now).run();
+  if (known.changes.empty()) {
+    const daemon_selection all{view.nodes.in_namespace(""), std::move(pods.owned)};
+    if (view.index) view.index->remember({set, *selector, known.hash, all});
+    return daemon_turn(view, set, known, all, backoff, now).run();
+  }
   // Pods are made when their revision is there.
   out.then(std::move(known.changes));
   if (known.collisions != appsv1::daemon_set(*set).status().collision_count().value_or(0)) {

@@ -26,11 +26,14 @@ private:
 
 inline const api::group_resource daemon_sets_type{"apps", "daemonsets"};
 
+class daemon_index;
+
 struct daemon_set_view {
   const api::object_table& daemon_sets;
   const api::object_table& pods;
   const api::object_table& nodes;
   const api::object_table& revisions; ///< ControllerRevisions
+  daemon_index* index = nullptr;      ///< If set, it must have seen every change of `pods` and `nodes`.
 };
 
 /// The next step towards one pod of an apps/v1 DaemonSet on each node that it is for. Pods are pinned to their nodes

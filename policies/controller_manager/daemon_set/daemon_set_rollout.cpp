@@ -51,7 +51,7 @@ template <class T> void take(std::vector<T>& to, std::vector<T>& candidates, std
 daemon_changes replace_in_place(const daemon_rollout& r, const daemon_pods& pods, std::int64_t unavailable_max) {
   daemon_changes out;
   std::vector<api::object_ptr> candidates;
-  std::int64_t unavailable = 0;
+  std::int64_t unavailable = r.omitted.missing + r.omitted.starting;
   for (auto& [node, here] : pods) {
     auto pair = pair_of(r, here);
     if (pair.odd || !pair.fresh == !pair.old) {
@@ -71,7 +71,7 @@ daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, 
   daemon_changes out;
   std::vector<std::string> candidates;
   std::vector<api::object_ptr> misscheduled;
-  std::int64_t surplus = 0, available = 0;
+  std::int64_t surplus = 0, available = r.omitted.outdated + r.omitted.available;
   for (auto& [node, here] : pods) {
     auto pair = pair_of(r, here);
     if (const auto& serving = pair.old ? pair.old : pair.fresh; serving && !pair.odd) available += works(r, *serving);
@@ -87,7 +87,7 @@ daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, 
     else
       ++surplus;
   }
-  take(out.removals, misscheduled, available - std::ssize(r.wanted));
+  take(out.removals, misscheduled, available - std::ssize(r.wanted) - r.omitted.total());
   take(out.nodes, candidates, surge_max - surplus);
   return out;
 }
@@ -99,15 +99,21 @@ bool allows_surge(const api::object& set) noexcept {
   return rolling && number_or_share(rolling->max_surge(), 100, rounding::up) > 0;
 }
 
+std::int64_t rollout_width(const api::object& set, std::int64_t nodes) {
+  const auto rolling = rolling_update(set);
+  if (!rolling) return 0;
+  if (const auto surge = number_or_share(rolling->max_surge(), nodes, rounding::up); surge > 0) return surge;
+  // A rollout that may neither lack a pod nor have one more would never end.
+  return std::max<std::int64_t>(1, number_or_share(rolling->max_unavailable(), nodes, rounding::up));
+}
+
 daemon_changes roll_daemons(const daemon_rollout& r, const daemon_pods& pods) {
   const auto rolling = rolling_update(r.set);
   if (!rolling) return {};
-  auto total = static_cast<std::int64_t>(r.wanted.size());
-  auto surge = number_or_share(rolling->max_surge(), total, rounding::up);
-  if (surge > 0) return replace_beside(r, pods, surge);
-  const auto most = rolling->max_unavailable();
-  // A rollout that may neither lack a pod nor have one more would never end.
-  return replace_in_place(r, pods, std::max<std::int64_t>(1, number_or_share(most, total, rounding::up)));
+  const auto total = std::ssize(r.wanted) + r.omitted.total();
+  const auto width = rollout_width(r.set, total);
+  const bool surges = number_or_share(rolling->max_surge(), total, rounding::up) > 0;
+  return surges ? replace_beside(r, pods, width) : replace_in_place(r, pods, width);
 }
 
 void sort_daemons(std::vector<api::object_ptr>& pods) {

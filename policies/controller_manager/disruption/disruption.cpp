@@ -38,17 +38,13 @@ struct workload {
 
 class budget_turn {
 public:
-  budget_turn(const disruption_view& view, const api::object& budget, api::time_point now)
-      : view_(view), budget_(budget), now_(now) {
-    for_each_in(view.pods, std::string(budget.ns()), [this](const api::object_ptr& pod) {
-      if (protects(budget_, *pod)) pods_.push_back(pod);
-    });
-  }
+  budget_turn(const disruption_view& view, const api::object& budget, const budget_pods& pods, api::time_point now)
+      : view_(view), budget_(budget), now_(now), pods_(pods) {}
 
   plan run() {
     const auto spec = policyv1::pod_disruption_budget(budget_).spec();
     const auto most = spec.max_unavailable(), least = spec.min_available();
-    std::int64_t expected = std::ssize(pods_), desired = 0;
+    std::int64_t expected = pods_.count, desired = 0;
     if (most || (least && least->is_string())) {
       auto wanted = wanted_pods();
       if (!wanted) return fail(wanted.error());
@@ -59,9 +55,8 @@ public:
       desired = least->number();
     }
     auto granted = open_grants();
-    std::int64_t healthy = 0;
-    for (auto& pod : pods_)
-      healthy += !pod->deleting() && !granted.contains(pod->name()) && api::is_pod_ready(*pod);
+    auto healthy = pods_.healthy;
+    for (const auto& grant : granted) healthy -= api::is_pod_ready(*selected_pod(grant.key()));
     // Without pods nothing is allowed either: the first ones may come before this looks again.
     auto allowed = expected > 0 ? std::max<std::int64_t>(0, healthy - desired) : 0;
     json::object status(budget_.status(), json::storage_ptr());
@@ -75,16 +70,22 @@ public:
         .set_observed_generation(budget_.generation());
     set_allowed(status, {std::string(allowed_condition), allowed > 0 ? "True" : "False",
                          allowed > 0 ? "SufficientPods" : "InsufficientPods", ""});
-    if (pods_.empty()) out_.events.push_back({nullptr, false, "NoPods", "No matching pods found"});
+    if (pods_.count == 0) out_.events.push_back({nullptr, false, "NoPods", "No matching pods found"});
     return write(std::move(status));
   }
 
 private:
+  [[nodiscard]] api::object_ptr selected_pod(std::string_view name) const {
+    auto pod = view_.pods.find({std::string(budget_.ns()), std::string(name)});
+    return pod && pods_.selector.matches(pod->labels()) ? pod : nullptr;
+  }
+
   /// The total number of replicas of the pods' controllers. Pods without a controller do not count.
   tl::expected<std::int64_t, std::string> wanted_pods() {
     std::map<std::string_view, std::int64_t> sizes;
     bool unmanaged = false;
-    for (auto& pod : pods_) {
+    for (const auto& [reference, group] : pods_.by_controller) {
+      const auto& pod = group.example;
       const auto owner = controller_of(*pod);
       unmanaged |= !owner;
       if (!owner) continue;
@@ -164,9 +165,10 @@ private:
   json::object open_grants() {
     json::object still;
     const auto all = policyv1::pod_disruption_budget(budget_).status().disrupted_pods();
-    for (auto& pod : pods_) {
-      const auto time = all.find(pod->name());
-      if (!time || pod->deleting()) continue;
+    for (const auto& grant : all.document()) {
+      const auto pod = selected_pod(grant.key());
+      const auto time = all.find(grant.key());
+      if (!pod || !time || pod->deleting()) continue;
       if (*time + eviction_lasts <= now_) {
         out_.events.push_back({pod, true, "NotDeleted",
                                fmt::format("PodDisruptionBudget {} allowed the eviction, but the pod was not deleted",
@@ -200,7 +202,7 @@ private:
   const disruption_view& view_;
   const api::object& budget_;
   api::time_point now_;
-  std::vector<api::object_ptr> pods_;
+  const budget_pods& pods_;
   plan out_;
 };
 
@@ -228,11 +230,6 @@ std::optional<api::object_key> disruption_target_key(const api::object& pod) {
   return api::object_key{std::string(pod.ns()), fmt::format("{}{}", pod_key_prefix, pod.name())};
 }
 
-bool protects(const api::object& budget, const api::object& pod) {
-  auto selector = api::label_selector::from(policyv1::pod_disruption_budget(budget).spec().selector());
-  return budget.ns() == pod.ns() && selector && selector->matches(pod.labels());
-}
-
 plan plan_disruption_budget(const disruption_view& view, const api::object_key& key, api::time_point now) {
   if (key.name.starts_with(pod_key_prefix)) {
     const auto pod = view.pods.find({key.ns, key.name.substr(pod_key_prefix.size())});
@@ -240,7 +237,9 @@ plan plan_disruption_budget(const disruption_view& view, const api::object_key& 
   }
   auto budget = view.budgets.find(key);
   if (!budget || budget->deleting()) return {};
-  auto out = budget_turn(view, *budget, now).run();
+  budget_tally temporary;
+  auto& tally = view.tally ? *view.tally : temporary;
+  auto out = budget_turn(view, *budget, tally.pods_of(*budget, view.pods), now).run();
   for (auto& e : out.events)
     if (!e.about) e.about = budget;
   return out;

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/controller_manager/disruption/budget_tally.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <span>
 
@@ -23,10 +24,8 @@ struct disruption_view {
   const api::object_table& replication_controllers;
   const api::object_table& stateful_sets;
   std::span<const scalable_type> custom = {};
+  budget_tally* tally = nullptr; ///< If set, it must have seen every change of `pods` and `budgets`.
 };
-
-/// Whether the budget is for this pod: of its namespace, and selected.
-[[nodiscard]] bool protects(const api::object& budget, const api::object& pod);
 
 /// Keeps the status of a PodDisruptionBudget, from which evictions take: how many pods are healthy, should be, and may
 /// be disrupted now. A pod whose eviction was granted is not healthy any more, for two minutes or until it goes. If

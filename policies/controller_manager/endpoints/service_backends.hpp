@@ -50,6 +50,9 @@ enum class terminating { excluded, included };
 [[nodiscard]] std::vector<backend> service_backends(const api::object& service, const api::object_table& pods,
                                                     terminating pods_that_leave, std::size_t* omitted = nullptr);
 
+/// Whether a change of a pod can change any endpoints. `before` is null for a created pod, and `after` for a deleted one.
+[[nodiscard]] bool changes_backend(const api::object* before, const api::object* after);
+
 /// The pod's address, and all its addresses.
 [[nodiscard]] std::string_view pod_ip(corev1::pod pod) noexcept;
 [[nodiscard]] std::vector<std::string_view> pod_ips(corev1::pod pod);

@@ -90,18 +90,23 @@ bool blocks(const node& dependent, std::string_view owner_uid) {
 }
 
 void finish_foreground(const garbage_view& view, const node& n, plan& out) {
-  auto dependents = view.graph.dependents(n.object->uid());
-  if (std::ranges::any_of(dependents, [&](auto* d) { return blocks(*d, n.object->uid()); })) return;
+  if (view.graph.any_dependent(n.object->uid(), [&](const node& d) { return blocks(d, n.object->uid()); })) return;
   out.then(without_finalizer(n, foreground_finalizer));
   out.reason = "no dependent blocks the owner's deletion";
 }
 
 void release_dependents(const garbage_view& view, const node& n, plan& out) {
   batch releases;
-  for (auto* d : view.graph.dependents(n.object->uid()))
-    releases.push_back(without_owners(*d, {std::string(n.object->uid())}));
+  std::size_t releases_max = steps_together_max;
+  const bool has_more = view.graph.any_dependent(n.object->uid(), [&](const node& dependent) {
+    if (releases.size() >= releases_max) return true;
+    releases.push_back(without_owners(dependent, {std::string(n.object->uid())}));
+    releases_max = copies_per_plan(releases.back().body, releases_max);
+    return false;
+  });
   out.then(std::move(releases));
-  out.then(without_finalizer(n, orphan_finalizer));
+  if (has_more) out.look_again_after(std::chrono::milliseconds(100));
+  else out.then(without_finalizer(n, orphan_finalizer));
   out.reason = "orphans the dependents of an owner";
 }
 
@@ -178,6 +183,7 @@ std::vector<std::string> owner_graph::put(const api::group_resource& type, api::
     at->second.object = std::move(object);
     return {};
   }
+  const bool was_waiting = !added && waits_for_dependents(*at->second.object);
   std::vector<owner_reference> before;
   if (!added) {
     unlink(at->second);
@@ -194,7 +200,7 @@ std::vector<std::string> owner_graph::put(const api::group_resource& type, api::
     if (owner.blocks_owner_deletion && !blocked.contains(owner.uid)) out.push_back(owner.uid);
   if (!at->second.owners.empty() || object->deleting()) out.push_back(uid);
   // An owner that starts to wait makes its dependents garbage.
-  if (object->deleting())
+  if (waits_for_dependents(*object) != was_waiting)
     if (auto found = dependents_.find(uid); found != dependents_.end())
       out.insert(out.end(), found->second.begin(), found->second.end());
   return out;
@@ -225,6 +231,12 @@ std::vector<const node*> owner_graph::dependents(std::string_view owner_uid) con
   if (auto found = dependents_.find(owner_uid); found != dependents_.end())
     for (auto& uid : found->second) out.push_back(find(uid));
   return out;
+}
+
+bool owner_graph::any_dependent(std::string_view owner_uid, const std::function<bool(const node&)>& test) const {
+  const auto found = dependents_.find(owner_uid);
+  return found != dependents_.end() &&
+         std::ranges::any_of(found->second, [&](const std::string& uid) { return test(nodes_.at(uid)); });
 }
 
 api::object_table owner_graph::objects_of(const api::group_resource& type) const {

@@ -34,6 +34,8 @@ public:
   /// Null if there is none.
   [[nodiscard]] const node* find(std::string_view uid) const;
   [[nodiscard]] std::vector<const node*> dependents(std::string_view owner_uid) const;
+  /// Calls `test` for the dependents until it returns true.
+  [[nodiscard]] bool any_dependent(std::string_view owner_uid, const std::function<bool(const node&)>& test) const;
   [[nodiscard]] api::object_table objects_of(const api::group_resource& type) const;
   [[nodiscard]] bool has_dependents(std::string_view owner_uid) const { return dependents_.contains(owner_uid); }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }

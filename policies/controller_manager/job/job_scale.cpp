@@ -27,6 +27,7 @@ std::int64_t wanted_pods(const job_census& census) {
 
 /// Pods that do the work of another, or none of the Job's, come first.
 std::vector<api::object_ptr> surplus_pods(const job_census& census, std::size_t at_least, api::time_point now) {
+  if (at_least == 0 && !census.terms.indexed) return {};
   auto candidates = census.active;
   sort_for_deletion(candidates, {}, now);
   std::vector<api::object_ptr> surplus, useful;
@@ -112,7 +113,8 @@ job_scaling scale_job(const job_census& census, const job_failures& failures, ap
   auto have = static_cast<std::int64_t>(census.active.size());
   auto wanted = census.terms.suspended ? 0 : wanted_pods(census);
   out.surplus = surplus_pods(census, static_cast<std::size_t>(std::max<std::int64_t>(0, have - wanted)), now);
-  if (out.surplus.size() > job_burst_max) out.surplus.resize(job_burst_max);
+  const auto burst = copies_per_plan(census.job->spec(), job_burst_max);
+  if (out.surplus.size() > burst) out.surplus.resize(burst);
   auto missing = wanted - have - (census.terms.replaces_ended_only ? census.terminating : 0);
   if (!out.surplus.empty() || missing <= 0) return out;
   auto delay = census.terms.backoff_limit_per_index ? api::duration{} : job_backoff(failures, now);
@@ -120,7 +122,7 @@ job_scaling scale_job(const job_census& census, const job_failures& failures, ap
     out.wait = delay;
     return out;
   }
-  auto count = std::min(static_cast<std::size_t>(missing), job_burst_max);
+  auto count = std::min(static_cast<std::size_t>(missing), burst);
   if (census.terms.indexed) order_indexes(census, count, now, out);
   else out.orders.resize(count);
   return out;

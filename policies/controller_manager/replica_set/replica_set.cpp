@@ -34,28 +34,24 @@ public:
         now_(now), wanted_(spec_.replicas().value_or(1)), min_ready_seconds_(spec_.min_ready_seconds()) {}
 
   plan run(const api::label_selector& selector) {
-    // Pods are created and deleted only after they have been read.
-    if (const auto known = tally_ ? tally_->find(*owner_) : std::nullopt; known && known->active == wanted_)
-      totals_ = *known;
-    else
-      reconcile_pods(selector);
+    totals_ = tally_ ? tally_->find(*owner_) : nullptr;
+    if (!totals_ || (totals_->active > wanted_ && !owner_->deleting())) read_pods(selector);
+    if (!owner_->deleting()) manage();
+    if (const auto delay = totals_->next_available(now_)) out_.look_again_after(*delay);
     write_status();
-    out_.cool_down(static_cast<std::size_t>(totals_.active));
     return std::move(out_);
   }
 
 private:
-  void reconcile_pods(const api::label_selector& selector) {
+  void read_pods(const api::label_selector& selector) {
     auto claimed = claim({*owner_, flavor_.api_version, flavor_.kind}, pods_type, selector, candidates());
     active_ = std::move(claimed.owned);
     const auto template_labels = api::label_selector::from_labels(spec_.template_().metadata().labels());
-    totals_ = count(template_labels);
-    if (tally_ && claimed.changes.empty() && min_ready_seconds_ == 0 && !owner_->deleting())
-      tally_->remember(*owner_, selector, template_labels, totals_);
+    recount_.terminating = terminating();
+    for (const auto& pod : active_) recount_.add(*pod, template_labels, min_ready_seconds_, 1);
+    totals_ = &recount_;
+    if (tally_ && claimed.changes.empty()) tally_->remember(*owner_, selector, template_labels, recount_);
     out_.then(std::move(claimed.changes));
-    if (!owner_->deleting()) manage();
-    for (auto& pod : active_)
-      requeue_when_available(out_, *pod, min_ready_seconds_, now_);
   }
 
   /// The active pods that the owner controls or might adopt.
@@ -67,13 +63,13 @@ private:
   }
 
   void manage() {
-    auto have = static_cast<std::int64_t>(active_.size());
+    const auto have = totals_->active;
     if (have < wanted_) create_pods(static_cast<std::size_t>(wanted_ - have));
     else if (have > wanted_) delete_pods(static_cast<std::size_t>(have - wanted_));
   }
 
   void create_pods(std::size_t count) {
-    count = std::min(count, burst_replicas_max);
+    count = std::min(count, copies_per_plan(owner_->spec(), burst_replicas_max));
     auto body = pod_from_template(spec_.template_(), *owner_, flavor_.api_version, flavor_.kind);
     std::vector<step> steps(count, pod_creation(owner_, std::move(body)));
     for (auto& b : slow_start(std::move(steps))) out_.then(std::move(b));
@@ -82,11 +78,10 @@ private:
   }
 
   void delete_pods(std::size_t count) {
-    count = std::min(count, burst_replicas_max);
-    auto victims = active_;
-    if (count < victims.size()) sort_for_deletion(victims, related_per_node(), now_);
+    count = std::min(count, deletions_per_plan(active_.size()));
+    if (count < active_.size()) sort_for_deletion(active_, related_per_node(), now_);
     batch steps;
-    for (std::size_t i = 0; i < count; ++i) steps.push_back(pod_deletion(owner_, *victims[i]));
+    for (std::size_t i = 0; i < count; ++i) steps.push_back(pod_deletion(owner_, *active_[i]));
     out_.then(std::move(steps));
     out_.reason = fmt::format("deletes {} pods, {} desired", count, wanted_);
     fails_with("FailedDelete");
@@ -105,24 +100,14 @@ private:
     return out;
   }
 
-  replica_totals count(const api::label_selector& template_labels) const {
-    replica_totals out{.active = std::ssize(active_), .terminating = terminating()};
-    for (auto& pod : active_) {
-      out.fully_labeled += template_labels.matches(pod->labels());
-      out.ready += api::is_pod_ready(*pod);
-      out.available += is_available(*pod, min_ready_seconds_, now_);
-    }
-    return out;
-  }
-
   json::object counted() const {
     json::object status(owner_->status(), json::storage_ptr());
     const appsv1::replica_set_status_editor editor(status);
-    editor.set_replicas(totals_.active)
-        .set_fully_labeled_replicas(totals_.fully_labeled)
-        .set_ready_replicas(totals_.ready)
-        .set_available_replicas(totals_.available);
-    if (&flavor_ == &replica_set_flavor) editor.set_terminating_replicas(totals_.terminating);
+    editor.set_replicas(totals_->active)
+        .set_fully_labeled_replicas(totals_->fully_labeled)
+        .set_ready_replicas(totals_->ready)
+        .set_available_replicas(totals_->available(now_));
+    if (&flavor_ == &replica_set_flavor) editor.set_terminating_replicas(totals_->terminating);
     editor.set_observed_generation(owner_->generation());
     return status;
   }
@@ -158,7 +143,8 @@ private:
   std::int64_t wanted_;
   std::int64_t min_ready_seconds_;
   std::vector<api::object_ptr> active_;
-  replica_totals totals_;
+  replica_totals recount_;
+  const replica_totals* totals_ = nullptr; ///< Points to `recount_` or into the tally.
   plan out_;
 };
 

@@ -5,7 +5,7 @@
 
 namespace troupe::policies::controllers {
 
-/// Pods that one plan creates or deletes at most (Kubernetes' BurstReplicas).
+/// Pods that one plan creates at most (Kubernetes' BurstReplicas).
 inline constexpr std::size_t burst_replicas_max = 500;
 
 struct replica_set_view {

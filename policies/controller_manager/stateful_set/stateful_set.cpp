@@ -62,12 +62,13 @@ private:
     batch repairs;
     std::vector<creation> creations;
     auto result = progress::goes_on;
+    const auto burst = copies_per_plan(set_->spec(), burst_replicas_max);
     for (auto i = range_.first; i < range_.first + range_.count; ++i) {
       auto found = pods_.find(i);
       auto here = found == pods_.end() ? make(i, creations) : keep(i, found->second, repairs);
       if (here == progress::waits && ordered_) result = progress::waits;
       // The rest of a burst follows when this one is done.
-      if (creations.size() == burst_replicas_max) result = progress::waits;
+      if (creations.size() == burst || repairs.size() >= burst) result = progress::waits;
       if (result == progress::waits) break;
     }
     out_.then(std::move(repairs));
@@ -159,9 +160,12 @@ private:
       if (range_.contains(ordinal)) continue;
       if (!first_broken && !is_healthy(*pod)) first_broken = pod;
       unwanted.push_back(pod);
-      append(claim_changes, claim_owners({set_, ordinal, pod}));
+      if (claim_changes.size() < steps_together_max) append(claim_changes, claim_owners({set_, ordinal, pod}));
     }
+    // A pod is deleted only after its claims have their owners.
+    const bool has_more_claims = claim_changes.size() >= steps_together_max;
     out_.then(std::move(claim_changes));
+    if (has_more_claims) return progress::waits;
     if (unwanted.empty()) return progress::goes_on;
     if (ordered_) {
       // Of several broken ones the first is the one that may go before it works.
@@ -170,7 +174,7 @@ private:
       return progress::waits;
     }
     std::vector<step> removals;
-    for (auto pod = unwanted.rbegin(); pod != unwanted.rend(); ++pod)
+    for (auto pod = unwanted.rbegin(); pod != unwanted.rend() && removals.size() < deletions_per_plan(pods_.size()); ++pod)
       if (!(*pod)->deleting()) removals.push_back(removal(**pod, "scales down"));
     for (auto& b : slow_start(std::move(removals))) out_.then(std::move(b));
     return progress::goes_on;

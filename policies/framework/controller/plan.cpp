@@ -17,20 +17,6 @@ void plan::then(batch b) {
   }
 }
 
-void plan::cool_down(std::size_t objects_read) {
-  constexpr std::size_t objects_min = 50, milliseconds_max = 1000;
-  const auto is_status = [](const batch& steps) { return steps.size() == 1 && steps.front().subresource == "status"; };
-  if (objects_read >= objects_min && std::ranges::all_of(batches, is_status))
-    cooldown_max = std::chrono::milliseconds(std::min(objects_read, milliseconds_max));
-}
-
-api::duration plan::cooldown(std::size_t changes) const {
-  constexpr std::size_t changes_free = 3;
-  constexpr std::chrono::milliseconds per_change(25);
-  if (changes <= changes_free) return {};
-  return std::min<api::duration>(cooldown_max, per_change * static_cast<std::int64_t>(changes - changes_free));
-}
-
 void plan::look_again_after(api::duration delay) {
   if (!requeue_after || delay < *requeue_after) requeue_after = delay;
 }
@@ -67,6 +53,13 @@ step remove(api::group_resource type, const api::object& object) {
 }
 
 json::object editable(const api::object& object) { return json::object(object.body(), json::storage_ptr()); }
+
+std::size_t copies_per_plan(const json::object& document, std::size_t count_max) {
+  constexpr std::size_t bytes_max = std::size_t{1} << 20;
+  return std::clamp<std::size_t>(bytes_max / json::serialize(document).size(), 1, count_max);
+}
+
+std::size_t deletions_per_plan(std::size_t objects) noexcept { return std::max(steps_together_max, objects / 32); }
 
 std::vector<batch> slow_start(std::vector<step> steps) {
   std::vector<batch> out;

@@ -73,8 +73,6 @@ struct plan {
   std::function<batch(const std::string& error)> after_failure;
   /// Look at the key again after this time although nothing changes.
   std::optional<api::duration> requeue_after;
-  /// The upper limit of `cooldown`, which `cool_down` sets.
-  api::duration cooldown_max{};
   /// One sentence for the log.
   std::string reason;
 
@@ -85,12 +83,6 @@ struct plan {
   void then(batch b);
   /// The sooner of the present and this time counts.
   void look_again_after(api::duration delay);
-  /// Call this last, with the number of objects that the pass has read. If the plan only updates a status, changes of
-  /// these objects are then batched, so that a busy workload costs the same CPU time per second at any size.
-  void cool_down(std::size_t objects_read);
-  /// How long the next pass waits if this one has handled that many changes, unless the key's own spec changes. A
-  /// rollout that replaces one pod at a time causes too few changes to wait.
-  [[nodiscard]] api::duration cooldown(std::size_t changes) const;
 };
 
 /// A creation. The key comes from the body's metadata.
@@ -105,6 +97,12 @@ struct plan {
 /// The object's document in memory of its own, to be changed. Documents of parsed objects lie in one block that copies
 /// would keep alive.
 [[nodiscard]] json::object editable(const api::object& object);
+
+/// How many copies of a document one plan may hold: at least one, and at most `count_max` or about 1 MiB of JSON.
+[[nodiscard]] std::size_t copies_per_plan(const json::object& document, std::size_t count_max = steps_together_max);
+/// How many of that many objects one plan may delete. Choosing them reads all objects, so a fixed number would make
+/// the total cost quadratic.
+[[nodiscard]] std::size_t deletions_per_plan(std::size_t objects) noexcept;
 
 /// Cuts many equal steps into batches of 1, 2, 4, … so that a failure that hits all of them costs few requests.
 [[nodiscard]] std::vector<batch> slow_start(std::vector<step> steps);

@@ -34,6 +34,7 @@ public:
     add_after(key, now, delay);
     return delay;
   }
+  void cancel_delay(const Key& key) { later_.erase(key); }
   void forget(const Key& key) { backoff_.forget(key); }
 
   /// Moves the keys that are due and hands out the next one.

@@ -80,7 +80,7 @@ struct slow_api_state {
 struct large_batch_test : controller_scale_test {
   static constexpr std::size_t steps = 300;
 
-  void start_keys(int keys) {
+  void start_server() {
     server = own(sys.spawn([this](stateful<slow_api_state>* me) {
       const auto hold = [this, me](call_atom, const shared<apiserver::call>&) -> caf::result<shared<apiserver::reply>> {
         return waiting.emplace_back(me->make_promise<shared<apiserver::reply>>());
@@ -92,6 +92,9 @@ struct large_batch_test : controller_scale_test {
       return caf::behavior{hold, respond};
     }));
     actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
+  }
+  void start_keys(int keys) {
+    start_server();
     const auto loop = start([this](const api::object_key& key) {
       controllers::plan out;
       if (planned.insert(key).second)
@@ -170,31 +173,30 @@ TEST_F(controller_scale_test, any_number_of_dependents_with_an_owner_is_left_alo
   EXPECT_EQ(state["inWork"].to_number<int>(), 0) << told;
 }
 
-TEST_F(controller_scale_test, a_cooldown_batches_changes_but_not_a_new_spec) {
-  start_api();
-  int passes = 0;
-  auto loop = start([&](const api::object_key&) {
-    ++passes;
-    return controllers::plan{.cooldown_max = 1s};
+TEST_F(large_batch_test, a_full_cluster_delays_the_next_pod_until_the_backoff_ends_or_the_spec_changes) {
+  start_server();
+  const auto loop = start([](const api::object_key&) {
+    controllers::plan out;
+    out.then(controllers::create({"", "pods"}, {{"metadata", {{"name", "p"}, {"namespace", "a"}}}}));
+    return out;
   });
-  const auto version = [](int generation) {
-    return api::object::make({{"metadata", {{"name", "c"}, {"generation", generation}}}});
+  const auto change = [&](int generation) {
+    const auto owner = api::object::make({{"metadata", {{"name", "c"}, {"generation", generation}}}});
+    self->send(loop, changed_atom::value, share(informer::update{watched, false, 7, {{{}, owner}}}));
+    pass(100ms);
   };
-  const auto change = [&](std::size_t times, int generation) {
-    const std::vector<informer::change> changes(times, {version(1), version(generation)});
-    self->send(loop, changed_atom::value, share(informer::update{watched, false, 7, changes}));
-    pass(10ms);
-  };
-  for (int i = 0; i < 5; ++i)
-    change(1, 1);
-  EXPECT_EQ(passes, 5) << "single changes do not wait";
-  for (int i = 0; i < 50; ++i)
-    change(100, 1);
-  EXPECT_EQ(passes, 6);
-  pass(600ms);
-  EXPECT_EQ(passes, 7) << "the batched changes are not lost";
-  change(1, 2);
-  EXPECT_EQ(passes, 8);
+  change(1);
+  ASSERT_EQ(waiting.size(), 1U);
+  respond(507);
+  for (int i = 0; i < 20; ++i)
+    change(1);
+  EXPECT_TRUE(waiting.empty());
+  pass(4s);
+  ASSERT_EQ(waiting.size(), 1U);
+  respond(507);
+  change(2);
+  ASSERT_EQ(waiting.size(), 1U);
+  respond(507);
 }
 
 /// Drives a binding without an actor, in the order of `controller_state::changed`.
@@ -256,6 +258,16 @@ TEST(controller_keys, the_status_of_a_pod_without_an_owner_concerns_no_owner) {
   EXPECT_EQ(keys_of({pod("a"), pod("a")}), 0);
   EXPECT_EQ(keys_of({pod("a"), pod("b")}), 100);
   EXPECT_EQ(keys_of({{}, pod("a")}), 100);
+}
+
+TEST(controller_keys, an_orphan_concerns_only_the_owners_that_may_select_it) {
+  api::object_table owners;
+  owners.put(api::object::parse(R"({"metadata":{"name":"a"},"spec":{"selector":{"matchLabels":{"app":"a"}}}})"));
+  owners.put(api::object::parse(R"({"metadata":{"name":"b"},"spec":{"selector":{"matchLabels":{"app":"b"}}}})"));
+  std::string names;
+  const auto pod = api::object::parse(R"({"metadata":{"name":"p","labels":{"app":"b","other":"c"}}})");
+  owners_of_change({{}, pod}, "ReplicaSet", owners, [&](auto& key) { names += key.name; });
+  EXPECT_EQ(names, "b");
 }
 
 } // namespace

@@ -127,6 +127,27 @@ TEST_F(garbage, only_what_was_looked_at_is_removed) {
   EXPECT_EQ(next("d").steps.batches.at(0).at(0).resource_version, "7");
 }
 
+TEST_F(garbage, many_dependents_are_orphaned_in_steps_before_the_finalizer_is_removed) {
+  put("o", ",'deletionTimestamp':'x','finalizers':['orphan']");
+  for (int i = 0; i < 600; ++i) put(std::to_string(i), owned_by({"o"}));
+  const auto first = next("o").steps;
+  ASSERT_EQ(first.batches.size(), 1U);
+  EXPECT_TRUE(first.requeue_after);
+  for (const auto& release : first.batches[0]) put(release.key.name);
+  const auto last = next("o").steps;
+  ASSERT_EQ(last.batches.size(), 2U);
+  EXPECT_EQ(last.batches[0].size(), 100U);
+  EXPECT_EQ(last.batches[1].at(0).key.name, "o");
+  EXPECT_FALSE(last.requeue_after);
+}
+
+TEST_F(garbage, an_update_of_a_waiting_owner_does_not_queue_its_dependents_again) {
+  put("o");
+  put("d", owned_by({"o"}));
+  EXPECT_EQ(put("o", foreground).size(), 2U);
+  EXPECT_EQ(put("o", foreground), std::vector<std::string>{"o"});
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers

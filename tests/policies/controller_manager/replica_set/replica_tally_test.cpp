@@ -56,7 +56,9 @@ protected:
       return set(sets, web, {"spec", "minReadySeconds"}, random() % 4 == 0 ? 10 : 0);
     default:
       return set(pods, pod, {"status", "conditions"},
-                 json::array{{{"type", "Ready"}, {"status", either("True", "False")}}});
+                 json::array{{{"type", "Ready"},
+                              {"status", either("True", "False")},
+                              {"lastTransitionTime", api::format_time(w.now)}}});
     }
   }
 
@@ -83,7 +85,9 @@ TEST_F(replica_tally_test, plans_equal_those_of_a_pass_over_all_pods) {
     const auto expected = plan_replica_set({w.table(sets), w.table(pods)}, web, w.now);
     const auto got = plan_with_tally();
     ASSERT_EQ(text_of(got), text_of(expected)) << "round " << round;
+    ASSERT_EQ(got.requeue_after, expected.requeue_after) << "round " << round;
     w.run(got);
+    w.now += std::chrono::seconds(1);
     change_something(random);
   }
   EXPECT_GT(fast_passes, rounds / 3);
@@ -103,6 +107,26 @@ TEST_F(replica_tally_test, a_status_update_reads_no_pods) {
   const auto& status = w.table(sets).find(web)->status();
   EXPECT_EQ(api::int_at(status, {"replicas"}), 4);
   EXPECT_EQ(api::int_at(status, {"availableReplicas"}), 1);
+}
+
+TEST_F(replica_tally_test, a_million_large_replicas_are_created_a_few_at_a_time) {
+  set(sets, web, {"spec", "replicas"}, 1'000'000);
+  set(sets, web, {"spec", "template", "metadata", "annotations", "a"}, json::string(200'000, 'x'));
+  w.run(plan_with_tally());
+  w.run(plan_with_tally());
+  EXPECT_EQ(w.table(pods).size(), 10U);
+  EXPECT_EQ(fast_passes, 1);
+}
+
+TEST_F(replica_tally_test, many_orphans_are_adopted_in_steps_and_not_replaced) {
+  set(sets, web, {"spec", "replicas"}, 600);
+  for (int i = 0; i < 600; ++i)
+    w.put(pods, document("{'metadata':{'namespace':'n','labels':{'a':'b'},'name':'p" + std::to_string(i) + "'}}"));
+  w.run(plan_with_tally());
+  EXPECT_EQ(w.table(pods).without_controller("n").size(), 100U);
+  w.run(plan_with_tally());
+  EXPECT_TRUE(w.table(pods).without_controller("n").empty());
+  EXPECT_EQ(w.table(pods).size(), 600U);
 }
 
 } // namespace

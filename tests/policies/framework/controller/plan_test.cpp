@@ -40,21 +40,19 @@ TEST(plan, steps_know_their_object) {
   EXPECT_EQ(update({"", "pods"}, editable(*o), "status").key.text(), "n/a");
 }
 
-TEST(plan, only_a_large_workload_that_needs_no_action_cools_down) {
-  using namespace std::chrono_literals;
-  const auto cooldown = [](const step& only, std::size_t objects, std::size_t changes = 1000) {
-    plan p;
-    p.then(only);
-    p.cool_down(objects);
-    return p.cooldown(changes);
-  };
-  const step status{.what = action::update, .subresource = "status"};
-  EXPECT_EQ(cooldown(status, 10), 0ms);
-  EXPECT_EQ(cooldown(status, 200), 200ms);
-  EXPECT_EQ(cooldown(status, 20'000), 1s);
-  EXPECT_EQ(cooldown(status, 20'000, 3), 0ms);
-  EXPECT_EQ(cooldown(status, 20'000, 7), 100ms);
-  EXPECT_EQ(cooldown({.what = action::create}, 200), 0ms);
+TEST(plan, the_size_of_a_document_limits_its_copies) {
+  const auto copies = [](std::size_t bytes) { return copies_per_plan({{"data", std::string(bytes, 'x')}}); };
+  EXPECT_EQ(copies(100), 500U);
+  EXPECT_EQ(copies(100'000), 10U);
+  EXPECT_EQ(copies(2'000'000), 1U);
+}
+
+TEST(plan, deleting_many_objects_reads_each_a_bounded_number_of_times) {
+  constexpr std::size_t objects = 1'000'000;
+  std::size_t reads = 0;
+  for (auto left = objects; left > 0; left -= std::min(left, deletions_per_plan(left))) reads += left;
+  EXPECT_LT(reads, 40 * objects);
+  EXPECT_EQ(deletions_per_plan(10'000), 500U);
 }
 
 } // namespace
