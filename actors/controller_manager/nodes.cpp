@@ -1,5 +1,6 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/conditions.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/interface/taint_eviction.hpp"
@@ -160,6 +161,7 @@ struct pod_collector {
       if (!c.before || !c.after) add(whole_cluster);
       return;
     }
+    if (stays_in_place(c) && api::is_active(*c.after) && !(candidates && candidates->find(c.after->key()))) return;
     if (candidates && c.before) candidates->erase(c.before->key());
     if (!c.after || !controllers::is_gc_candidate(*c.after, view.of(nodes))) return;
     // The same update may have removed the pod, and removals are passed first.
@@ -219,7 +221,10 @@ binding taint_eviction(const controllers::node_lifecycle_config& config) {
               }
               if (stays_in_place(c) && same_tolerations(*c.before, *c.after)) return;
               known->bound.note(*c.after);
-              if (!node_of(*c.after).empty()) add(c.after->key());
+              if (node_of(*c.after).empty()) return;
+              // The first pass starts the grace period. Later, only a node with taints can evict the pod.
+              const auto node = view.of(nodes).find({"", std::string(node_of(*c.after))});
+              if (!known->settled || (node && !corev1::node(*node).spec().taints().empty())) add(c.after->key());
               return;
             }
             if (!c.after || (c.before && same_taints(*c.before, *c.after))) return;

@@ -41,7 +41,8 @@ bool offers_the_same_place(const api::object& a, const api::object& b) {
          corev1::node(a).spec().taints().document() == corev1::node(b).spec().taints().document();
 }
 
-void sets_of_node(const informer::change& c, const api::object_table& sets, controllers::daemon_index& index, const enqueue& add) {
+void sets_of_node(const informer::change& c, const api::object_table& sets, controllers::daemon_index& index,
+                  const enqueue& add) {
   if (sets.empty() || (c.before && c.after && offers_the_same_place(*c.before, *c.after))) return;
   for (auto& set : sets) {
     controllers::daemon_places places(*set);

@@ -49,7 +49,8 @@ void recorder_state::record_audit(const report& r) {
 
 void recorder_state::record(const report& r) {
   if (policies::node::is_audit(r.what)) return record_audit(r);
-  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2) || waiting.bytes() >= config.waiting_bytes_max) return drop("the queue is full");
+  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2) || waiting.bytes() >= config.waiting_bytes_max)
+    return drop("the queue is full");
   auto write = correlator.observe(r.what, env->now());
   if (!write) return;
   waiting.push_back({r.who, std::move(*write), 0});

@@ -112,11 +112,12 @@ std::vector<backend> service_backends(const api::object& service, const api::obj
 }
 
 bool changes_backend(const api::object* before, const api::object* after) {
-  const auto is_backend = [](const api::object* pod) { return pod && !pod_ip(*pod).empty() && !api::is_terminal(*pod); };
+  const auto is_backend = [](const auto* pod) { return pod && !pod_ip(*pod).empty() && !api::is_terminal(*pod); };
   if (!is_backend(before) || !is_backend(after)) return is_backend(before) || is_backend(after);
   // The ports, hostname and subdomain of a pod are immutable.
   const auto state_of = [](const api::object& pod) {
-    return std::tuple(pod.uid(), pod.deleting(), api::is_pod_ready(pod), pod_ips(pod), corev1::pod(pod).spec().node_name());
+    return std::tuple(pod.uid(), pod.deleting(), api::is_pod_ready(pod), pod_ips(pod),
+                      corev1::pod(pod).spec().node_name());
   };
   return state_of(*before) != state_of(*after) || before->labels() != after->labels();
 }

@@ -50,7 +50,7 @@ enum class terminating { excluded, included };
 [[nodiscard]] std::vector<backend> service_backends(const api::object& service, const api::object_table& pods,
                                                     terminating pods_that_leave, std::size_t* omitted = nullptr);
 
-/// Whether a change of a pod can change any endpoints. `before` is null for a created pod, and `after` for a deleted one.
+/// Whether a change of a pod can change any endpoints. Either version may be null.
 [[nodiscard]] bool changes_backend(const api::object* before, const api::object* after);
 
 /// The pod's address, and all its addresses.

@@ -174,7 +174,8 @@ private:
       return progress::waits;
     }
     std::vector<step> removals;
-    for (auto pod = unwanted.rbegin(); pod != unwanted.rend() && removals.size() < deletions_per_plan(pods_.size()); ++pod)
+    const auto burst = deletions_per_plan(pods_.size());
+    for (auto pod = unwanted.rbegin(); pod != unwanted.rend() && removals.size() < burst; ++pod)
       if (!(*pod)->deleting()) removals.push_back(removal(**pod, "scales down"));
     for (auto& b : slow_start(std::move(removals))) out_.then(std::move(b));
     return progress::goes_on;

@@ -209,6 +209,7 @@ view count_replicas(const cycle& c) {
     }
     auto& counts = out.rules.emplace_back(without_pods(rule, where));
     open_feasible_domains(c, out, counts);
+    if (counts.domains == 0) continue; // No feasible node has the label, so no score depends on the counts.
     for (const auto& [slot, pods] : *out.replicas)
       add_pods(c, out, counts, slot, pods);
   }

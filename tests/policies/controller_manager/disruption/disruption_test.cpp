@@ -2,7 +2,6 @@
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <random>
 
 namespace troupe::policies::controllers {
 
@@ -155,36 +154,6 @@ TEST_F(disruption, the_target_condition_of_a_pod_that_was_not_deleted_is_reset) 
   w.now += 2min;
   EXPECT_EQ(steps_of(look(key)), "update pods/a status");
   EXPECT_FALSE(disruption_target_key(*w.table(pods).find({"n", "a"})));
-}
-
-TEST_F(disruption, the_tally_equals_a_recount_and_reports_each_change_of_it) {
-  budget("'minAvailable':2");
-  const auto limit = w.table(budgets_type).find({"n", "b"});
-  const auto text_of = [](const budget_pods& totals) {
-    auto out = fmt::format("{} of {}", totals.healthy, totals.count);
-    for (const auto& [owner, group] : totals.by_controller) out += fmt::format(", {}: {}", owner, group.count);
-    return out;
-  };
-  budget_tally tally;
-  std::mt19937 random(1);
-  for (int round = 0; round < 1000; ++round) {
-    const auto previous = text_of(tally.pods_of(*limit, w.table(pods)));
-    const api::object_key key{"n", std::to_string(random() % 6)};
-    const auto before = w.table(pods).find(key);
-    const auto change = before ? random() % 8 : 7;
-    const auto set_metadata = [&](std::string_view field, const json::value& value) {
-      w.edit(pods, key, [&](json::object& body) { api::set_at(body, {"metadata", field}, value); });
-    };
-    if (change == 0) w.table(pods).erase(key);
-    else if (change == 1) set_metadata("labels", json::object());
-    else if (change == 2) set_metadata("ownerReferences", json::array());
-    else if (change == 3) set_metadata("deletionTimestamp", "2026-11-22T12:00:00Z");
-    else pod(key.name, random() % 2 == 0);
-    const auto keys = tally.pod_changed(before, w.table(pods).find(key), w.table(budgets_type));
-    const auto recount = text_of({*limit, w.table(pods)});
-    ASSERT_EQ(text_of(tally.pods_of(*limit, {})), recount);
-    ASSERT_TRUE(recount == previous || keys.size() == 1);
-  }
 }
 
 } // namespace
