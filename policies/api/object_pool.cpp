@@ -9,10 +9,11 @@ namespace troupe::api {
 
 namespace {
 
-std::string_view controller_uid(const json::object& document) {
+/// Returns the UID of the controller. Events have none, but those with one reason have the same writer and wording.
+std::string_view family_of(const json::object& document) {
   for (const auto& owner : list_at(document, {"metadata", "ownerReferences"}))
     if (bool_at(owner, {"controller"})) return string_at(owner, {"uid"});
-  return {};
+  return string_at(document, {"reason"});
 }
 
 /// An earlier version would stay in memory only to serve as a model.
@@ -55,7 +56,7 @@ object_pool::group& object_pool::group_of(const json::object& document, std::siz
   // Size separates the stages of an object's life, such as pending and running pods.
   constexpr double classes_per_doubling = 6;
   const auto size_class = static_cast<std::size_t>(classes_per_doubling * std::log2(static_cast<double>(text_size)));
-  return groups_[std::hash<std::string_view>{}(controller_uid(document)) + size_class];
+  return groups_[std::hash<std::string_view>{}(family_of(document)) + size_class];
 }
 
 object_ptr object_pool::parse(std::string_view text, std::int64_t revision) {

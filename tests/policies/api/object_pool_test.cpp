@@ -39,6 +39,18 @@ TEST(object_pool, replicas_share_their_template) {
   EXPECT_EQ(replicas.back()->revision(), 1999);
 }
 
+TEST(object_pool, interleaved_events_share_with_those_of_the_same_reason) {
+  if (!can_share_documents) GTEST_SKIP() << "this version of Boost is untested";
+  object_pool pool;
+  std::vector<object_ptr> events;
+  std::set<const void*> messages;
+  for (int i = 100; i < 200; ++i) {
+    const auto text = fmt::format(R"({{"metadata":{{"name":"{0}"}},"reason":"R{1}","message":"{1:x>500}"}})", i, i % 4);
+    messages.insert(string_at(events.emplace_back(pool.parse(text, i))->body(), {"message"}).data());
+  }
+  EXPECT_EQ(messages.size(), 4U);
+}
+
 TEST(object_pool, without_sharing_objects_are_equal_and_independent) {
   object_pool pool(false);
   const auto first = pool.parse(replica("a"), 1), second = pool.parse(replica("b"), 2);
