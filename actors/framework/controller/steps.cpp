@@ -70,6 +70,15 @@ api::json::object status_patch(const api::json::object& body) {
   return out;
 }
 
+/// Other causes of a 403, such as a ServiceAccount that is about to be created, need a quick retry.
+bool is_out_of_capacity(const apiserver::reply& r) {
+  if (r.code != 403 || !r.object) return false;
+  return std::ranges::any_of(api::list_at(r.object->body(), {"details", "causes"}), [](const auto& cause) {
+    const auto reason = api::string_at(cause, {"reason"});
+    return reason == "NearMemoryBudget" || reason == "NearStorageQuota";
+  });
+}
+
 /// An update that changes nothing keeps its resourceVersion.
 bool has_changed(const controllers::step& s, const apiserver::reply& r) {
   if (!r.ok() || !r.object) return false;
@@ -235,7 +244,7 @@ void controller_state::step_done(const api::object_key& key, const controllers::
   const bool review = s.what == controllers::action::confirm_allowed;
   auto& j = jobs.at(key);
   const bool created = s.what == controllers::action::create;
-  if (r.code == 507 && created && j.owner && s.type.resource == "pods") {
+  if (is_out_of_capacity(r) && created && j.owner && s.type.resource == "pods") {
     out_of_capacity[key] = {j.owner, self->clock().now() + capacity_retry_delay};
     j.plan.look_again_after(capacity_retry_delay);
   }

@@ -99,8 +99,7 @@ void recorder_state::finished(pending& p, const apiserver::reply& reply) {
   if (reply.code == 404 && p.write.repeat) { // The Event has expired: begin a new one under its name.
     p.write.repeat = false;
     waiting.push_front(std::move(p));
-  } else if (reply.code == 429 || (reply.code >= 500 && (reply.code != 507 || p.audit))) {
-    // A namespace that has no room (507) must not hold up the Events of all others.
+  } else if (reply.code == 429 || reply.code >= 500) {
     failed(p);
   } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
     drop(std::string(reply.message()));

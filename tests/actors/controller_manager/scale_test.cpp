@@ -86,7 +86,7 @@ struct large_batch_test : controller_scale_test {
         return waiting.emplace_back(me->make_promise<shared<apiserver::reply>>());
       };
       const auto respond = [this](tick_atom, int code) {
-        waiting.front().deliver(share(apiserver::reply{.code = code}));
+        waiting.front().deliver(share(apiserver::reply{.code = code, .object = response}));
         waiting.pop_front();
       };
       return caf::behavior{hold, respond};
@@ -114,6 +114,7 @@ struct large_batch_test : controller_scale_test {
 
   const std::size_t calls_max = controller_config{}.calls_max;
   caf::actor server;
+  api::object_ptr response;
   std::set<api::object_key> planned;
   std::deque<response_promise<shared<apiserver::reply>>> waiting;
 };
@@ -174,6 +175,7 @@ TEST_F(controller_scale_test, any_number_of_dependents_with_an_owner_is_left_alo
 }
 
 TEST_F(large_batch_test, a_full_cluster_delays_the_next_pod_until_the_backoff_ends_or_the_spec_changes) {
+  response = api::object::parse(R"({"metadata":{},"details":{"causes":[{"reason":"NearMemoryBudget"}]}})");
   start_server();
   const auto loop = start([](const api::object_key&) {
     controllers::plan out;
@@ -187,16 +189,16 @@ TEST_F(large_batch_test, a_full_cluster_delays_the_next_pod_until_the_backoff_en
   };
   change(1);
   ASSERT_EQ(waiting.size(), 1U);
-  respond(507);
+  respond(403);
   for (int i = 0; i < 20; ++i)
     change(1);
   EXPECT_TRUE(waiting.empty());
   pass(4s);
   ASSERT_EQ(waiting.size(), 1U);
-  respond(507);
+  respond(403);
   change(2);
   ASSERT_EQ(waiting.size(), 1U);
-  respond(507);
+  respond(403);
 }
 
 /// Drives a binding without an actor, in the order of `controller_state::changed`.

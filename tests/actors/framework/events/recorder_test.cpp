@@ -156,14 +156,5 @@ TEST_F(recorder_test, the_queue_is_limited_in_bytes) {
   EXPECT_EQ(log.calls.size(), 5U);
 }
 
-TEST_F(recorder_test, an_event_without_room_in_the_store_delays_no_other) {
-  start();
-  offer();
-  log.codes = {507};
-  report("first");
-  report("second");
-  EXPECT_EQ(written(), (std::vector<std::string>{"first", "second"}));
-}
-
 } // namespace
 } // namespace troupe::actors::events
