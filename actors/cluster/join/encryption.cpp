@@ -93,7 +93,7 @@ mvcc::range_request step_range(const std::string& type, const std::string& after
   if (!after.empty()) range.keys.key = std::max(first, after + '\0');
   range.limit = step_max;
   range.skip_count = true;
-  range.bytes_max = 8 << 20;
+  range.bytes_max = 2 << 20;
   return range;
 }
 

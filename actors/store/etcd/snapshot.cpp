@@ -65,6 +65,7 @@ private:
     range.keys = with_.config.keys.inside(next_, std::string(1, '\0'));
     range.at = at_;
     range.limit = page_keys;
+    range.bytes_max = 1 << 20;
     range.skip_count = true;
     const auto page = co_await with_.store_client(self_->core()).range(std::move(range));
     for (auto& kv : page->kvs) {

@@ -14,6 +14,21 @@ namespace cluster = policies::cluster;
 namespace mvcc = store::mvcc;
 using kind = cluster::shard_step::kind;
 
+/// Reads pages, because a request for the count would block the member while it passes over all values.
+task<std::int64_t> count_keys(const store::client& shard, const std::string& prefix) {
+  mvcc::range_request range;
+  range.keys = mvcc::key_range::prefix(prefix);
+  range.limit = 4096;
+  range.skip_count = true;
+  range.bytes_max = 1 << 20;
+  for (std::int64_t total = 0;;) {
+    const auto page = co_await shard.range(range);
+    total += std::ssize(page->kvs);
+    if (!page->more || page->kvs.empty()) co_return total;
+    range.keys.key = page->kvs.back()->key + '\0';
+  }
+}
+
 } // namespace
 
 void mover_state::map_told(const shared<shard_map>& m) {
@@ -199,12 +214,10 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
   const auto opened = co_await fence(step.to, prefix, false);
 
   // Clients write to the target only after the map has changed, so this counts only copied keys.
-  mvcc::range_request count;
-  count.keys = mvcc::key_range::prefix(prefix);
-  count.count_only = true;
-  const auto found = co_await member(step.to, "count").range(count);
-  if (found->count != copied) {
-    spdlog::error("mover: copy_differs type={} read={} there={}", step.type, copied, found->count);
+  const auto target = member(step.to, "count");
+  const auto found = co_await count_keys(target, prefix);
+  if (found != copied) {
+    spdlog::error("mover: copy_differs type={} read={} there={}", step.type, copied, found);
     health::reporter(*self).record({"ShardMoveFailing", step.type,
                                     "the copy has a different number of keys than the source",
                                     "The copy is repeated. If this continues, run 'troupe store check'."});
