@@ -27,9 +27,16 @@ void server_core::dispatch(loop& io, request complete, const std::shared_ptr<exc
   if (!counts || owner->body_ticket) return handle(io, std::move(complete), responder(std::move(owner)));
   // The exchange keeps this object and the loop alive.
   const auto waiting = std::make_shared<request>(std::move(complete));
-  const auto start = [this, &io, owner, waiting](body_queue::ticket ticket) {
+  const auto resume = [this, &io, owner, waiting, deadline = io.now() + (config.limits.body_timeout / 4)] {
+    if (io.now() < deadline) return handle(io, std::move(*waiting), responder(owner));
+    // Behind a slow webhook, the delays of all earlier requests would otherwise add up.
+    auto error = describe(429, "too many large requests are in progress, please try again later");
+    const auto fields = refusal_fields(429, error);
+    responder(owner).respond(429, fields, std::move(error.text));
+  };
+  const auto start = [&io, owner, resume](body_queue::ticket ticket) {
     owner->body_ticket = std::move(ticket);
-    io.post([this, &io, owner, waiting] { handle(io, std::move(*waiting), responder(owner)); });
+    io.post(resume);
   };
   bodies->enqueue({bytes, start, [to] { return to->closed(); }});
 }

@@ -163,7 +163,8 @@ void capacity_monitor_state::read_limits() {
   if (config.options.storage > 0 || !config.has_store) return;
   const auto available = config.probe->free_disk_bytes();
   capacity_unknown.set(problems, "disk", available ? "" : available.error());
-  if (available) stored.state.limit = std::max(least_quota, stored.state.used + *available);
+  // History, the journal and compactions need the other half.
+  if (available) stored.state.limit = std::max(least_quota, stored.state.used + (*available / 2));
 }
 
 /// Returns whether the effect on writes has changed.
