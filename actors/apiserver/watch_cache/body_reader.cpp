@@ -44,12 +44,11 @@ void body_reader::wake(const caf::error& failure) {
 
 task<> body_reader::read_all(const body_query& query, body_result& out) {
   const auto count = query.objects.size();
-  query.as_text ? out.texts.resize(count) : out.objects.resize(count);
+  out.objects.resize(count);
   for (std::size_t next = 0; next < count;) {
     std::vector<task<>> reads;
     for (std::size_t bytes = 0; next < count && reads.size() < reads_per_step && bytes < bytes_per_step; ++next) {
-      auto object = query.objects[next];
-      if (!query.as_text) object = out.objects[next] = data_.recent().complete(object);
+      const auto& object = out.objects[next] = data_.recent().complete(query.objects[next]);
       if (!is_partial(object)) continue;
       bytes += object->text_bytes();
       reads.push_back(read_one(query, next, out));
@@ -60,19 +59,10 @@ task<> body_reader::read_all(const body_query& query, body_result& out) {
 
 task<> body_reader::read_one(const body_query& query, std::size_t index, body_result& out) {
   const auto stored = co_await read_version(*query.objects[index], query.at);
-  const auto& cipher = data_.cipher();
-  if (!query.as_text) {
-    const auto whole = shards::object_of(cipher, *stored);
-    if (!whole) throw request_error(make_error(errc::storage_failed, whole.error()));
-    data_.recent().add(*whole);
-    out.objects[index] = *whole;
-  } else if (cipher && !storage::encryption::key_of(*stored->value).empty()) {
-    auto plain = cipher->open(stored->key, *stored->value);
-    if (!plain) throw request_error(make_error(errc::storage_failed, plain.error()));
-    out.texts[index] = store::mvcc::make_bytes(std::move(*plain));
-  } else {
-    out.texts[index] = stored->value;
-  }
+  const auto whole = shards::object_of(data_.cipher(), *stored);
+  if (!whole) throw request_error(make_error(errc::storage_failed, whole.error()));
+  data_.recent().add(*whole);
+  out.objects[index] = *whole;
 }
 
 /// A key and its revision identify a value in every member and shard, so any read that finds them is valid. The hint

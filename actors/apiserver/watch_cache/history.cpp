@@ -127,7 +127,8 @@ history::kept_event history::make_event(event_type type, object_handle before, o
 }
 
 void history::shrink_events(std::int64_t revision) {
-  constexpr std::size_t large_bytes = 8 << 10;
+  // Each node agent that resumes its watch would load all pod events to apply its field selector.
+  const std::size_t large_bytes = type_.resource == "pods" ? 64 << 10 : 8 << 10;
   if (allows_partial_) return; // Informers of such a type would receive pinned objects without their bodies.
   const auto is_large = [least = tunable("watch_cache.shrink_bytes", large_bytes)](const object_handle& object) {
     return object && object->memory_bytes() >= least;

@@ -11,15 +11,11 @@ namespace troupe::actors::watch_cache {
 struct body_query {
   std::vector<object_handle> objects{};
   std::int64_t at = 0; ///< A revision at which these versions were current, or 0 if none is known.
-  bool as_text = false;
 };
 
-/// One of the two vectors is filled, in the order of the query.
 struct body_result {
-  /// Null and complete objects of the query are returned unchanged.
+  /// In the order of the query. Null and complete objects are returned unchanged.
   std::vector<object_handle> objects{};
-  /// The decrypted text from the store, as `api::stored_text` wrote it. Null unless the object was partial.
-  std::vector<std::shared_ptr<const std::string>> texts{};
 };
 
 } // namespace troupe::actors::watch_cache
@@ -42,12 +38,8 @@ public:
       : basic_client(sender, caf::actor_cast<body_source_actor>(cache), timeout) {}
 
   /// The response holds all bodies, so the caller must limit the sum of their `text_bytes`.
-  auto load(std::span<const object_handle> objects, std::int64_t at) const { return query(objects, at, false); }
-  auto load_texts(std::span<const object_handle> objects, std::int64_t at) const { return query(objects, at, true); }
-
-private:
-  response_of<shared<body_result>> query(std::span<const object_handle> objects, std::int64_t at, bool as_text) const {
-    return request(load_atom::value, share(body_query{{objects.begin(), objects.end()}, at, as_text}));
+  auto load(std::span<const object_handle> objects, std::int64_t at) const {
+    return request(load_atom::value, share(body_query{{objects.begin(), objects.end()}, at}));
   }
 };
 

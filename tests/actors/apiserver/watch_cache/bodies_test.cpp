@@ -61,7 +61,7 @@ TEST_F(bodies_test, a_replaced_version_is_read_exactly_or_not_at_all) {
   const auto first = cached("s");
   put(secrets, "a", "s", content('y'));
   EXPECT_EQ(letter_of(load({{first}, revision}).value()->objects.at(0)), 'x');
-  EXPECT_NE(load({{first}, 0, true}).value()->texts.at(0)->find("xxxx"), std::string::npos);
+  EXPECT_EQ(letter_of(load({{first}, 0}).value()->objects.at(0)), 'x');
   compact();
   EXPECT_EQ(letter_of(get("s")), 'y');
   EXPECT_FALSE(load({{first}, revision}));
@@ -91,8 +91,8 @@ TEST_F(bodies_test, reads_and_a_worker_agree_with_random_writes) {
 }
 
 TEST_F(bodies_test, an_informer_that_resumes_gets_complete_pods_or_expires) {
-  const auto first = put(pods, "a", "p", content('x'));
-  put(pods, "a", "p", content('y'));
+  const auto first = put(pods, "a", "p", content('x', 70'000));
+  put(pods, "a", "p", content('y', 70'000));
   EXPECT_LT(state("pods").data.event_bytes(), 10'000U);
   const auto events = resume("pods", first - 1).at(0)->events;
   EXPECT_EQ(letter_of(events.at(0)->after), 'x');
