@@ -22,7 +22,7 @@ import time
 from collections.abc import Iterator
 
 from control_plane import ControlPlane, Json, free_port
-from everyday_workload import Memory, Requests, Workload, load_manifests, wait_until
+from everyday_workload import CACHED_OPENAPI, Memory, Requests, Workload, load_manifests, wait_until
 
 Results = dict[str, float]
 
@@ -145,7 +145,7 @@ def summarize(ours: list[Results], theirs: list[Results]) -> Json:
             row["ratio"] = row["peer"] / row["troupe"]
         rows.append(row)
     report: Json = {"rows": rows, "troupeRuns": ours, "peerRuns": theirs}
-    if ratios := [row["ratio"] for row in rows if "ratio" in row and row["unit"] == "ms"]:
+    if ratios := [row["ratio"] for row in rows if "ratio" in row and row["unit"] == "ms" and row["name"] != CACHED_OPENAPI]:
         report |= {"lowestRatio": min(ratios), "medianRatio": statistics.median(ratios)}
     return report
 

@@ -20,6 +20,8 @@ JSON = "application/json"
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 SECRETS = "/api/v1/namespaces/default/secrets"
+# Troupe builds the document during the first request, and the peer before it. The summary counts only the row with that request.
+CACHED_OPENAPI = "OpenAPI v3 again (not in the summary)"
 POD_FORMATS = {
     "JSON": JSON,
     "client-go does": f"{PROTOBUF},{JSON}",
@@ -155,7 +157,9 @@ class Workload:
         custom = revisions(self.of_kind("PrometheusRule", "Prometheus"), 20)
         yield Requests("Changed apply of a custom resource", custom, self.apply, stack)
         yield self.reads("OpenAPI v2", 5, "/openapi/v2", stack, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf")
-        yield self.reads("OpenAPI v3 of the CRDs", 5, "/openapi/v3/apis/monitoring.coreos.com/v1", stack)
+        openapi, document = "OpenAPI v3 of the CRDs", "/openapi/v3/apis/monitoring.coreos.com/v1"
+        yield self.reads(openapi, 5, document, stack)
+        yield self.reads(CACHED_OPENAPI, 5, document, openapi)
         yield self.reads("List CRDs", 10, CRDS, stack)
         yield Memory("Memory with the stack installed")
 
