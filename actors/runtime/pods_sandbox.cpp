@@ -44,7 +44,7 @@ void pods_state::update_qos() {
       "QoSNotApplied", "Check the node's cgroups. Its pods may use more memory than --system-reserved leaves them."};
   const std::string lane = "qos";
   if (pool->jobs_in(lane) > 1) return; // The waiting job will see this change too.
-  pool->submit(lane, [this, m = machine]() -> job_work {
+  auto job = [this, m = machine]() -> job_work {
     policies::oci::limits_by_cgroup limits;
     for (const auto& [id, entry] : sandboxes)
       if (entry.record.status.ready) limits[entry.record.cgroup] = entry.record.status.config.limits;
@@ -53,7 +53,8 @@ void pods_state::update_qos() {
       qos_not_applied.set(m->problems, {}, done ? "" : done.error());
       return {};
     };
-  });
+  };
+  pool->submit(lane, std::move(job), worker_pool::priority::low); // One update then covers a burst of sandboxes.
 }
 
 void pods_state::watch_ports() {
