@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <cstring>
 #include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <optional>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <utility>
@@ -30,6 +32,22 @@ constexpr std::string_view plain_to_tls =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 /// Reads of one step on a closing connection before others get their turn.
 constexpr int linger_reads_max = 16;
+
+/// Lets the kernel combine the TLS records of one burst into large segments. A failure only costs time.
+class tcp_cork {
+public:
+  explicit tcp_cork(asio::ip::tcp::socket& socket) : socket_(socket) { set(1); }
+  ~tcp_cork() { set(0); }
+  tcp_cork(const tcp_cork&) = delete;
+  tcp_cork& operator=(const tcp_cork&) = delete;
+
+private:
+  void set(int enabled) {
+    if (socket_.is_open()) ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_CORK, &enabled, sizeof enabled);
+  }
+
+  asio::ip::tcp::socket& socket_;
+};
 
 /// One step of the loop for a connection, which ends if the step throws.
 template <class Action> void step_of(connection& link, Action action) {
@@ -242,9 +260,10 @@ void connection::flush() {
   if (phase_ != phase::open && phase_ != phase::ending) return;
   const bool had_output = queued_ > 0;
   std::size_t written = 0;
-  for (;;) {
+  for (std::optional<tcp_cork> cork;;) {
     if (queued_ < low_water && phase_ == phase::open) driver_->fill();
     if (phase_ == phase::over || queued_ == 0) break;
+    if (!cork && queued_ > 2 * record_max) cork.emplace(socket_);
     const auto old = queued_;
     if (!write_some()) return;
     written += old > queued_ ? old - queued_ : 0;

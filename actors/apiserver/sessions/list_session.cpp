@@ -79,6 +79,7 @@ task<> list_session_state::step(std::span<const object_handle> batch) {
 void list_session_state::encode(const std::vector<object_handle>& objects) {
   auto& encoder = response_->encoder;
   if (encoded_ == 0) part_ = encoder.head(measured_bytes_);
+  if (response_->items.size() > objects.size()) part_.reserve(batch_bytes + batch_bytes / 8);
   const auto start = part_.size();
   for (const auto& object : objects) {
     encoder.append(part_, *object);

@@ -1,6 +1,7 @@
 #include "policies/apiserver/routing/list_encoder.hpp"
 #include "policies/api/document_text.hpp"
 #include "policies/api/schema/protobuf.hpp"
+#include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/registry.hpp"
 #include <bit>
 #include <fmt/format.h>
@@ -14,6 +15,28 @@ constexpr std::uint32_t items_field = 2;
 /// Adds the tag and the length.
 std::size_t item_size(std::size_t message_bytes) {
   return 1 + (std::bit_width(message_bytes | 1U) + 6) / 7 + message_bytes;
+}
+
+/// A large object has no cached encodings, so it is written directly into the list.
+bool is_cacheable(const api::object& item) { return item.text_bytes() <= 32 << 10; }
+
+std::shared_ptr<const std::string> cached_message(const api::object& item, const schema::type_info& type) {
+  return item.encoded_message([&] { return schema::encode_message(item.body(), type); });
+}
+
+/// The items of a built-in list have no `kind` and `apiVersion`, which precede the metadata in a stored object.
+void append_cached_json(std::string& out, const api::object& item, bool with_kind) {
+  const auto text = item.encoded();
+  const auto* const members = item.body().begin();
+  const auto is_text = [&](int at, std::string_view key) {
+    return members[at].key() == key && members[at].value().is_string();
+  };
+  if (with_kind)
+    out += *text;
+  else if (item.body().size() > 2 && is_text(0, "kind") && is_text(1, "apiVersion") && members[2].key() == "metadata")
+    out.append(1, '{').append(*text, text->find(R"(,"metadata":)") + 1);
+  else
+    api::append_document(out, item.body(), false);
 }
 
 } // namespace
@@ -33,9 +56,9 @@ bool list_encoder::encodes_stored_objects() const {
 }
 
 std::size_t list_encoder::measure(const api::object& item, const api::object& stored) const {
-  const auto bytes = schema::encode_message(item.body(), *item_type_).size();
-  if (encodes_stored_objects())
-    stored.protobuf_bytes.store(static_cast<std::uint32_t>(bytes), std::memory_order_relaxed);
+  if (!encodes_stored_objects()) return item_size(schema::encode_message(item.body(), *item_type_).size());
+  const auto bytes = cached_message(item, *item_type_)->size();
+  stored.protobuf_bytes.store(static_cast<std::uint32_t>(bytes), std::memory_order_relaxed);
   return item_size(bytes);
 }
 
@@ -55,13 +78,15 @@ std::string list_encoder::head(std::size_t item_bytes) const {
                      list_kind_.api_version(), api::json::serialize(metadata_));
 }
 
-// Lists bypass the cache of encodings, because a long one would only displace it.
 void list_encoder::append(std::string& out, const api::object& item) {
+  const bool cached = encodes_stored_objects() && is_cacheable(item);
+  if (list_type_ && cached) return schema::wire_writer(out).bytes(items_field, *cached_message(item, *item_type_));
   if (list_type_) return schema::append_message_field(out, items_field, item.body(), *item_type_);
   if (has_items_) out += ',';
   has_items_ = true;
   switch (form_.what) {
   case representation::shape::object:
+    if (cached) return append_cached_json(out, item, type_->custom != nullptr);
     return api::append_document(out, item.body(), type_->custom != nullptr);
   case representation::shape::table:
     return printing::append_row(out, type_->gvk, item.body(), table_);
