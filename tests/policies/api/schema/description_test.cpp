@@ -1,4 +1,5 @@
 #include "policies/api/schema/description.hpp"
+#include "policies/text/gzip.hpp"
 #include "tests/policies/apiserver/custom_resources/definitions.hpp"
 #include <gtest/gtest.h>
 
@@ -13,7 +14,8 @@ TEST(description, follows_the_types_that_it_is_asked_with) {
     EXPECT_FALSE(d.answer(few, path, "application/json")) << path;
     auto found = d.answer(more, path, "application/json");
     ASSERT_TRUE(found) << path;
-    EXPECT_NE(found->body.find("backups"), std::string::npos);
+    const auto body = found->gzipped ? text::gunzip(found->body, SIZE_MAX).value() : found->body;
+    EXPECT_NE(body.find("backups"), std::string::npos);
   }
   EXPECT_FALSE(d.answer(few, "/apis/example.com/v1", "application/json"));
   EXPECT_NE(d.answer(few, "/api", "application/json")->body.find("here:6443"), std::string::npos);
