@@ -147,6 +147,7 @@ def overload_with_pods(node):
     node.wait("running controllers", lambda: "ControllersPaused" not in node.problems())
     node.k.within("typo").run("scale", "deployment/web", "--replicas=0")
     node.wait("scaling down", lambda: node.is_empty("typo", "pods"))
+    print(node.fleet.of(node.host, "inspect", "memory"), flush=True)
 
 
 def test_a_real_workload_and_two_overloads(c):
@@ -160,6 +161,7 @@ def test_a_real_workload_and_two_overloads(c):
         node.list_to_four_clients()
         expect_not_in("NearMemoryBudget", node.process.text())
         node.restart()
+        node.wait("loading the Secrets", lambda: node.request("GET", "/api/v1/namespaces/releases/secrets/s0")[0] == 200)
         node.list_to_four_clients()
         expect_not_in("NearMemoryBudget", node.process.text())
 
