@@ -79,6 +79,7 @@ struct tracked_limit {
 
   capacity::restriction state;
   const char* reason;
+  std::chrono::steady_clock::time_point held_until{};
   std::shared_ptr<metrics::cell> used, limit;
 };
 
@@ -174,6 +175,12 @@ bool capacity_monitor_state::update(tracked_limit& tracked) {
   *tracked.used = static_cast<std::int64_t>(state.used);
   *tracked.limit = static_cast<std::int64_t>(state.limit);
   state.level = tracked.next_level();
+  // Caches shrink under pressure, which would otherwise end the restriction and hide its problem within a second.
+  if (state.kind == capacity::resource::memory && state.level != capacity::pressure::none)
+    tracked.held_until = now() + std::chrono::seconds(20);
+  else if (now() < tracked.held_until &&
+           state.used + (state.limit / 12) >= threshold(state.kind, state.limit, capacity::pressure::high))
+    state.level = capacity::pressure::high;
   if (state.level == capacity::pressure::none) {
     state.namespaces.clear();
     problems.clear_all(tracked.reason);

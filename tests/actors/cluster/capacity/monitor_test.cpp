@@ -79,6 +79,16 @@ TEST_F(capacity_monitor_test, the_smallest_api_server_restricts_the_others_while
   EXPECT_EQ(create_map("a", "x").code, 201);
 }
 
+TEST_F(capacity_monitor_test, a_small_drop_ends_the_problem_only_if_it_lasts) {
+  local->live_mebibytes = 160;
+  start_monitor(1, env, local);
+  local->live_mebibytes = 145;
+  pass(std::chrono::seconds(15));
+  EXPECT_TRUE(lists_problem(sys, "NearMemoryBudget"));
+  pass(std::chrono::seconds(10));
+  EXPECT_FALSE(lists_problem(sys, "NearMemoryBudget"));
+}
+
 TEST_F(capacity_monitor_test, a_host_that_was_killed_under_pressure_starts_paused) {
   local->pauses = 1;
   start_monitor(1, env, local);
