@@ -135,7 +135,7 @@ TEST_F(bridge_test, neighbors_learn_the_new_owner_of_an_address) {
 TEST_F(bridge_test, recovers_from_a_deleted_bridge_and_a_damaged_cursor) {
   on_new_host([&] {
     ASSERT_NE(attach(new_pod("a"), false), "");
-    shell("ip link del br; cd /run/ipam/n; printf 10.9.9.9 >last_reserved_ip.0; printf fd >last_reserved_ip.1");
+    shell("ip link del dev br; cd /run/ipam/n; printf 10.9.9.9 >last_reserved_ip.0; printf fd >last_reserved_ip.1");
     EXPECT_EQ(real.add(network, {}, new_pod("b")).value().ips, (std::vector<std::string>{"10.0.0.3", "fd00::3"}));
   });
 }
