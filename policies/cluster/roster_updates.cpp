@@ -24,9 +24,9 @@ std::set<std::uint64_t> urgent_recipients(const std::vector<node_record>& before
 }
 
 std::chrono::milliseconds roster_update_interval(std::size_t nodes) noexcept {
-  constexpr std::size_t nodes_min = 10, records_per_millisecond = 4, milliseconds_max = 5000;
+  constexpr std::size_t nodes_min = 10, milliseconds_max = 5000;
   if (nodes < nodes_min) return {};
-  return std::chrono::milliseconds(std::min(nodes * nodes / records_per_millisecond, milliseconds_max));
+  return std::chrono::milliseconds(std::min(nodes * nodes, milliseconds_max));
 }
 
 } // namespace troupe::policies::cluster

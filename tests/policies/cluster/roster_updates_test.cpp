@@ -26,7 +26,7 @@ TEST(roster_updates, only_changes_of_other_workers_can_wait) {
 
 TEST(roster_updates, the_interval_grows_with_the_cluster_up_to_a_limit) {
   EXPECT_EQ(roster_update_interval(9).count(), 0);
-  EXPECT_EQ(roster_update_interval(20).count(), 100);
+  EXPECT_EQ(roster_update_interval(20).count(), 400);
   EXPECT_EQ(roster_update_interval(5000).count(), 5000);
 }
 
