@@ -1,3 +1,8 @@
 #include "tools/troupe/subcommands.hpp"
 
+/// jemalloc reads this before MALLOC_CONF. See docs/internals/decisions/0010-jemalloc.md.
+extern "C" {
+const char* malloc_conf = "narenas_ratio:1,dirty_decay_ms:1000,tcache_max:8192";
+}
+
 int main(int argc, char** argv) { return troupe::tools::run_troupe(argc, argv); }
