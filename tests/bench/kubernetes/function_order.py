@@ -31,9 +31,9 @@ TRACER = ["valgrind", "--tool=none", "--demangle=no", "--trace-flags=10000000", 
 
 
 @contextlib.contextmanager
-def traced_node(troupe: pathlib.Path, log: pathlib.Path) -> Iterator[Server]:
+def traced_node(troupe: pathlib.Path, log: pathlib.Path, *options: str) -> Iterator[Server]:
     port, data = free_port(), log.with_name("data")
-    flags = ["--runtime=hollow", "--link-port=0", f"--api-port={port}", f"--data-dir={data}"]
+    flags = ["--runtime=hollow", "--link-port=0", f"--api-port={port}", f"--data-dir={data}", *options]
     with subprocess.Popen([*TRACER, f"--log-file={log}", str(troupe), "up", *flags], stdout=subprocess.PIPE) as process:
         try:
             if not process.stdout or b"ready" not in process.stdout.readline():
@@ -44,18 +44,28 @@ def traced_node(troupe: pathlib.Path, log: pathlib.Path) -> Iterator[Server]:
 
 
 def record(troupe: pathlib.Path, manifests: pathlib.Path, home: pathlib.Path) -> list[pathlib.Path]:
-    logs = [home / "start.log", home / "restart.log"]
+    logs = [home / "start.log", home / "restart.log", home / "dedicated/start.log"]
     with traced_node(troupe, logs[0]) as server:
         Churn(home / "data/kubeconfig").run_round("sample", 2)
         for row in Workload(load_manifests(manifests), server.port, server.create_token()).rows():
             if isinstance(row, Requests):
                 print(row.name, file=sys.stderr)
                 row.prepare()
-                for item in list(row.items)[:130]:
+                # Later rows need all manifests. Repeating the other requests would run no further code.
+                for item in list(row.items)[: None if row.name in ("Install a CRD", "First apply") else 10]:
                     row.send(item)
     with traced_node(troupe, logs[1]) as server:
         subprocess.run([*server.kubectl, "get", "all", "-A"], check=True, stdout=subprocess.DEVNULL)
+    logs[2].parent.mkdir()
+    with traced_node(troupe, logs[2], "--components=store,apiserver,controller-manager") as server:
+        server.create_token()
     return logs
+
+
+def section_of(symbol: str) -> str:
+    if symbol.endswith(".cold"):
+        return ".text.unlikely." + symbol.removesuffix(".cold")
+    return ".text." + re.sub(r"^_ZThn\d+_", "_Z", symbol)  # A thunk is in the section of its target.
 
 
 def sections_by_first_use(troupe: pathlib.Path, logs: list[pathlib.Path]) -> list[str]:
@@ -68,7 +78,7 @@ def sections_by_first_use(troupe: pathlib.Path, logs: list[pathlib.Path]) -> lis
     used = dict.fromkeys(starts[bisect.bisect(starts, int(offset, 16)) - 1] for offset in offsets)
     if not used:
         raise SystemExit("Valgrind's log names no function of the binary")
-    return [f".text.{name}" for start in used for name in names[start]]
+    return list(dict.fromkeys(section_of(name) for start in used for name in names[start]))
 
 
 def main() -> None:
@@ -79,8 +89,8 @@ def main() -> None:
     troupe = options.troupe.resolve()
     with tempfile.TemporaryDirectory(prefix="troupe-order-") as home:
         sections = sections_by_first_use(troupe, record(troupe, options.manifests, pathlib.Path(home)))
-    # The first two entries collect the static initializers of optimized code, which run at every start.
-    text = "\n".join([".text.startup", ".text.startup.*", *sections, ""]).encode()
+    # RocksDB and gRPC have one .text section for each file. The .text.startup sections hold static initializers.
+    text = "\n".join([".text", ".text.startup", ".text.startup.*", *sections, ""]).encode()
     entry = tarfile.TarInfo("function_order.txt")
     entry.size = len(text)
     with tarfile.open(ROOT / "tools/cmake/function_order.tar.xz", "w:xz") as archive:
