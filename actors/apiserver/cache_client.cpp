@@ -12,9 +12,7 @@ constexpr caf::timespan cache_start_timeout{std::chrono::seconds(3)};
 } // namespace
 
 api::status cache_not_ready(const std::string& type) {
-  auto status = api::service_unavailable("the cache of " + type + " is not ready");
-  status.details.retry_after_seconds = 1; // Loading a large type takes a while, and client-go retries only with this.
-  return status;
+  return api::service_unavailable("the cache of " + type + " is not ready");
 }
 
 cache_client::cache_client(worker_env& env, dependencies needs, request_meter& meter)

@@ -13,7 +13,7 @@ import re
 
 from api_client import Connection, tls_of
 from fleet import API_PORT, Fleet
-from harness import Skipped, deployment, expect, expect_equal, expect_in, expect_not_in, require_nightly, wait_for
+from harness import Skipped, deployment, expect, expect_equal, expect_not_in, require_nightly, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -47,7 +47,7 @@ class SmallNode:
         self.k = self.fleet.kubectl(self.host)
 
     def restart(self, limit=LIMIT):
-        if self.process:
+        if self.process and self.process.running():
             self.process.kill()
             self.process.wait()
         self.cgroup.limit_file.write_text(str(limit))
@@ -188,9 +188,11 @@ def test_data_from_a_larger_host_opens_and_can_be_deleted(c):
     with small_node(c, 2 * LIMIT) as node:
         node.deploy("typo", 1_000_000)
         node.wait("rejected pods", lambda: "memory budget" in json.dumps(node.status("typo")))
+        node.process.stop()
         node.restart()
-        expect_in("ControllersPaused", node.process.text())
+        node.wait("paused controllers", lambda: "ControllersPaused" in node.process.text())
         node.k.within("typo").run("delete", "deployments,replicasets", "--all")
         node.k.run("delete", "--raw", "/api/v1/namespaces/typo/pods", timeout=SLOW)
         node.wait("deleting the pods", lambda: node.is_empty("typo", "pods"))
+        print(node.fleet.of(node.host, "inspect", "memory"), flush=True)
         node.expect_healthy()
