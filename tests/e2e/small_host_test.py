@@ -190,7 +190,11 @@ def test_data_from_a_larger_host_opens_and_can_be_deleted(c):
         node.wait("rejected pods", lambda: "memory budget" in json.dumps(node.status("typo")))
         node.process.stop()
         node.restart()
-        node.wait("paused controllers", lambda: "ControllersPaused" in node.process.text())
+        wait_for("a pause", lambda: "ControllersPaused" in node.process.text() or not node.process.running(), SLOW)
+        # The kernel can still kill this first start, and systemd would then restart the node.
+        node.restart()
+        node.wait("loading the pods", lambda: not node.is_empty("typo", "pods"))
+        print(node.fleet.of(node.host, "inspect", "memory"), flush=True)
         node.k.within("typo").run("delete", "deployments,replicasets", "--all")
         node.k.run("delete", "--raw", "/api/v1/namespaces/typo/pods", timeout=SLOW)
         node.wait("deleting the pods", lambda: node.is_empty("typo", "pods"))

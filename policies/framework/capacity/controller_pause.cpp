@@ -23,6 +23,10 @@ void controller_pause::observe(pressure level, std::int64_t weight, instant now)
   }
 }
 
-unsigned controller_pause::state_to_save() const { return pauses_ > 0 || level_ > pressure::none ? pauses_ + 1 : 0; }
+unsigned controller_pause::state_to_save() const {
+  // A kill despite a recent pause shows that the data does not fit, so the administrator needs time to delete some.
+  if (pauses_ > 0) return pauses_ + 3;
+  return level_ > pressure::none ? 1 : 0;
+}
 
 } // namespace troupe::policies::capacity

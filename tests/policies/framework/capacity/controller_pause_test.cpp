@@ -20,7 +20,7 @@ TEST(controller_pause, each_pause_is_longer_until_the_controllers_have_run_for_a
   EXPECT_TRUE(paused_after(pressure::full, 30));
   EXPECT_TRUE(paused_after(pressure::critical, 40));
   EXPECT_FALSE(paused_after(pressure::none, 41));
-  EXPECT_EQ(pause.state_to_save(), 3U);
+  EXPECT_EQ(pause.state_to_save(), 5U);
   EXPECT_FALSE(paused_after(pressure::none, 200));
   EXPECT_EQ(pause.state_to_save(), 0U);
 }
