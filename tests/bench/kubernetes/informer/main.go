@@ -6,6 +6,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"log"
 	"os"
 	"sync"
 
@@ -39,6 +40,11 @@ func main() {
 	startWatch := make(chan struct{})
 	source := &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+			select {
+			case <-startWatch:
+				log.Fatal("The watch has expired, so the result would measure a second list")
+			default:
+			}
 			return pods.List(ctx, options)
 		},
 		// The watch starts after the writes, so that their cost is not measured.
