@@ -205,8 +205,9 @@ void respond_error(const http_exchange& x, const api::status& error) {
   if (!protobuf && !wants_indented(c, x.request.fields)) return respond_status(x.responder, error);
   auto fields = answer_headers(protobuf ? form->content_type() : "application/json");
   set_retry_after(fields, error.code, error.details.retry_after_seconds);
-  x.responder.respond(error.code, std::move(fields), protobuf ? *render(failed(error), nullptr, false, {*form}, {}) :
-                      policies::routing::indent_json(api::json::serialize(error.document())));
+  x.responder.respond(error.code, std::move(fields),
+                      protobuf ? *render(failed(error), nullptr, false, {*form}, {})
+                               : policies::routing::indent_json(api::json::serialize(error.document())));
 }
 
 } // namespace troupe::actors::apiserver

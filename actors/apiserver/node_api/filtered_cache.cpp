@@ -77,7 +77,8 @@ void filtered_cache_state::record(const informer::change& c) {
     objects.erase(any->key());
   constexpr std::size_t event_bytes_max = 2 << 20;
   event_bytes += events.back()->after->memory_bytes();
-  while (events.size() > tunable("node_api.history_events", config.limits.history_max) || (event_bytes > event_bytes_max && events.size() > 1)) {
+  while (events.size() > tunable("node_api.history_events", config.limits.history_max) ||
+         (event_bytes > event_bytes_max && events.size() > 1)) {
     event_bytes -= events.front()->after->memory_bytes();
     oldest = events.front()->revision;
     events.pop_front();

@@ -23,8 +23,7 @@ void session_factory::spawn_watch(http_call c, const http_exchange_ptr& x) {
     return respond_error(*x, api::unknown_resource());
   auto& cache = caches_[config.type->storage.text()];
   if (!cache) return respond_error(*x, api::service_unavailable("the cache is not ready"));
-  if (auto ok = policies::pipeline::check_list_query(c.what.query, true); !ok)
-    return respond_error(*x, ok.error());
+  if (auto ok = policies::pipeline::check_list_query(c.what.query, true); !ok) return respond_error(*x, ok.error());
   auto filter = policies::pipeline::list_filter::parse(*config.type, c.what.query);
   if (!filter) return respond_error(*x, filter.error());
   auto after = policies::pipeline::parse_resource_version(c.what.query["resourceVersion"]);

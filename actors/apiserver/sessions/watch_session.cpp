@@ -205,7 +205,7 @@ std::shared_ptr<const std::string> watch_session_state::encode(std::string_view 
 void watch_session_state::event(const watch_cache::cached_event& e) {
   auto& type = *config.type;
   bool all = config.filter.selects_everything();
-  auto in = [&](const object_handle& o) { 
+  auto in = [&](const object_handle& o) {
     if (all) return true;
     return o && config.filter.matches(type, config.filter.can_match_stored(type, *o) ? *o : *shown(o));
   };
@@ -386,7 +386,8 @@ task<> watch_session_state::load(std::vector<object_handle> objects,
   const object_source source{config.context, config.type, config.cache, config.outside, revision};
   const auto loaded = co_await source.load(self->core(), objects);
   if (!loaded) co_return error(loaded.error());
-  for (std::size_t i = 0; i < objects.size(); ++i) converted.emplace(objects[i].pointer().get(), (*loaded)[i]);
+  for (std::size_t i = 0; i < objects.size(); ++i)
+    converted.emplace(objects[i].pointer().get(), (*loaded)[i]);
   loading = false;
   go_on();
 }

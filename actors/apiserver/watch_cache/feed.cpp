@@ -49,7 +49,8 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
   range.skip_count = true;
   // The store passes over the values even if it returns only keys, and `bytes_max` does not count those.
   const auto value_bytes = range.keys_only ? data.largest_value() : 0;
-  range.limit = static_cast<std::int64_t>(std::clamp<std::size_t>(16 * page_bytes_max / (value_bytes + 1), 1, tunable("watch_cache.page_keys", page_keys_max)));
+  range.limit = static_cast<std::int64_t>(std::clamp<std::size_t>(16 * page_bytes_max / (value_bytes + 1), 1,
+                                                                  tunable("watch_cache.page_keys", page_keys_max)));
   range.bytes_max = tunable("watch_cache.page_bytes", page_bytes_max);
   while (attempt == feed) {
     const auto page = co_await member.range(range);

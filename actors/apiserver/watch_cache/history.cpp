@@ -33,7 +33,8 @@ history::history(api::group_resource type, std::size_t capacity, shards::cipher_
       budget_(budget ? std::move(budget) : std::make_shared<memory_budget>()), allows_partial_(allows_partial),
       usage_(std::make_unique<type_usage>(budget_, type_.text())) {}
 
-tl::expected<api::object_ptr, std::string> history::decode(const api::object_key& key, const mvcc::key_value& kv, bool is_new) {
+tl::expected<api::object_ptr, std::string> history::decode(const api::object_key& key, const mvcc::key_value& kv,
+                                                           bool is_new) {
   namespace residency = policies::residency;
   const auto is_crowded = [this] {
     return object_bytes_ > share_of_type(*budget_) || budget_->pressure() >= memory_budget::pressure_level::full;
@@ -84,7 +85,8 @@ void history::load_page(const std::vector<mvcc::key_value_ptr>& kvs, const histo
 }
 
 void history::finish_load(std::int64_t revision) {
-  for (const auto& each : objects_) ++sizes_[each.first.ns];
+  for (const auto& each : objects_)
+    ++sizes_[each.first.ns];
   revision_ = revision;
   restart_after(revision);
 }
@@ -92,7 +94,8 @@ void history::finish_load(std::int64_t revision) {
 void history::apply(const std::vector<mvcc::event>& events, std::int64_t revision) {
   // The limits spare the new events, so that watchers that keep up receive all of them.
   const auto bytes_max = tunable("watch_cache.history_bytes", share_of_type(*budget_), 16 << 10);
-  while (event_bytes_ > bytes_max && events_.size() > 1) drop_oldest();
+  while (event_bytes_ > bytes_max && events_.size() > 1)
+    drop_oldest();
   for (auto& e : events) apply_one(e);
   revision_ = std::max(revision_, revision);
   const auto kept = active(bug::skipped_events) ? capacity_ : std::max(capacity_, events.size());
@@ -117,7 +120,8 @@ void history::forget(std::int64_t revision) {
   while (!events_.empty() && events_.front().event->revision <= revision) drop_oldest();
 }
 
-history::kept_event history::make_event(event_type type, object_handle before, object_handle after, std::int64_t revision) {
+history::kept_event history::make_event(event_type type, object_handle before, object_handle after,
+                                        std::int64_t revision) {
   auto bytes = sizeof(cached_event);
   if (before) bytes += before->memory_bytes();
   if (type == event_type::removed || after->is_partial()) bytes += after->memory_bytes();
@@ -133,7 +137,9 @@ void history::shrink_events(std::int64_t revision) {
   const auto is_large = [least = tunable("watch_cache.shrink_bytes", large_bytes)](const object_handle& object) {
     return object && object->memory_bytes() >= least;
   };
-  const auto partial = [this](const object_handle& object) { return object ? api::partial_copy(*object, &pool_) : nullptr; };
+  const auto partial = [this](const object_handle& object) {
+    return object ? api::partial_copy(*object, &pool_) : nullptr;
+  };
   auto at = std::ranges::upper_bound(events_, shrunk_, {}, [](const kept_event& each) { return each.event->revision; });
   for (; at != events_.end() && at->event->revision <= revision; ++at) {
     const auto event = at->event;

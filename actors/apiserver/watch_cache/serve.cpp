@@ -29,8 +29,10 @@ caf::result<object_handle> watch_cache_state::read(const api::object_key& key, s
   auto promise = self->make_promise<object_handle>();
   auto serve = [=, this]() mutable {
     if (auto error = read_error(key)) promise.deliver(std::move(error));
-    else if (auto found = data.recent().complete(data.find(key)); !is_partial(found)) promise.deliver(std::move(found));
-    else start_task(deliver_result(read_complete(key), promise));
+    else if (auto found = data.recent().complete(data.find(key)); !is_partial(found))
+      promise.deliver(std::move(found));
+    else
+      start_task(deliver_result(read_complete(key), promise));
   };
   wait({at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
@@ -49,7 +51,8 @@ task<object_handle> watch_cache_state::read_complete(api::object_key key) {
       if (code_of(error.cause()) != errc::compacted) throw;
     }
   }
-  throw request_error(make_error(errc::unavailable, "the watch cache of " + config.type.text() + " is behind the store"));
+  throw request_error(
+      make_error(errc::unavailable, "the watch cache of " + config.type.text() + " is behind the store"));
 }
 
 task<shared<body_result>> watch_cache_state::read_bodies(shared<body_query> query) {
@@ -80,7 +83,8 @@ caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query
   auto promise = self->make_promise<shared<list_result>>();
   auto serve = [=, this]() mutable {
     if (auto error = list_error(*query)) promise.deliver(std::move(error));
-    else if (needs_bodies()) start_task(deliver_result(complete_list(own_bodies(), result_of(*query), data.revision()), promise));
+    else if (needs_bodies())
+      start_task(deliver_result(complete_list(own_bodies(), result_of(*query), data.revision()), promise));
     else promise.deliver(result_of(*query));
   };
   wait({query->at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});

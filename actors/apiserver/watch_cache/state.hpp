@@ -49,8 +49,9 @@ using watch_cache_shell = watch_cache_actor::extend_with<body_source_actor>::ext
 struct watch_cache_state {
   static inline const char* name = "watch_cache";
   using self_pointer = stateful<watch_cache_state, watch_cache_shell::base>*;
-  explicit watch_cache_state(self_pointer s) : self(s), data({}, 0), watches(data, [this] { return own_bodies(); }),
- bodies(data, [this] { return member_client(); }) {}
+  explicit watch_cache_state(self_pointer s)
+      : self(s), data({}, 0), watches(data, [this] { return own_bodies(); }),
+        bodies(data, [this] { return member_client(); }) {}
   [[nodiscard]] body_client own_bodies() const { return {self->core(), self, 2 * config.store_timeout}; }
   [[nodiscard]] store::client member_client() const { return {self->core(), store, config.store_timeout}; }
 

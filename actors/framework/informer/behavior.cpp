@@ -126,7 +126,8 @@ void informer_state::relist() {
 
 task<shared<watch_cache::list_result>> informer_state::list() {
   if (!config.paged) {
-    const auto everything = share(watch_cache::list_query{.where = {}, .for_informer = true, .accepts_partial = config.accepts_partial});
+    const auto everything =
+        share(watch_cache::list_query{.where = {}, .for_informer = true, .accepts_partial = config.accepts_partial});
     co_return co_await cache_client().list(everything);
   }
   const auto paged = caf::actor_cast<watch_cache::paged_cache_actor>(cache);
@@ -267,7 +268,8 @@ void informer_state::answer_readers() {
   if (!synced) return;
   std::erase_if(readers, [this](reader& r) {
     if (r.at_least > revision) return false;
-    for (auto& each : subscribers) each.flush(); // The response promises that all updates have been sent.
+    for (auto& each : subscribers)
+      each.flush(); // The response promises that all updates have been sent.
     r.answer.deliver(revision);
     return true;
   });
@@ -282,7 +284,8 @@ void informer_state::publish(std::vector<change> changes) {
   // Those who see everything come first: the API server knows of a pod's references before its node asks for them.
   auto all = share(update{config.type, false, revision, std::move(changes), objects});
   const auto bytes = retained_bytes(*all);
-  for (auto& s : subscribers) s.send(all, bytes);
+  for (auto& s : subscribers)
+    s.send(all, bytes);
   if (!flush_scheduled && std::ranges::any_of(subscribers, &outbox::withholds)) start_task(flush_when_read());
   std::map<std::string_view, update> per_node;
   if (!by_node.empty())

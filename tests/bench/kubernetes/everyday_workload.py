@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-import yaml
+import yaml  # type: ignore[import-untyped]
 from control_plane import Json
 
 JSON = "application/json"

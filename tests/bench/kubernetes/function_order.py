@@ -24,7 +24,7 @@ from everyday_workload import Requests, Workload, load_manifests
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests/e2e"), str(ROOT / "tests/support")]
-from churn import Churn  # noqa: E402
+from churn import Churn  # type: ignore[import-not-found]  # noqa: E402
 
 # With these options, Valgrind logs the address of each block of code when it first runs.
 TRACER = ["valgrind", "--tool=none", "--demangle=no", "--trace-flags=10000000", "--trace-notbelow=999999999"]
