@@ -116,6 +116,10 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   if (auto ok = check_verb(*op); !ok) return op->done(failed(ok.error()));
   if (operations_.in_progress() >= in_progress_max(c.who, env_.config().waiting_max))
     return op->done(failed(api::too_many_requests("too many requests, please try again later")));
+  // A single Event would load the cache of all Events, for which a recovering host has no room.
+  if (env_.config().env->memory()->controllers_paused() && op->type->storage.text() == "events" &&
+      (c.what == verb::create || c.what == verb::update || c.what == verb::patch))
+    return op->done(failed(api::forbidden(c.type(), c.name, "this node is recovering from a shortage of memory")));
   op->dry_run = query(c, "dryRun") == "All";
   op->manager = policies::managed_fields::stored_manager(query(c, "fieldManager"));
   if (op->manager.empty()) op->manager = policies::managed_fields::manager_of_component(c.who.name);

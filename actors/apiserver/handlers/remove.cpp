@@ -72,12 +72,13 @@ api::result<api::json::object> delete_options_of(const worker_env& env, const op
 
 /// Deletes objects of a collection one at a time. Several of these tasks share `remaining`.
 task<> remove_each(const call& collection, const delete_handler::executor& execute,
-                   std::span<const object_handle>& remaining, reply& first_failure) {
+                   std::span<object_handle>& remaining, reply& first_failure) {
   while (!remaining.empty()) {
     auto one = collection;
     one.what = verb::remove;
     one.ns = remaining.front()->ns();
     one.name = remaining.front()->name();
+    remaining.front() = {};
     remaining = remaining.subspan(1);
     auto result = co_await execute(std::move(one));
     if (!result.ok() && result.code != 404 && first_failure.ok()) first_failure = std::move(result);
@@ -129,7 +130,11 @@ task<> delete_handler::remove_collection(operation_ptr op, executor execute) {
   list.body.clear();
   auto found = co_await execute(std::move(list));
   if (!found.ok()) co_return op->finish(std::move(found));
-  std::span<const object_handle> remaining(found.items);
+  auto items = found.items;
+  // The response would keep every deleted object in memory until the last one is gone.
+  const auto& budget = *env_.config().env->memory();
+  if (budget.controllers_paused() || budget.pressure() != memory_budget::pressure_level::none) found.items.clear();
+  std::span<object_handle> remaining(items);
   reply first_failure;
   std::vector<task<>> deletions;
   while (deletions.size() < remaining.size() &&

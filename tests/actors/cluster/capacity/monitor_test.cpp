@@ -89,6 +89,20 @@ TEST_F(capacity_monitor_test, a_small_drop_ends_the_problem_only_if_it_lasts) {
   EXPECT_FALSE(lists_problem(sys, "NearMemoryBudget"));
 }
 
+TEST_F(capacity_monitor_test, a_recovering_host_takes_no_events_and_keeps_no_deleted_objects) {
+  start_api();
+  ASSERT_EQ(create_map("a", "x").code, 201);
+  env->memory()->set_controllers_paused(true);
+  const auto event = object(R"({"metadata":{"namespace":"a","name":"e"}})");
+  EXPECT_EQ(call(apiserver::create(apiserver::admin(), {"", "v1", "events"}, event)).code, 403);
+  auto request = *apiserver::get(apiserver::admin(), config_maps, {"a", ""});
+  request.what = apiserver::verb::remove_collection;
+  const auto deleted = call(share(std::move(request)));
+  EXPECT_EQ(deleted.code, 200);
+  EXPECT_TRUE(deleted.items.empty());
+  EXPECT_EQ(create_map("a", "x").code, 201);
+}
+
 TEST_F(capacity_monitor_test, a_host_that_was_killed_under_pressure_starts_paused) {
   local->pauses = 1;
   start_monitor(1, env, local);
