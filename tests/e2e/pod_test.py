@@ -72,7 +72,7 @@ def test_liveness_restarts(k):
     k.apply(pod("sick", "touch /tmp/well; " + IDLE, startupProbe={**probe, "failureThreshold": 120},
                 livenessProbe={**probe, "failureThreshold": 1}))
     k.ready("sick")
-    k.run("exec", "sick", "--", "rm", "/tmp/well")
+    k.run("exec", "sick", "--", "rm", "/tmp/well", ok=(0, 137))  # The restart can overtake the exit of rm.
     wait_for("a restart", lambda: status(k, "sick")["restartCount"] == 1)
     wait_for("the events", lambda: "Liveness probe failed" in k.run("get", "events", "--field-selector", "involvedObject.name=sick"))
     wait_for("the reason", lambda: "Container main failed liveness probe, will be restarted" in k.run("describe", "pod", "sick"))

@@ -64,7 +64,7 @@ def test_other_users_of_the_host_read_no_secrets_tokens_and_logs(k):
     k.apply(
         pod(
             "reader",
-            "cat /s/word; echo; umask; stat -c %a /; echo $WORD > /m/copy; " + IDLE,
+            "echo $WORD > /m/copy; cat /s/word; echo; umask; stat -c %a /; " + IDLE,
             spec={
                 "securityContext": {"runAsUser": 1234, "runAsGroup": 1234},
                 "volumes": [{"name": "s", "secret": {"secretName": "word"}}, {"name": "m", "emptyDir": {"medium": "Memory"}}],
@@ -113,7 +113,7 @@ def test_sysctls_that_are_not_safe_are_refused(k):
     )
     wait_for("the refusal", lambda: k.json("get", "pod", "greedy")["status"].get("reason") == "SysctlForbidden")
     expect_in("SysctlForbidden", k.run("get", "pod", "greedy"))
-    expect_in('forbidden sysctl: "kernel.msgmax" not allowlisted', k.run("get", "events"))
+    wait_for("the event", lambda: 'forbidden sysctl: "kernel.msgmax" not allowlisted' in k.run("get", "events"))
     k.ready("tuned")
     wait_for("its setting", lambda: k.run("logs", "tuned") == "0\n")
     k.run("delete", "pod", "tuned", "greedy", "reader", "--wait=false")

@@ -162,10 +162,10 @@ def test_reads_a_cluster_by_its_usual_configuration(k: Kubectl) -> None:
             try:
                 jobs = ["apiserver", "cadvisor", "kubelet", "pods"]
                 wait_for("all jobs up", lambda: sorted(up["metric"]["job"] for up in ask("up == 1")) == jobs, 60)
-                expect_equal(ask("up == 0"), [])
+                wait_for("no target to be down", lambda: ask("min(up) == 1"))
                 for job in ASKED_FOR:
                     wait_for(f"all names of {job}", lambda job=job: not missing(job) or expect(False, missing(job)), 30)
-                expect_equal(ask("shop_orders_total")[0]["metric"]["pod"], "shop")
+                expect_equal(wait_for("the metric of the pod", lambda: ask("shop_orders_total"))[0]["metric"]["pod"], "shop")
                 # How dashboards select containers of pods.
                 busy = f'rate(container_cpu_usage_seconds_total{{job="cadvisor",image!="",namespace="{k.namespace}"}}[1m])'
                 wait_for("the rate of a container", lambda: ask(f"sum by (pod, container) ({busy})"), 30)

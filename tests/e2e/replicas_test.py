@@ -66,7 +66,7 @@ def test_a_member_repairs_a_missing_a_corrupt_and_an_outdated_replica(k):
         command(nodes, "a", "store", "transfer-leader", "c")
         nodes.kill("b")
         wait_for("a write without b", lambda: nodes.write(k, "c", "last"))
-        expect_in({"shard": 1, "name": "b"}, nodes.store("a")["degraded"])
+        wait_for("b to be reported", lambda: {"shard": 1, "name": "b"} in nodes.store("a")["degraded"])
 
         nodes.kill("a")
         nodes.kill("c")

@@ -152,6 +152,7 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         old_watch.wait(10)
         for token in old_tokens:
             expect_in("must be logged in", as_client(fleet, host, ca, f"--token={token}"))
+        wait_for("the new tokens", lambda: not set(tokens()) & {"", *old_tokens})
         for token in tokens():
             expect_in("APIVersions", as_client(fleet, host, ca, f"--token={token}"))
 

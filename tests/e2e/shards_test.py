@@ -103,7 +103,8 @@ def test_the_large_layout_and_a_leader_that_goes_on_purpose(c):
             found = shards(fleet, hosts[0])["shards"]
             return len({s.get("leader") for s in found}) == 3 and all(len(s["voters"]) == 3 for s in found)
         wait_for("a leader on each host", spread, 90)
-        leaving = next(h for h in hosts if h.name == shards(fleet, hosts[0])["shards"][1]["leader"])
+        leader = wait_for("the leader of shard 1", lambda: shards(fleet, hosts[0])["shards"][1]["leader"])
+        leaving = next(h for h in hosts if h.name == leader)
         rest = next(h for h in hosts if h is not leaving)
         k = fleet.kubectl(rest)
         k.run("create", "deployment", "web", "--image=i:1", "--replicas=2")

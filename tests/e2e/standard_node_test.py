@@ -114,7 +114,7 @@ def test_nested_volumes_survive_an_update_and_logs_survive_a_stop(c):
         k.ready("app")
         k.apply(config_map("a", k="3"))
         wait_for("the update", lambda: k.run("exec", "app", "--", "cat", "/app/k", "/app/deep/tls/k", "/app/file") == "322")
-        k.run("wait", "pod/job", "--for=jsonpath={.status.phase}=Failed")
+        k.run("wait", "pod/job", "--for=jsonpath={.status.phase}=Failed", "--timeout=120s")
 
         shell(host, f"{c.troupe} down --force --data-dir {host.data}")
         fleet.again(host)

@@ -24,7 +24,9 @@ def recorded(fleet, hosts, name):
     def write():
         try:
             code, said = api.request("POST", SPACE, event(name))
-            return int(said["metadata"]["resourceVersion"]) if code == 201 else code == 409
+            if code == 409:
+                code, said = api.request("GET", f"{SPACE}/{name}")
+            return code in (200, 201) and int(said["metadata"]["resourceVersion"])
         except (NotSent, Unknown):
             return False
     revision = wait_for(f"the event {name} to be recorded", write, 60)

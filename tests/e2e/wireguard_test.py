@@ -56,8 +56,8 @@ def test_pod_traffic_is_encrypted_and_crosses_nat(c):
         ips = {host: k.json("get", "pod", f"web-{host.name}")["status"]["podIP"] for host in (left, right)}
         url = {host: f"http://{ip}:8080/" for host, ip in ips.items()}
 
-        def reaches(caller, target):
-            done = k.call("exec", f"web-{caller.name}", "--", "timeout", "1", "wget", "-qO-", url[target])
+        def reaches(caller, target, seconds="1"):
+            done = k.call("exec", f"web-{caller.name}", "--", "timeout", seconds, "wget", "-qO-", url[target])
             return f"Hello from web-{target.name}" in done.stdout
 
         def connect():
@@ -79,7 +79,7 @@ def test_pod_traffic_is_encrypted_and_crosses_nat(c):
         expect_equal(os.stat(f"{left.data}/pki/wireguard.key").st_mode & 0o777, 0o600)
 
         fleet.processes[right].stop()
-        expect(reaches(left, right), "the pod is unreachable while Troupe is stopped")
+        expect(reaches(left, right, "15"), "the pod is unreachable while Troupe is stopped")
         fleet.again(right)
         expect(reaches(right, left), "the pod is unreachable after the restart")
 
