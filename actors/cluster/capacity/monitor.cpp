@@ -309,7 +309,7 @@ caf::behavior capacity_monitor(capacity_monitor_state::self_pointer self, const 
 
 void declare_capacity_settings(settings::table& table) {
   auto& options = table.edit<capacity_options>();
-  table.section(settings::help_group::node, settings::scope::host);
+  table.section(settings::help_group::general, settings::scope::host);
   table.add("memory-budget", "SIZE", size_field(options.memory, 64),
             "Memory that Troupe itself may use, such as 512Mi (default: the limit of its cgroup or host)");
   table.add("storage-quota", "SIZE", size_field(options.storage, 4),

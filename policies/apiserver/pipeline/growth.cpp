@@ -1,4 +1,5 @@
 #include "policies/apiserver/pipeline/growth.hpp"
+#include "policies/api/document_text.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -43,12 +44,29 @@ bool scales_down(const proposed_write& write) {
   return api::int_at(write.body, {"spec", "replicas"}) < api::int_at(*write.old_body, {"spec", "replicas"});
 }
 
+/// The status of a custom resource can hold any data, so a large one counts as growth.
+bool is_usual_status_update(const proposed_write& write) {
+  constexpr std::int64_t status_max = std::int64_t{16} << 10;
+  return !write.subresource.empty() && document_size(api::object_or_empty(write.body, {"status"})) <= status_max;
+}
+
+/// A control character is stored as six bytes. The store takes 8 MiB, and a deletion must still fit.
+api::result<void> check_stored_size(const proposed_write& write, std::int64_t size) {
+  constexpr std::int64_t stored_max = std::int64_t{7} << 20, escape_bytes = 6;
+  if (size * escape_bytes <= stored_max) return {};
+  const auto stored = std::ssize(api::stored_text(write.body));
+  if (stored <= stored_max || (write.old_body && stored <= std::ssize(api::stored_text(*write.old_body)))) return {};
+  return api::failure(
+      api::request_entity_too_large(fmt::format("{} \"{}\" would have {} bytes with JSON escapes, and the limit is {}",
+                                                write.type.text(), write.key.name, stored, stored_max)));
+}
+
 /// Whether an update is part of running or repairing what already exists.
 bool is_maintenance(const proposed_write& write) {
   constexpr std::int64_t edit_max = 256, lease_max = 1024, routine_max = std::int64_t{64} << 10;
   const update_growth growth(write);
   if (growth.total > routine_max) return false;
-  return growth.content <= (write.type.text() == lease_type ? lease_max : edit_max) || !write.subresource.empty() ||
+  return growth.content <= (write.type.text() == lease_type ? lease_max : edit_max) || is_usual_status_update(write) ||
          is_from_component(write) || scales_down(write);
 }
 
@@ -93,7 +111,8 @@ std::int64_t document_size(const api::json::object& document) {
 
 api::result<void> check_object_size(const proposed_write& write) {
   const auto size = document_size(write.body);
-  if (size <= object_bytes_max || write.deletes) return {};
+  if (write.deletes) return {};
+  if (size <= object_bytes_max) return check_stored_size(write, size);
   if (write.old_body) {
     constexpr std::int64_t manager_entry_max = 1024;
     const update_growth growth(write);

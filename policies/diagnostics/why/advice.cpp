@@ -111,6 +111,8 @@ constexpr advice_rule advice_rules[] = {
     // Workloads
     {"", "exceeded quota", depth::cause,
      "Raise the ResourceQuota, or reduce the requests or replicas. A rollout may also need maxSurge: 0."},
+    {"", "cannot store more data", depth::cause,
+     "Scale down or delete objects, or raise the node's limit. 'troupe inspect problems' shows the usage."},
     {"", "must specify", depth::cause,
      "Give each container the requests and limits that the ResourceQuota covers, or add a LimitRange with "
      "defaults."},

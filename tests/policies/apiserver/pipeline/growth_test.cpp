@@ -27,6 +27,8 @@ TEST_F(growth_test, the_size_is_that_of_json_without_escapes) {
   EXPECT_EQ(document_size(api::json::parse(input).as_object()), std::ssize(input));
   body["data"] = std::string(1 << 20, '\1');
   EXPECT_TRUE(check_object_size(write));
+  body["data"] = std::string(2 << 20, '\1');
+  EXPECT_FALSE(check_object_size(write));
 }
 
 TEST_F(growth_test, an_oversized_object_can_only_shrink_or_be_deleted) {
@@ -62,6 +64,8 @@ TEST_F(growth_test, maintenance_works_at_every_level) {
   write.subresource = "status";
   body = padded(5000);
   EXPECT_TRUE(admitted(pressure::critical));
+  body["status"] = padded(30'000);
+  EXPECT_FALSE(admitted(pressure::high));
   body = padded(500'000);
   EXPECT_FALSE(admitted(pressure::critical));
 }
