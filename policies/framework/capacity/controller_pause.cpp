@@ -14,7 +14,7 @@ void controller_pause::observe(pressure level, std::int64_t weight, instant now)
     ++pauses_;
     since_ = now;
   } else if (paused_) {
-    const bool shrunk = weight < peak_weight_ - (peak_weight_ / 4);
+    const bool shrunk = level == pressure::none && weight < peak_weight_ - (peak_weight_ / 4);
     if (!shrunk && now - since_ < shortest * (1U << std::min(pauses_, doublings_max))) return;
     paused_ = false;
     since_ = now;

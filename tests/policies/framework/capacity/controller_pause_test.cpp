@@ -32,6 +32,8 @@ TEST(controller_pause, starts_paused_after_a_kill_and_resumes_when_data_is_delet
   pause.observe(pressure::high, 90, at_second(2));
   EXPECT_TRUE(pause.paused());
   pause.observe(pressure::high, 70, at_second(3));
+  EXPECT_TRUE(pause.paused());
+  pause.observe(pressure::none, 70, at_second(4));
   EXPECT_FALSE(pause.paused());
 }
 
