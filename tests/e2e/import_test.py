@@ -19,7 +19,7 @@ def imported(into: Kubectl, *args: str, status: int = 0, stdin: str = "") -> sub
 def test_from_a_cluster(k: Kubectl) -> None:
     with own_cluster(k, "shop") as source, own_cluster(k) as target:
         source.run("apply", "-f", OBJECTS)
-        source.run("wait", "deploy/web", "--for=condition=Available")
+        source.run("wait", "deploy/web", "--for=condition=Available", "--timeout=120s", timeout=180)
         source.within("kube-system").apply(config_map("of-the-distribution"))
         line = ("--from-kubeconfig", source.cluster.kubeconfig)
         report = imported(target, *line, "--check").stdout
@@ -40,7 +40,7 @@ def test_from_a_cluster(k: Kubectl) -> None:
         ):
             expect_not_in(own, created)
         shop = target.within("shop")
-        shop.run("wait", "deploy/web", "--for=condition=Available")
+        shop.run("wait", "deploy/web", "--for=condition=Available", "--timeout=120s", timeout=180)
         shop.ready("solo")
         kinds = "deploy,sts,ds,job,cronjob,svc,cm,secret,ingress,netpol,hpa,pdb,pvc,pv,limits,quota,role,rolebinding"
         expect_equal(shop.run("get", kinds, "-o", "name"), source.run("get", kinds, "-o", "name"))

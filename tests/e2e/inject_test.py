@@ -107,8 +107,8 @@ def the_kernel_ends_what_a_dead_process_began(fleet, one, two, worker):
 
 
 def disks_and_actors_are_slow(fleet, one, two):
-    inject(fleet, one, "slowDisk", "--node", two.name, "--by", "50ms", "--for", "2s")
-    inject(fleet, one, "slowActor", "--node", two.name, "--actor", "watch_cache", "--by", "20ms", "--for", "2s")
+    inject(fleet, one, "slowDisk", "--node", two.name, "--by", "50ms", "--for", "6s")
+    inject(fleet, one, "slowActor", "--node", two.name, "--actor", "watch_cache", "--by", "20ms", "--for", "6s")
     expect_equal(len(faults(fleet, one)[two.name]), 2)
     wait_for("the end of both", lambda: faults(fleet, one)[two.name] == [], 20)
 

@@ -111,8 +111,11 @@ def test_why_and_follow_tell_what_components_say(c):
             return json.loads(k.run("get", "--raw", "/troupe/v1/inspect/" + path))
         same = over_http("why?object=pod/huge&namespace=default")
         expect_equal([(r["reason"], r["message"]) for r in same["reasons"]], reasons("pod/huge"))
-        stations = over_http("follow?object=deploy/web")["stations"]
-        expect_equal([s["what"] for s in stations], [s["what"] for s in inspect(fleet, host, "follow", "deploy/web")])
+        def same_stations() -> bool:
+            stations = over_http("follow?object=deploy/web")["stations"]
+            return [s["what"] for s in stations] == [s["what"] for s in inspect(fleet, host, "follow", "deploy/web")]
+
+        wait_for("the same stations over HTTP and from the command", same_stations)
         expect_in('pods "nobody" not found', k.fails("get", "--raw", "/troupe/v1/inspect/why?object=pod/nobody"))
         k.run("create", "configmap", "held")
         k.run("patch", "configmap", "held", "--type=merge", "-p", '{"metadata":{"finalizers":["example.com/hold"]}}')

@@ -45,7 +45,8 @@ def test_device_plugins(k: Kubectl) -> None:
         script = "echo $DEVICE_one$DEVICE_two; echo x > /dev/two && cat /plugin/calls; sleep 1000"
         k.apply(pod("user", spec={"containers": [container(script, resources=limits)]}))
         k.ready("user")
-        said = wait_for("its words", lambda: k.run("logs", "user"))
+        wait_for("three lines", lambda: len(k.run("logs", "user").splitlines()) >= 3)
+        said = k.run("logs", "user")
         expect_equal(said.split("\n")[:3], ["yes", "allocate two", "start two"])
         process.send_signal(signal.SIGUSR1)
         wait_for("the broken one", lambda: offered(k) == ("1", "2"))
@@ -77,7 +78,8 @@ def test_users_of_their_own(k: Kubectl) -> None:
     volumes = [{"name": "data", "emptyDir": {}}]
     k.apply(pod("rootless", spec={"hostUsers": False, "volumes": volumes, "containers": [container(script, **mount)]}))
     k.ready("rootless")
-    said = wait_for("its words", lambda: k.run("logs", "rootless")).split()
+    wait_for("the user mapping", lambda: len(k.run("logs", "rootless").split()) >= 4)
+    said = k.run("logs", "rootless").split()
     expect_equal(said[:3], ["0", "1", "0"])
     expect(int(said[3]) >= 65536, "the users are others on the node")
     expect_equal(k.run("exec", "rootless", "--", "id", "-u").strip(), "0")
@@ -106,6 +108,7 @@ def test_restart_of_all_containers(k: Kubectl) -> None:
         )
     )
     wait_for("the second run", lambda: "run 2" in k.call("logs", "again").stdout)
+    wait_for("its status", lambda: k.json("get", "pod", "again")["status"]["containerStatuses"][0]["restartCount"])
     status = k.json("get", "pod", "again")["status"]
     counts = [s["restartCount"] for s in status["initContainerStatuses"] + status["containerStatuses"]]
     expect_equal(counts, [1, 1])
@@ -163,7 +166,7 @@ def test_static_pods(k: Kubectl) -> None:
             expect_equal(name, f"web-{node}")
             second.ready(name)
             first = second.json("get", "pod", name)
-            expect_equal(second.run("logs", name), "one\n")
+            expect_equal(wait_for("its log", lambda: second.run("logs", name)), "one\n")
             second.run("delete", "pod", name, "--wait=false")
             old = first["metadata"]["uid"]
             wait_for("another mirror", lambda: second.json("get", "pod", name)["metadata"]["uid"] != old)

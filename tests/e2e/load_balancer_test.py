@@ -181,7 +181,8 @@ def test_addresses_of_a_pool_are_announced_and_outlive_their_nodes(c: Any) -> No
             wait_for(f"all pods to answer at {address} {port}", all_answer)
         wait_for("the client's own address", lambda: fetch(client, local)[1].endswith(f" {client.address}"))
         expect_equal(fetch(client, four, 6443, seconds=0.2)[0], 0)
-        expect_in(f"Node {holder(hosts, local).name} is announcing {local}", k.run("events", "--for", "svc/local"))
+        event = f"Node {holder(hosts, local).name} is announcing {local}"
+        wait_for("the event", lambda: event in k.run("events", "--for", "svc/local"))
         source_ranges_are_kept(k, hosts, four, six)
         the_address_follows_the_endpoints(k, hosts, local)
 

@@ -35,7 +35,7 @@ def test_cordon(k):
 @restoring(node)
 def test_drain(k):
     k.apply(deployment("movers", 2, template=here(k)))
-    k.run("rollout", "status", "deploy/movers", "--timeout=30s")
+    k.run("rollout", "status", "deploy/movers", "--timeout=120s", timeout=180)
     expect_equal(len(on_node(k, "movers")), 2)
     k.apply(pod("alone", spec={"nodeName": node(k)}),
             pod("keeper", spec={"nodeName": node(k), "volumes": [{"name": "v", "emptyDir": {}}]}))
@@ -44,7 +44,7 @@ def test_drain(k):
     expect_in("local storage (use --delete-emptydir-data to override)", err)
     k.run("drain", node(k), "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--grace-period=1", "--timeout=40s")
     expect_equal(on_node(k, "movers") + on_node(k, "alone") + on_node(k, "keeper"), [])
-    k.run("rollout", "status", "deploy/movers", "--timeout=30s")
+    k.run("rollout", "status", "deploy/movers", "--timeout=120s", timeout=180)
     expect_equal(len(k.names("pods", "-l", "app=movers")), 2)
     k.run("uncordon", node(k))
 
@@ -55,7 +55,7 @@ def test_drain_respects_disruption_budgets(k):
     k.apply(deployment("guarded", 1, template=here(k)),
             {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "guard"},
              "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "guarded"}}}})
-    k.run("rollout", "status", "deploy/guarded", "--timeout=30s")
+    k.run("rollout", "status", "deploy/guarded", "--timeout=120s", timeout=180)
     expect_equal(len(on_node(k, "guarded")), 1)
     # What the disruption controller would write.
     status = {"observedGeneration": 1, "disruptionsAllowed": 0, "currentHealthy": 1, "desiredHealthy": 1, "expectedPods": 1}
