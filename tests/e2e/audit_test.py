@@ -32,7 +32,8 @@ rules:
 
 
 def events(file):
-    return [json.loads(line) for line in pathlib.Path(file).read_text().splitlines()]
+    """Skips an incomplete last line, which the server is still writing."""
+    return [json.loads(line) for line in pathlib.Path(file).read_bytes().split(b"\n")[:-1]]
 
 
 def test_requests_are_logged_as_the_policy_says(k):

@@ -69,7 +69,7 @@ def test_a_stateful_set_gets_its_volumes(k: Kubectl) -> None:
     volume = k.json("get", "pv", bound["spec"]["volumeName"])
     expect_equal((volume["status"]["phase"], volume["spec"]["claimRef"]["name"]), ("Bound", "data-db-0"))
     expect_in(bound["spec"]["volumeName"], directories(k))
-    expect_in("ProvisioningSucceeded", k.run("describe", "pvc", "data-db-0"))
+    wait_for("the event", lambda: "ProvisioningSucceeded" in k.run("describe", "pvc", "data-db-0"))
     k.run("exec", "db-0", "--", "sh", "-c", "echo kept > /data/f")
 
 
@@ -158,8 +158,10 @@ def test_says_what_a_pod_waits_for(k: Kubectl) -> None:
     k.apply(using("lost", "nothing"), claim("plain", storageClassName=""), using("waits", "plain"), claim("later"))
     wait_for("the scheduler's reason", lambda: 'persistentvolumeclaim "nothing" not found' in k.run("describe", "pod", "lost"))
     wait_for("the other one", lambda: "pod has unbound immediate PersistentVolumeClaims" in k.run("describe", "pod", "waits"))
-    expect_in("no persistent volumes available for this claim and no storage class is set", k.run("describe", "pvc", "plain"))
-    expect_in("waiting for first consumer to be created before binding", k.run("describe", "pvc", "later"))
+    no_volume = "no persistent volumes available for this claim and no storage class is set"
+    wait_for("the event of pvc/plain", lambda: no_volume in k.run("describe", "pvc", "plain"))
+    no_consumer = "waiting for first consumer to be created before binding"
+    wait_for("the event of pvc/later", lambda: no_consumer in k.run("describe", "pvc", "later"))
     # A pod that no scheduler has looked at hears it from its kubelet.
     k.apply(using("direct", "nothing", nodeName=k.names("nodes")[0]))
     wait_for("the kubelet's reason", lambda: 'persistentvolumeclaims "nothing" not found' in k.run("describe", "pod", "direct"))

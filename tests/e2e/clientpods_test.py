@@ -21,6 +21,7 @@ def test_set_up(k: Kubectl) -> None:
     )
     k.ready("web", "echo")
     wait_for("the log", lambda: "20" in k.run("logs", "web"))
+    wait_for("the log of the second container", lambda: "other" in k.run("logs", "web", "-c", "side"))
 
 
 def test_logs_and_exec(k: Kubectl) -> None:

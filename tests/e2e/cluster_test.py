@@ -76,7 +76,8 @@ def test_down_keeps_the_data_and_up_goes_on(k):
         other.start()
         try:
             second.ready("stays")
-            expect_equal(second.run("exec", "stays", "--", "echo", "again"), "again\n")
+            # The Ready condition may date from before the restart.
+            wait_for("the new container", lambda: second.run("exec", "stays", "--", "echo", "again") == "again\n")
         finally:
             other.stop()
         expect_equal(cluster.traces(other, instance), [])

@@ -44,12 +44,13 @@ def test_pods_live_in_containerd(k):
         status = c.json("get", "pod", "web")["status"]
         identity = status["containerStatuses"][0]["containerID"].removeprefix("containerd://")
         expect_in(identity, runtime.ctr("tasks", "ls").stdout)
-        expect_equal(c.run("logs", "web").splitlines()[0], "hello")
+        expect_equal(wait_for("the log", lambda: c.run("logs", "web")).splitlines()[0], "hello")
         expect_equal(c.run("exec", "web", "--", "hostname"), "web\n")
         expect_equal(c.run("exec", "-i", "web", "--", "cat", stdin="through\n"), "through\n")
         failed = c.call("exec", "web", "--", "sh", "-c", "exit 5")
         expect_equal(failed.returncode, 5)
-        page = run_command(["curl", "-s", "--max-time", "5", f"http://{status['podIP']}:8080/"]).stdout
+        curl = ["curl", "-s", "--max-time", "5", f"http://{status['podIP']}:8080/"]
+        page = wait_for("the server to listen", lambda: run_command(curl).stdout)
         expect_equal(page, "Hello from web\n")
 
         wait_for("its end", lambda: c.json("get", "pod", "ends")["status"]["phase"] == "Failed")
@@ -61,8 +62,8 @@ def test_pods_live_in_containerd(k):
         runtime.start()
         c.cluster.kill()
         c.cluster.start()
+        wait_for("the kubelet to adopt the pod", lambda: c.run("exec", "web", "--", "hostname") == "web\n")
         wait_for("the same container", lambda: identity in c.run("get", "pod", "web", "-o", "yaml"))
-        expect_equal(c.run("exec", "web", "--", "hostname"), "web\n")
         expect_equal(c.json("get", "pod", "web")["status"]["containerStatuses"][0]["restartCount"], 0)
         c.run("delete", "pod", "web", "ends")
         expect(identity not in runtime.ctr("containers", "ls").stdout, "its container is gone")

@@ -53,9 +53,8 @@ def test_each_chosen_node_has_one(k):
     k.run("label", "node", chosen[3], f"{label(k)}=yes", "--overwrite")
     wait_for("a pod on the new node", lambda: pods(k) == dict.fromkeys(chosen, "agent:1"))
     k.run("rollout", "status", "ds/agent", UNTIL)
-    columns = k.run("get", "ds", "agent", "--no-headers").split()
-    expect_equal(columns[1:6], ["4"] * 5)
-    expect_in("SuccessfulCreate", k.run("describe", "ds", "agent"))
+    wait_for("four pods in the status", lambda: k.run("get", "ds", "agent", "--no-headers").split()[1:6] == ["4"] * 5)
+    wait_for("the event", lambda: "SuccessfulCreate" in k.run("describe", "ds", "agent"))
     k.run("label", "node", chosen[3], f"{label(k)}-")
     wait_for("no pod where none is wanted", lambda: chosen[3] not in pods(k))
 
@@ -74,6 +73,7 @@ def test_an_update_and_the_way_back(k):
     k.run("patch", "ds", "agent", "-p", json.dumps(strategy))
     k.run("rollout", "restart", "ds/agent")
     k.run("rollout", "status", "ds/agent", UNTIL)
+    wait_for("the old pods to terminate", lambda: len(k.names("pods", "-l", "app=agent")) <= 3)
     expect_equal(len(k.json("get", "pods", "-l", "app=agent")["items"]), 3)
 
 

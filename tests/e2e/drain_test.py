@@ -45,6 +45,7 @@ def test_eviction_spares_what_a_budget_protects(k):
     before = set(k.names("pods", "-l", "app=web"))
     err = k.fails("drain", node(k), "--pod-selector=app=web", "--timeout=5s")
     expect_in("Cannot evict pod as it would violate the pod's disruption budget", err)
+    wait_for("the evicted pod to terminate", lambda: before - set(k.names("pods", "-l", "app=web")))
     expect_equal(len(before & set(k.names("pods", "-l", "app=web", "--field-selector=status.phase=Running"))), 1)
     k.run("uncordon", node(k))
     k.run("delete", "pdb", "web", "guard")

@@ -114,7 +114,7 @@ def test_claims_get_volumes_and_give_them_back(k: Kubectl) -> None:
         more = {"spec": {"resources": {"requests": {"storage": "20Mi"}}}}
         k.run("patch", "pvc", "data", "-p", json.dumps(more))
         wait_for("the new size", lambda: k.json("get", "pvc", "data")["status"]["capacity"] == {"storage": "20Mi"})
-        expect_in("FileSystemResizeSuccessful", k.run("get", "events"))
+        wait_for("the event", lambda: "FileSystemResizeSuccessful" in k.run("get", "events"))
         wait_for("the reason", lambda: "did not have enough free storage" in k.run("describe", "pod", "large"))
         expect_equal(len(k.names("volumeattachments")), 2)
         expect_in(DRIVER, k.run("get", "nodes", "-o", "jsonpath={.items[0].status.volumesAttached}"))
