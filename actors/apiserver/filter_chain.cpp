@@ -291,7 +291,7 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
                            std::chrono::steady_clock::time_point begun, const callback& release_seats) {
   const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
   auto what = share(std::move(c.what));
-  auto respond = [=, this, how = std::move(c.how), flow = std::move(c.flow)](reply r) {
+  auto respond = [=, this, how = c.how, flow = std::move(c.flow)](reply r) {
     meter_.answered(type, *what, r.code, env_.steady_now() - begun);
     if (auto warning = deprecation_warning(*type); !warning.empty()) r.warnings.emplace(r.warnings.begin(), warning);
     auto fields = answer_headers(r.ok() ? how.form.content_type() : "application/json", r.warnings);

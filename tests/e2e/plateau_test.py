@@ -64,6 +64,7 @@ if NIGHTLY:
                 return sum(each["bytes"] for each in node["owners"] if each["name"].startswith(prefix))
 
             def resting_heap_after(rounds):
+                churn.close()  # The server has closed the idle connection.
                 for number in rounds:
                     churn.run_round(f"round{number}")
                 # Only the renewals of Leases stay in the history.

@@ -8,7 +8,9 @@ void timer_table::add(caf::scheduled_actor& self, caf::timespan delay, caf::mess
   const auto timeout = self.new_request_id(caf::message_priority::normal).response_id();
   {
     const std::lock_guard lock(mutex_);
-    pending_.try_emplace(timeout.integer_value(), id, std::move(content));
+    auto& timer = pending_[timeout.integer_value()];
+    timer.first = id;
+    timer.second.swap(content);
   }
   auto& clock = self.clock();
   clock.set_request_timeout(clock.now() + delay, &self, timeout);
