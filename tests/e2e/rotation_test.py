@@ -196,6 +196,8 @@ def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
         fleet.processes[cut_off].resume()
         fleet.again(stopped)
         wait_for("two workers to catch up", lambda: status(fleet, server)["behind"] == [revoked.name])
+        # Without a link, the worker would count as offline and be revoked too.
+        wait_for("the new link", lambda: fleet.processes[server].text().count(f"link: up node=2 name={cut_off.name} ") >= 2)
         expect_in(f"must join again: {revoked.name}\n", rotated(fleet, server, "ca", "--revoke").stdout)
         expect_no_restart(fleet, server, cut_off, stopped)
         expect_in("must join again", fleet.refused(revoked))

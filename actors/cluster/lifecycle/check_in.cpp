@@ -148,8 +148,10 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     }
     auto reply = unwrap(joining::decode_renew_reply(response->body));
     if (request.signing_request.empty()) co_return reply;
-    const auto valid = certificates::verify(reply.certificate, credentials.authority_pem, certificates::purpose::client,
-                                            context.host.now());
+    // A worker that has missed the start of a CA rotation gets the new CA from this server, which TLS has verified.
+    const bool adopts_ca = request.wants_keys && !c.control_plane;
+    const auto valid = certificates::verify(reply.certificate, adopts_ca ? reply.authority : credentials.authority_pem,
+                                            certificates::purpose::client, context.host.now());
     if (!valid) throw command_error("the new certificate is not usable: " + valid.error().message);
     co_return reply;
   }
@@ -209,6 +211,10 @@ task<> fetch_credentials(node_context context, const cluster_config& c, std::int
   request.wants_keys = true;
   request.oldest_keys = oldest_keys;
   const auto reply = co_await request_renewal(context, c, false, request, 2 * check_in_timeout);
+  // After a crash at any point, the certificate must fit ca.crt.
+  const auto trusted = unwrap(disk.load(directory / "ca.crt"));
+  if (!certificates::verify(reply.certificate, trusted, certificates::purpose::client, context.host.now()))
+    save_key_files(directory, {trusted + reply.authority, {}, {}}, disk);
   unwrap(certificates::replace({reply.certificate, key}, directory, "node", disk));
   // The version comes last, so that the node repeats all of this after a crash.
   save_key_files(directory, {reply.authority, reply.authority_key, reply.service_account_key}, disk);

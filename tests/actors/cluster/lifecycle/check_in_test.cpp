@@ -43,6 +43,15 @@ TEST(check_in, outdated_records_do_not_replace_an_address_from_the_operator) {
   EXPECT_EQ(servers[1].host, "127.0.0.2");
 }
 
+TEST(check_in, a_worker_that_returns_during_a_rotation_gets_the_new_ca) {
+  member it;
+  const auto next = make_ca();
+  it.cluster.issue_from(next);
+  const auto fetched = run_blocking(fetch_credentials({local_host()}, it.config));
+  ASSERT_TRUE(fetched.has_value()) << fetched.error();
+  EXPECT_EQ(it.m.file("pki/ca.crt"), next.certificate_pem);
+}
+
 TEST(check_in, a_removed_node_does_not_run) {
   member it;
   it.cluster.refuse(401, "this node was removed from the cluster");

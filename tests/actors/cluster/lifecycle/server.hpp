@@ -62,6 +62,11 @@ public:
     code_ = code;
     message_ = std::move(message);
   }
+  /// The serving certificate stays valid for the previous CA, as during a rotation.
+  void issue_from(const certificates::credential& next) {
+    std::scoped_lock hold(mutex_);
+    ca_ = next;
+  }
   /// Makes it behave like a release without placement.
   void downgrade() {
     std::scoped_lock hold(mutex_);
