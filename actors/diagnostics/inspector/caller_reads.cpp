@@ -77,6 +77,14 @@ struct log_tail_state {
   std::function<void(const caf::error&)> finish;
 };
 
+task<> open_log_session(log_tail_state& state, kubelet::kubelet_client node, shared<streams::request> wanted) {
+  const auto opened = co_await node.open_session(wanted).or_error();
+  if (opened)
+    state.session = *opened;
+  else
+    state.finish(opened.error());
+}
+
 /// The client's end of one log session. It responds with the lines or an error, and exits.
 caf::behavior log_tail(stateful<log_tail_state>* self, const kubelet::kubelet_actor& source,
                        const shared<streams::request>& wanted, caf::timespan timeout) {
@@ -90,10 +98,8 @@ caf::behavior log_tail(stateful<log_tail_state>* self, const kubelet::kubelet_ac
               self->state.session = nullptr;
               self->quit();
             };
-            kubelet::kubelet_client(self->core(), source, timeout)
-                .open_session(wanted)
-                .then([self](const caf::actor& opened) { self->state.session = opened; },
-                      [self](const caf::error& error) { self->state.finish(error); });
+            const kubelet::kubelet_client node(self->core(), source, timeout);
+            start_task(open_log_session(self->state, node, wanted));
             self->delayed_send(self, timeout, tick_atom::value);
             return promise;
           },
