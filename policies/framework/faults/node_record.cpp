@@ -9,13 +9,8 @@ constexpr std::string_view annotation_prefix = "chaos.troupe.dev/fault-";
 
 std::string annotation_of(const node_record& record) { return std::string(annotation_prefix) + record.id; }
 
-api::json::object& member_of(api::json::object& parent, std::string_view name) {
-  auto& member = parent[name];
-  return member.is_object() ? member.get_object() : member.emplace_object();
-}
-
 api::json::object& annotations_of(api::json::object& node) {
-  return member_of(member_of(node, "metadata"), "annotations");
+  return api::ensure_object(node, {"metadata", "annotations"});
 }
 
 bool has_cordon(const std::vector<node_record>& records) {
@@ -45,7 +40,7 @@ void add_record(api::json::object& node, node_record record) {
   api::json::object value{{"fault", record.fault}, {"until", api::format_time(record.until)}};
   if (record.uncordon) {
     value["undo"] = "uncordon";
-    member_of(node, "spec")["unschedulable"] = true;
+    api::ensure_object(node, {"spec"})["unschedulable"] = true;
   }
   annotations_of(node)[annotation_of(record)] = api::json::serialize(value);
 }
@@ -55,7 +50,7 @@ std::vector<node_record> end_records(api::json::object& node, const std::functio
   std::erase_if(ended, std::not_fn(ends));
   for (const auto& each : ended)
     annotations_of(node).erase(annotation_of(each));
-  if (has_cordon(ended) && !has_cordon(records_of(node))) member_of(node, "spec").erase("unschedulable");
+  if (has_cordon(ended) && !has_cordon(records_of(node))) api::ensure_object(node, {"spec"}).erase("unschedulable");
   return ended;
 }
 
