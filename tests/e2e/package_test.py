@@ -17,7 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 class Service:
     """`troupe service` as systemd runs it: with a socket on which it says when it is ready."""
 
-    def __init__(self, troupe: str, folder: str, *args: str) -> None:
+    def __init__(self, troupe: str, folder: str, *args: str, **env: str) -> None:
         self.ear = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         path = os.path.join(folder, f"notify-{os.urandom(4).hex()}")
         self.ear.bind(path)
@@ -28,7 +28,7 @@ class Service:
                 [troupe, "service", "--runtime", "hollow", *args],
                 stdout=log,
                 stderr=log,
-                env=dict(os.environ, NOTIFY_SOCKET=path),
+                env=dict(os.environ, NOTIFY_SOCKET=path, **env),
             )
 
     def status(self) -> str:
@@ -79,6 +79,23 @@ def test_a_service_takes_over_and_says_when_it_is_ready(k):
             service.ear.close()
         finally:
             run_command([troupe, "down", "--purge", "--data-dir", data], timeout=90)
+
+
+def test_a_service_pings_the_watchdog_and_disarms_it_when_it_stops(k):
+    expect_in("\nEnvironment=TROUPE_WATCHDOG_SECONDS=120\n", (ROOT / "tools/package/troupe.service").read_text())
+    with k.folder() as folder:
+        ports = ["--api-port", "0", "--link-port", "0", "--data-dir", os.path.join(folder, "data")]
+        for env, usec in ({}, 1000000), ({"WATCHDOG_USEC": "200000"}, 200000):
+            service = Service(k.cluster.troupe, folder, *ports, TROUPE_WATCHDOG_SECONDS="1", **env)
+            messages = iter(lambda: service.ear.recv(4096).decode(), None)
+            try:
+                expect("READY=1\nSTATUS=ready\n" in messages, "the node is not ready")
+                expect_equal([next(messages), next(messages)], [f"WATCHDOG_USEC={usec}\nWATCHDOG=1\n"] * 2)
+                service.process.terminate()
+                expect("WATCHDOG_USEC=0\n" in messages, "the watchdog is still armed")
+                expect_equal(service.process.wait(90), 0)
+            finally:
+                service.stop()
 
 
 def test_a_service_is_the_node_that_the_machine_was(k):

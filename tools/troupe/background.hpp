@@ -56,6 +56,7 @@ public:
 
   /// The start is over; `status` is what `systemctl status` shows. Said again only when it is another one.
   void ready(std::string_view status);
+  [[nodiscard]] const std::string& socket_name() const noexcept { return socket_; }
 
 private:
   std::string socket_, said_;

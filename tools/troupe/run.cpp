@@ -358,6 +358,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   options.reserve = &reserve;
   options.lock = &*lock;
   options.discovery = *secret;
+  options.notify_socket = manager.socket_name();
   auto cluster = cluster_process::start(*node, std::move(options));
   if (!cluster && revert_settings(config, local_host(), cluster.error())) return owner.process.restart(s.ready_fd);
   if (!cluster) return fail(s, cluster.error());

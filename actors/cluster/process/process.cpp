@@ -24,6 +24,7 @@
 #include "actors/cluster/process/process_steps.hpp"
 #include "actors/cluster/process/saved_store.hpp"
 #include "actors/cluster/process/servers.hpp"
+#include "actors/cluster/process/systemd.hpp"
 #include "actors/cluster/process/upgrade_agent.hpp"
 #include "actors/cluster/process/version.hpp"
 #include "actors/diagnostics/chaos/chaos.hpp"
@@ -122,7 +123,9 @@ struct cluster_process::impl {
   std::shared_ptr<node_keys> loaded;
   maintenance_maker maintenance; ///< null without the API server
   std::atomic<bool> root_ended{false}, started_offline{false};
+  std::optional<systemd_watchdog> watchdog;
 
+  void start_watchdog(std::chrono::microseconds timeout);
   void open_store();
   [[nodiscard]] store::store_config store_settings() const;
   void open_link_port(const pki& keys);
@@ -374,6 +377,7 @@ tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::sta
   i->options = std::move(options);
   i->config = std::move(node.config);
   check_etcd_listener(i->config);
+  const auto hang_timeout = unwrap(watchdog_timeout());
   if (i->config.options.get<diagnostics::diagnostics_options>().allow_chaos)
     i->seams = std::make_shared<chaos::seams>();
   i->config.version = program_version();
@@ -411,9 +415,16 @@ tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::sta
                        "Search this node's log for kubelet_port_closed, remove the cause, and restart the node."});
   i->directory = i->system->spawn(directory::directory);
   i->spawn(keys);
+  i->start_watchdog(hang_timeout);
   return std::unique_ptr<cluster_process>(new cluster_process(std::move(i)));
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
+}
+
+void cluster_process::impl::start_watchdog(std::chrono::microseconds timeout) {
+  if (options.notify_socket.empty() || timeout.count() == 0) return;
+  const auto send = [this](std::string_view message) { notify_systemd(options.notify_socket, message); };
+  watchdog.emplace(*system, systemd_watchdog::options{timeout, send, [this] { return !options.control->serving; }});
 }
 
 cluster_process::cluster_process(std::unique_ptr<impl> i) : impl_(std::move(i)) {}
@@ -441,6 +452,7 @@ constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< Enough for call
 
 void cluster_process::stop() {
   if (!impl_->system) return;
+  impl_->watchdog.reset();
   // Clients move to another API server before this one drains.
   if (const auto vip = impl_->vip_speaker.get()) caf::anon_send_exit(vip, caf::exit_reason::user_shutdown);
   if (impl_->replicas.storages) hand_over(*impl_->system, impl_->directory);

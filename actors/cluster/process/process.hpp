@@ -23,6 +23,7 @@ struct process_options {
   cluster_config flags{};
   std::string kubeconfig{};                        ///< The value of --kubeconfig
   std::optional<net::discovery::keys> discovery{}; ///< If set, an API server host responds to LAN discovery.
+  std::string notify_socket{};                     ///< Empty unless systemd has started the process
 };
 
 /// Returns the URL at which this host reaches its own API server.

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/gradual_start.hpp"
 #include "actors/framework/base/successor.hpp"
+#include "policies/framework/stall_detector.hpp"
+#include <atomic>
 #include <caf/actor_system_config.hpp>
 #include <caf/policy/unprofiled.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -11,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 namespace troupe::actors {
 
@@ -55,6 +58,7 @@ public:
     caf::resumable* unfinished = nullptr; ///< Its turn continues with another round.
     std::size_t rounds = 0;
     std::chrono::steady_clock::time_point turn_start;
+    policies::worker_activity activity; ///< Other threads read it, so each access is atomic.
   };
 
   template <class Coordinator> void central_enqueue(Coordinator* all, caf::resumable* job) {
@@ -95,8 +99,19 @@ public:
     turn.turn_start = std::chrono::steady_clock::now();
     return job;
   }
-  template <class Worker> void before_resume(Worker* w, caf::resumable* job) { w->data().running = job; }
-  template <class Worker> void after_resume(Worker* w, caf::resumable*) { w->data().running = nullptr; }
+  template <class Worker> void before_resume(Worker* w, caf::resumable* job) {
+    auto& turn = w->data();
+    turn.running = job;
+    const bool is_actor = job->subtype() == caf::resumable::scheduled_actor;
+    const auto actor = is_actor ? static_cast<caf::scheduled_actor*>(job)->id() : caf::actor_id{0};
+    const std::atomic_ref jobs(turn.activity.jobs);
+    jobs.store(jobs.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+    std::atomic_ref(turn.activity.actor).store(actor, std::memory_order_relaxed);
+  }
+  template <class Worker> void after_resume(Worker* w, caf::resumable*) {
+    w->data().running = nullptr;
+    std::atomic_ref(w->data().activity.actor).store(0, std::memory_order_relaxed);
+  }
 
   template <class Worker> void before_shutdown(Worker* w) {
     if (auto* left = std::exchange(successor, nullptr)) central_enqueue(w->parent(), left);
@@ -153,6 +168,15 @@ public:
   void init(caf::actor_system_config& config) override {
     coordinator::init(config);
     max_throughput_ = handover::messages_per_round;
+  }
+  /// Takes no lock, so it also works during a deadlock.
+  [[nodiscard]] std::vector<policies::worker_activity> activity() {
+    std::vector<policies::worker_activity> out(num_workers());
+    for (std::size_t i = 0; i < out.size(); ++i) {
+      auto& each = worker_by_id(i)->data().activity;
+      out[i] = {std::atomic_ref(each.jobs).load(), std::atomic_ref(each.actor).load()};
+    }
+    return out;
   }
 };
 

@@ -1,0 +1,34 @@
+#pragma once
+#include <caf/fwd.hpp>
+#include <chrono>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::cluster {
+
+/// Sends an sd_notify(3) message, and logs a failure. Does nothing if `socket_name` is empty.
+void notify_systemd(const std::string& socket_name, std::string_view message);
+
+/// Reads the timeout from the environment; zero disables the watchdog. The unit's WatchdogSec has priority.
+[[nodiscard]] tl::expected<std::chrono::microseconds, std::string> watchdog_timeout();
+
+/// Keeps systemd's watchdog armed during its own lifetime, and pings it unless the actor system hangs. It has its own
+/// thread, so that a long queue of actors cannot delay a ping.
+class systemd_watchdog {
+public:
+  struct options {
+    std::chrono::microseconds timeout{};
+    std::function<void(std::string_view)> send{};
+    std::function<bool()> is_starting{}; ///< A start may take any time.
+  };
+  /// `system` must use the handover scheduler, and outlive the watchdog.
+  systemd_watchdog(caf::actor_system& system, options settings);
+
+private:
+  std::jthread thread_;
+};
+
+} // namespace troupe::actors::cluster
