@@ -1,4 +1,5 @@
 #include "actors/kubelet/machine.hpp"
+#include "net/process/user_namespace.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
 #include <filesystem>
 #include <fstream>
@@ -103,6 +104,7 @@ policies::node::node_facts machine_facts(const std::string& data_dir) {
   f.system_uuid = first_line("/sys/class/dmi/id/product_uuid");
   if (f.system_uuid.empty()) f.system_uuid = f.machine_id;
   f.boot_id = first_line("/proc/sys/kernel/random/boot_id");
+  f.in_user_namespace = net::process::in_user_namespace();
   return f;
 }
 

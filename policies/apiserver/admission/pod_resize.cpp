@@ -1,3 +1,4 @@
+#include "policies/api/node_features.hpp"
 #include "policies/apiserver/admission/amounts.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include <fmt/format.h>
@@ -29,6 +30,11 @@ outcome check_pod_resize(const request& req, const lookup& view) {
   if (system != "linux")
     return refuse_for(fmt::format("pod resize is only supported on linux nodes, node \"{}\" is \"{}\"", name, system),
                       "UnsupportedPlatform");
+  auto unsupported = api::features_to_resize(corev1::pod(*req.old).spec(), corev1::pod(*req.object).spec());
+  std::erase_if(unsupported, [&](std::string_view feature) { return api::node_supports(*node, feature); });
+  if (!unsupported.empty())
+    return refuse(req, fmt::format("pod update requires features {} which are not available on node \"{}\"",
+                                   fmt::join(unsupported, ", "), name));
   auto wanted = pod_amounts(*req.object, "requests");
   auto offered = read_amounts(api::object_at(node->status(), {"allocatable"}));
   std::string missing;

@@ -69,6 +69,8 @@ constexpr advice_rule advice_rules[] = {
     {"ClaimInUse", "", depth::cause,
      "Run one replica with the strategy Recreate, or give each pod its own PVC. A rolling update waits forever for the "
      "old pod's claim."},
+    {"Unschedulable", "NodeFeatures", depth::cause,
+     "The pod uses a feature that these nodes lack. Upgrade them; 'kubectl get nodes' shows their versions."},
     {"Unschedulable", "TooManyPods", depth::cause, "Add a node, or raise the nodes' pod limit."},
     {"Unschedulable", "", depth::indirect,
      "Change the pod's constraints or add a node, so that one node satisfies all of them."},

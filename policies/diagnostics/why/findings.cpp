@@ -70,8 +70,8 @@ std::string_view cause_of(std::string_view code, std::string_view message) {
   if (code == "Unschedulable")
     return first_of({causes::unbound_claim, causes::unusable_claim, causes::insufficient, causes::host_port,
                      causes::anti_affinity, causes::others_anti_affinity, causes::pod_affinity, causes::topology_spread,
-                     causes::volume_affinity, causes::no_volume, causes::node_affinity, causes::cordoned_nodes,
-                     causes::too_many_pods, causes::taint});
+                     causes::volume_affinity, causes::no_volume, causes::node_features, causes::node_affinity,
+                     causes::cordoned_nodes, causes::too_many_pods, causes::taint});
   if (code == "Failed" || code == "CreateContainerConfigError")
     return first_of({causes::image_pull, causes::root_user, causes::root_image, causes::device_plugin});
   if (code == "Killing") return first_of({causes::liveness_kill, causes::startup_kill});

@@ -30,6 +30,7 @@ inline constexpr cause volume_affinity{"VolumeAffinity", "node(s) had volume nod
 inline constexpr cause no_volume{"NoVolume", "node(s) didn't find available persistent volumes to bind"};
 inline constexpr cause node_affinity{"NodeAffinity", "node(s) didn't match Pod's node affinity/selector"};
 inline constexpr cause cordoned_nodes{"CordonedNodes", "node(s) were unschedulable"};
+inline constexpr cause node_features{"NodeFeatures", "node(s) didn't match Pod's required features"};
 inline constexpr cause taint{"Taint", "node(s) had untolerated taint"};
 
 // The API server

@@ -1,6 +1,7 @@
 #include "policies/kubelet/node/node_object.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/node_features.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
 #include "policies/text/strings.hpp"
@@ -143,8 +144,10 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
           {"daemonEndpoints", {{"kubeletEndpoint", {{"Port", f.port}}}}},
           {"nodeInfo", std::move(info)},
           {"images", image_list(std::move(images))}};
-  if (f.handlers.empty()) return out;
   const corev1::node_status_editor status(out);
+  status.node_info().set_running_in_user_namespace(f.in_user_namespace);
+  for (const auto feature : api::declared_features()) status.add_to_declared_features(feature);
+  if (f.handlers.empty()) return out;
   for (auto& h : f.handlers) {
     const auto features = status.add_to_runtime_handlers().set_name(h.name).features();
     features.set_recursive_read_only_mounts(h.recursive_read_only).set_user_namespaces(h.user_namespaces);

@@ -35,6 +35,7 @@ struct node_facts {
   std::uint16_t port = 10250;                          ///< of the kubelet's endpoint
   std::string pod_cidr;                                ///< empty: given by others or none
   std::optional<std::string> external_ip;              ///< Reported as ExternalIP. An empty string removes that.
+  bool in_user_namespace = false;
 };
 
 /// What the limits of its containers depend on.

@@ -1,4 +1,5 @@
 #include "policies/scheduler/interface/pod_info.hpp"
+#include "policies/api/node_features.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/services/port_protocol.hpp"
 #include <algorithm>
@@ -145,6 +146,7 @@ pod_ptr make_pod_info(const api::object_ptr& pod) {
   for (const auto container : api::init_and_regular_containers(spec))
     out->images.push_back(image_name(container.image()));
   read_affinity(spec, *out);
+  out->features = api::features_to_run(spec);
   out->spread = read_spread(spec, pod->labels(), out->key.ns);
   return out;
 }

@@ -72,6 +72,7 @@ struct pod_info {
   std::vector<pod_claim> claims;
   std::string replicas_of; ///< uid of the owner whose pods are replicas of each other; empty for others
   std::optional<api::time_point> start_time;
+  std::vector<std::string_view> features{}; ///< The declared features that its node needs
 
   /// A copy that is bound to `node`: what the scheduler assumes until it sees the binding.
   [[nodiscard]] std::shared_ptr<const pod_info> bound_to(std::string node) const;

@@ -28,6 +28,11 @@ namespace node_affinity {
 [[nodiscard]] plugin make();
 } // namespace node_affinity
 
+namespace node_declared_features {
+/// A pod runs only on nodes that support the features that it uses.
+[[nodiscard]] plugin make();
+} // namespace node_declared_features
+
 namespace node_ports {
 /// A host port can be taken once per address and protocol.
 [[nodiscard]] plugin make();

@@ -82,8 +82,10 @@ KNOWN = [
     Edited(f"{CONTAINER} log GET .*(preStop|moved).*", "; (Accept-Encoding: gzip|Connection: close)"),
     # The links in a volume belong to root. A link's owner grants no access.
     Edited(f"({CONTAINER}|directory) file .*", r"(?<=^\['lrwxrwxrwx', )\d+, \d+(?=, 0, b'\.\.(data/|<time>))", "0, 0"),
-    # Nodes declare no features.
-    Accepted("node.status.declaredFeatures", ABSENT, ANY),
+    # Troupe declares some features of its own, and does not serve WebSockets on the kubelet's port.
+    Accepted("node.status.declaredFeatures", ANY, ANY),
+    # Kubernetes reports this field from 1.37.
+    Accepted("node.status.nodeInfo.runningInUserNamespace", ANY, ABSENT),
     # Test setup: on a busy machine, containerd can lose the connection to the shim of a container that it is stopping.
     Accepted("event Warning FailedKillPod pod", ABSENT, '.*: ttrpc: closed"'),
     # Test setup: Troupe's node also runs the control plane and DNS, and containerd has a pause image and a second handler.
