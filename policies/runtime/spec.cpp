@@ -228,12 +228,14 @@ int signal_number(std::string_view text) noexcept {
   int number = text::parse_integer<int>(text).value_or(0);
   if (number > 0 && number <= 64) return number;
   if (text.starts_with("SIG")) text.remove_prefix(3);
-  if (text.starts_with("RTMIN")) {
-    auto rest = text.substr(5);
-    if (rest.empty()) return 34;
-    std::from_chars(rest.data() + 1, rest.data() + rest.size(), number);
-    return rest[0] == '+' && number <= 30 ? 34 + number : 15;
+  if (text == "RTMIN" || text == "RTMAX") return text == "RTMIN" ? 34 : 64;
+  if (text.starts_with("RTMIN+") || text.starts_with("RTMAX-")) {
+    const int offset = text::parse_integer<int>(text.substr(6)).value_or(-1);
+    if (offset >= 0 && offset <= 30) return text[5] == '+' ? 34 + offset : 64 - offset;
   }
+  if (text == "CLD") text = "CHLD";
+  if (text == "IOT") text = "ABRT";
+  if (text == "POLL") text = "IO";
   for (std::size_t i = 1; i < names.size(); ++i)
     if (names[i] == text) return static_cast<int>(i);
   return 15;

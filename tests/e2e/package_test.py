@@ -31,9 +31,12 @@ class Service:
                 env=dict(os.environ, NOTIFY_SOCKET=path, **env),
             )
 
+    def message(self) -> str:
+        return self.ear.recv(4096).decode()
+
     def status(self) -> str:
         """What it says next when it is ready."""
-        first, _, rest = self.ear.recv(4096).decode().partition("\n")
+        first, _, rest = self.message().partition("\n")
         expect_equal(first, "READY=1")
         return rest.strip()
 
@@ -87,7 +90,7 @@ def test_a_service_pings_the_watchdog_and_disarms_it_when_it_stops(k):
         ports = ["--api-port", "0", "--link-port", "0", "--data-dir", os.path.join(folder, "data")]
         for env, usec in ({}, 1000000), ({"WATCHDOG_USEC": "200000"}, 200000):
             service = Service(k.cluster.troupe, folder, *ports, TROUPE_WATCHDOG_SECONDS="1", **env)
-            messages = iter(lambda: service.ear.recv(4096).decode(), None)
+            messages = iter(service.message, None)
             try:
                 expect("READY=1\nSTATUS=ready\n" in messages, "the node is not ready")
                 expect_equal([next(messages), next(messages)], [f"WATCHDOG_USEC={usec}\nWATCHDOG=1\n"] * 2)

@@ -18,6 +18,7 @@ network_check network_of(const node::check& what, const std::string& pod_ip, api
   out.timeout_us = timeout.count();
   if (auto* http = std::get_if<node::http_check>(&what)) {
     out.what = http->scheme == "https" ? network_check::kind::https : network_check::kind::http;
+    if (http->is_h2c) out.what = network_check::kind::h2c;
     out.host = http->host.empty() ? pod_ip : http->host;
     out.port = http->port;
     out.path = http->path;
@@ -27,7 +28,7 @@ network_check network_of(const node::check& what, const std::string& pod_ip, api
     out.host = tcp->host.empty() ? pod_ip : tcp->host;
     out.port = tcp->port;
   } else if (auto* grpc = std::get_if<node::grpc_check>(&what)) {
-    out.what = network_check::kind::grpc;
+    out.what = grpc->tls ? network_check::kind::grpc_tls : network_check::kind::grpc;
     out.host = pod_ip;
     out.port = grpc->port;
     out.path = grpc->service;

@@ -53,13 +53,19 @@ int check_connection::connect_to(const addrinfo& address) {
   return problem;
 }
 
-bool check_connection::start_tls(const std::string& host) {
+bool check_connection::start_tls(const std::string& host, std::string_view alpn) {
   context_.reset(SSL_CTX_new(TLS_client_method()));
   if (!context_) return false;
   SSL_CTX_set_verify(context_.get(), SSL_VERIFY_NONE, nullptr);
   ssl_.reset(SSL_new(context_.get()));
   SSL_set_fd(ssl_.get(), fd_);
   SSL_set_tlsext_host_name(ssl_.get(), host.c_str());
+  if (!alpn.empty()) {
+    std::string offer(1, static_cast<char>(alpn.size()));
+    offer += alpn;
+    const auto* bytes = reinterpret_cast<const unsigned char*>(offer.data());
+    if (SSL_set_alpn_protos(ssl_.get(), bytes, static_cast<unsigned>(offer.size())) != 0) return false;
+  }
   return tls([this] { return SSL_connect(ssl_.get()); }) > 0;
 }
 

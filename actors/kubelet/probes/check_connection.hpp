@@ -21,7 +21,7 @@ public:
 
   /// 0 or an errno.
   int open(const std::string& host, std::uint16_t port);
-  bool start_tls(const std::string& host);
+  bool start_tls(const std::string& host, std::string_view alpn = {});
   bool write(std::string_view bytes);
   /// Bytes read, 0 at the end, -1 when the time is over or the connection broke.
   int read(char* into, int size);

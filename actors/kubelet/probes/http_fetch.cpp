@@ -1,5 +1,5 @@
 #include "actors/kubelet/probes/http_fetch.hpp"
-#include "actors/kubelet/probes/check_connection.hpp"
+#include "actors/kubelet/probes/http2_call.hpp"
 #include "policies/api/release.hpp"
 #include "policies/kubelet/pod/probe.hpp"
 #include "policies/text/encoding.hpp"
@@ -12,6 +12,7 @@
 #include <cstring>
 #include <fmt/format.h>
 #include <set>
+#include <tl/expected.hpp>
 
 namespace troupe::actors::kubelet {
 
@@ -48,22 +49,55 @@ answer parse(std::string_view text) {
   return a;
 }
 
-std::string request_text(const network_check& c, const std::string& path, const std::string& referer) {
-  std::string text = fmt::format("GET {} HTTP/1.1\r\n", path);
+header_list request_headers(const network_check& c, const std::string& referer) {
+  header_list out;
   std::set<std::string> given;
   for (auto& [name, value] : c.headers) {
     const auto key = text::lower(name);
     if (value.empty() && key == "host") continue;
     given.insert(key);
     if (value.empty() && (key == "user-agent" || key == "accept")) continue; // An empty value removes the default.
-    text += fmt::format("{}: {}\r\n", name, value);
+    out.emplace_back(name, value);
   }
-  if (!given.contains("host")) text += fmt::format("Host: {}\r\n", text::join_host_port(c.host, c.port));
+  if (!given.contains("host")) out.emplace_back("Host", text::join_host_port(c.host, c.port));
   if (!given.contains("user-agent"))
-    text += fmt::format("User-Agent: kube-{}/" TROUPE_KUBERNETES_RELEASE "\r\n", c.is_hook ? "lifecycle" : "probe");
-  if (!given.contains("referer") && !referer.empty()) text += fmt::format("Referer: {}\r\n", referer);
-  if (!given.contains("accept")) text += "Accept: */*\r\n";
-  return text + "Connection: close\r\n\r\n";
+    out.emplace_back("User-Agent", fmt::format("kube-{}/" TROUPE_KUBERNETES_RELEASE, c.is_hook ? "lifecycle" : "probe"));
+  if (!given.contains("referer") && !referer.empty()) out.emplace_back("Referer", referer);
+  if (!given.contains("accept")) out.emplace_back("Accept", "*/*");
+  return out;
+}
+
+constexpr const char* timed_out = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
+
+tl::expected<answer, std::string> get_http1(connection& wire, const std::string& path, const header_list& headers) {
+  auto request = fmt::format("GET {} HTTP/1.1\r\n", path);
+  for (const auto& [name, value] : headers)
+    request += fmt::format("{}: {}\r\n", name, value);
+  if (!wire.write(request + "Connection: close\r\n\r\n")) return tl::make_unexpected(timed_out);
+  std::string text;
+  char block[4096];
+  int n = 0;
+  while (text.size() < answer_max && (n = wire.read(block, sizeof block)) > 0)
+    text.append(block, static_cast<std::size_t>(n));
+  if (auto response = parse(text); response.code != 0) return response;
+  return tl::make_unexpected(!text.empty() ? "malformed HTTP response" : n == 0 ? "EOF" : timed_out);
+}
+
+tl::expected<answer, std::string> get_h2c(connection& wire, const std::string& path, const header_list& headers,
+                                          steady::time_point deadline) {
+  constexpr std::string_view forbidden[] = {"connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"};
+  header_list head{{":authority", ""}, {":method", "GET"}, {":scheme", "http"}, {":path", path}};
+  for (const auto& [name, value] : headers) {
+    if (auto key = text::lower(name); key == "host")
+      head.front().second = value;
+    else if (std::ranges::count(forbidden, key) == 0)
+      head.emplace_back(std::move(key), value);
+  }
+  auto response = call_http2(wire, head);
+  const int code = response ? text::parse_integer<int>(response->fields[":status"]).value_or(0) : 0;
+  if (!response || code == 0)
+    return tl::make_unexpected(steady::now() >= deadline ? timed_out : "the server sent no valid HTTP/2 response");
+  return answer{code, response->fields["location"], std::string(text::first_bytes(response->body, shown_max))};
 }
 
 check_result fetch(network_check c, steady::time_point deadline) {
@@ -75,7 +109,6 @@ check_result fetch(network_check c, steady::time_point deadline) {
     auto fail = [&](std::string_view why) {
       return check_result{false, fmt::format("Get \"{}{}\": {}", url, path, why)};
     };
-    auto timed_out = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
     connection wire(deadline);
     if (int problem = wire.open(c.host, c.port); problem != 0)
       return fail(problem == ETIMEDOUT
@@ -83,14 +116,11 @@ check_result fetch(network_check c, steady::time_point deadline) {
                       : fmt::format("dial tcp {}: connect: {}", text::join_host_port(c.host, c.port),
                                     errno_text(problem)));
     if (tls && !wire.start_tls(c.host)) return fail("tls: handshake failure");
-    if (!wire.write(request_text(c, path, referer))) return fail(timed_out);
-    std::string text;
-    char block[4096];
-    int n = 0;
-    while (text.size() < answer_max && (n = wire.read(block, sizeof block)) > 0)
-      text.append(block, static_cast<std::size_t>(n));
-    auto a = parse(text);
-    if (a.code == 0) return fail(text.empty() && n == 0 ? "EOF" : text.empty() ? timed_out : "malformed HTTP response");
+    const auto headers = request_headers(c, referer);
+    const bool is_h2c = c.what == network_check::kind::h2c && !tls;
+    const auto response = is_h2c ? get_h2c(wire, path, headers, deadline) : get_http1(wire, path, headers);
+    if (!response) return fail(response.error());
+    const auto& a = *response;
     if (a.code < 200 || a.code >= 400)
       return {c.is_hook, fmt::format("HTTP probe failed with statuscode: {}", a.code)};
     if (a.code < 300) return {true, a.body};
@@ -109,7 +139,7 @@ check_result fetch(network_check c, steady::time_point deadline) {
 
 check_result carry_out(const network_check& check) {
   auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
-  if (check.what == network_check::kind::grpc) return ask_health(check, deadline);
+  if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls) return ask_health(check, deadline);
   if (check.what != network_check::kind::tcp) return fetch(check, deadline);
   connection wire(deadline);
   int problem = wire.open(check.host, check.port);

@@ -14,7 +14,7 @@ namespace troupe::actors::kubelet {
 
 /// One HTTP GET, one TCP connect or one question to a health service (gRPC) of a probe or a lifecycle hook.
 struct network_check {
-  enum class kind : std::uint8_t { tcp, http, https, grpc } what = kind::tcp;
+  enum class kind : std::uint8_t { tcp, http, https, grpc, h2c, grpc_tls } what = kind::tcp;
   std::string host, path; ///< of gRPC: the name of the service
   std::uint16_t port = 0;
   std::vector<std::pair<std::string, std::string>> headers;

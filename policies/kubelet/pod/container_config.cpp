@@ -174,6 +174,7 @@ or_text<oci::container_config> container_config_of(corev1::pod pod, const contai
   if (const auto exit = pod.annotations().find("troupe.dev/hollow-exit"))
     c.annotations.emplace("troupe.dev/hollow-exit", *exit);
   c.log_path = std::move(in.log_path);
+  c.stop_signal = spec.lifecycle().stop_signal().value_or("");
   c.tty = spec.tty();
   c.in = spec.stdin_();
   c.in_once = spec.stdin_once();

@@ -108,6 +108,7 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
     out.set_resources(resources);
   }
   if (shown && !shown->user.empty()) out.set_user(shown->user);
+  if (const auto signal = container.spec.lifecycle().stop_signal(); signal && shown) out.set_stop_signal(*signal);
   add_volume_mounts(out, container.spec);
   return s;
 }

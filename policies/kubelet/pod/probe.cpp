@@ -60,6 +60,7 @@ void expand_literal_variables(std::vector<std::string>& command, corev1::contain
 http_check http_of(corev1::http_get_action get, corev1::container container) {
   http_check c;
   c.scheme = get.scheme() == "HTTPS" ? "https" : "http";
+  c.is_h2c = get.protocol() == "HTTP2" && c.scheme == "http";
   c.host = get.host();
   c.path = request_target(get.path());
   c.port = port_of(get.port(), container);
@@ -74,7 +75,7 @@ check check_of(corev1::probe handler, corev1::container container) {
   if (const auto get = handler.http_get()) return http_of(get, container);
   if (const auto tcp = handler.tcp_socket()) return tcp_check{std::string(tcp.host()), port_of(tcp.port(), container)};
   if (const auto grpc = handler.grpc())
-    return grpc_check{valid_port(grpc.port()), std::string(grpc.service().value_or(""))};
+    return grpc_check{valid_port(grpc.port()), std::string(grpc.service().value_or("")), grpc.mode() == "TLS"};
   return std::monostate{};
 }
 

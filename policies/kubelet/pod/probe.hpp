@@ -21,6 +21,7 @@ struct http_check {
   std::uint16_t port = 0;
   std::vector<std::pair<std::string, std::string>> headers;
   bool is_hook = false;
+  bool is_h2c = false;
 };
 struct tcp_check {
   std::string host; ///< empty: the pod's address
@@ -29,6 +30,7 @@ struct tcp_check {
 struct grpc_check {
   std::uint16_t port = 0;
   std::string service;
+  bool tls = false;
 };
 /// What a probe or a lifecycle hook does; `monostate`: nothing.
 using check = std::variant<std::monostate, exec_check, http_check, tcp_check, grpc_check>;

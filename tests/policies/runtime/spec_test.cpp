@@ -188,6 +188,9 @@ TEST(spec, signals_are_known_by_name_and_number) {
   EXPECT_EQ(signal_number("9"), 9);
   EXPECT_EQ(signal_number("SIGRTMIN+3"), 37);
   EXPECT_EQ(signal_number("SIGRTMIN"), 34);
+  EXPECT_EQ(signal_number("SIGRTMAX-14"), 50);
+  EXPECT_EQ(signal_number("SIGRTMAX"), 64);
+  EXPECT_EQ(signal_number("SIGIOT"), 6);
   EXPECT_EQ(signal_number(""), 15);
   EXPECT_EQ(signal_number("SIGNONE"), 15);
 }

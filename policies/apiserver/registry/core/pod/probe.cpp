@@ -13,6 +13,18 @@ void check_http_get(report& out, const field_path& at, const json::object& http)
     auto name = api::string_at(header, {"name"});
     out.invalid(at / "httpHeaders", name, is_http_header_name(name));
   }
+  const auto protocol = api::string_at(http, {"protocol"}, "HTTP1");
+  check_supported(out, at / "protocol", protocol, {"HTTP1", "HTTP2"});
+  if (protocol != "HTTP2") return;
+  if (api::string_at(http, {"scheme"}) == "HTTPS") out.invalid(at / "protocol", protocol, "requires the scheme HTTP");
+  if (const auto host = api::string_at(http, {"host"}); !host.empty())
+    out.invalid(at / "host", host, "must be empty when the protocol is HTTP2");
+}
+
+void check_stop_signal(report& out, const field_path& at, std::string_view name, const pod_view& pod) {
+  if (absent(pod.spec, "os")) return out.forbidden(at, "may not be set for containers with empty `spec.os.name`");
+  if (api::string_at(pod.spec, {"os", "name"}) == "windows") return check_supported(out, at, name, {"SIGKILL", "SIGTERM"});
+  check_supported(out, at, name, {"SIGABRT", "SIGALRM", "SIGBUS", "SIGCHLD", "SIGCLD", "SIGCONT", "SIGFPE", "SIGHUP", "SIGILL", "SIGINT", "SIGIO", "SIGIOT", "SIGKILL", "SIGPIPE", "SIGPOLL", "SIGPROF", "SIGPWR", "SIGQUIT", "SIGRTMAX", "SIGRTMAX-1", "SIGRTMAX-10", "SIGRTMAX-11", "SIGRTMAX-12", "SIGRTMAX-13", "SIGRTMAX-14", "SIGRTMAX-2", "SIGRTMAX-3", "SIGRTMAX-4", "SIGRTMAX-5", "SIGRTMAX-6", "SIGRTMAX-7", "SIGRTMAX-8", "SIGRTMAX-9", "SIGRTMIN", "SIGRTMIN+1", "SIGRTMIN+10", "SIGRTMIN+11", "SIGRTMIN+12", "SIGRTMIN+13", "SIGRTMIN+14", "SIGRTMIN+15", "SIGRTMIN+2", "SIGRTMIN+3", "SIGRTMIN+4", "SIGRTMIN+5", "SIGRTMIN+6", "SIGRTMIN+7", "SIGRTMIN+8", "SIGRTMIN+9", "SIGSEGV", "SIGSTKFLT", "SIGSTOP", "SIGSYS", "SIGTERM", "SIGTRAP", "SIGTSTP", "SIGTTIN", "SIGTTOU", "SIGURG", "SIGUSR1", "SIGUSR2", "SIGVTALRM", "SIGWINCH", "SIGXCPU", "SIGXFSZ"});
 }
 
 void check_one_handler(report& out, const field_path& at, std::string_view type, const json::object& handler,
@@ -29,6 +41,7 @@ void check_one_handler(report& out, const field_path& at, std::string_view type,
                               pod.grace_seconds));
   } else {
     check_port_reference(out, at / "port", handler.if_contains("port"));
+    if (type == "grpc") check_supported(out, at / "mode", api::string_at(handler, {"mode"}, "Plaintext"), {"Plaintext", "TLS"});
   }
 }
 
@@ -71,6 +84,8 @@ void check_probes_and_hooks(report& out, const field_path& container, const json
   auto lifecycle = container / "lifecycle";
   for (auto name : {"postStart", "preStop"})
     if (auto* handler = api::object_at(spec, {"lifecycle", name})) check_handler(out, lifecycle / name, *handler, pod);
+  if (const auto* stop = api::find(spec, {"lifecycle", "stopSignal"}); stop && stop->is_string())
+    check_stop_signal(out, lifecycle / "stopSignal", stop->get_string(), pod);
   for (std::string_view name : {"livenessProbe", "readinessProbe", "startupProbe"}) {
     auto* probe = api::object_at(spec, {name});
     if (!probe) continue;
