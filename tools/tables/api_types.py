@@ -1,19 +1,23 @@
-"""Says in the words of `policies/api/schema/tables` what the Go types of a Kubernetes release are."""
+"""Translates the Go types of a Kubernetes release into the format of `policies/api/schema/tables`."""
 
 import json
 import re
-from pathlib import Path
+from collections.abc import Iterator
 from typing import Any
 
-from go_types import Member, Package, read_package
-
-Table = dict[str, Any]
+from changes import InputError, Table
+from go_types import Member, Package, Struct, read_package
+from modules import Modules
 
 DEPRECATED = re.compile(r"(?<!\()\b(Deprecated|DEPRECATED|is deprecated|will be deprecated)\b")
 META = "k8s.io/apimachinery/pkg/apis/meta/v1"
-EXTENSIONS = "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-# Groups that are not in the module `api`.
-HOMES = {"meta": META, "apiextensions": EXTENSIONS, "apiregistration": "k8s.io/kube-aggregator/pkg/apis/apiregistration/v1"}
+# The modules of the groups that are not in k8s.io/api. The apiextensions types have their own module since v0.38.
+GROUP_MODULES = {
+    "meta": "apimachinery",
+    "apiextensions": "apiextensions-api",
+    "apiregistration": "kube-aggregator",
+    "metrics": "metrics",
+}
 SCALARS = {
     "string": "string",
     "bool": "boolean",
@@ -28,7 +32,8 @@ SPECIAL = {
     f"{META}.MicroTime": "microtime",
     f"{META}.Duration": "duration",
     f"{META}.FieldsV1": "any FieldsV1",
-    f"{EXTENSIONS}.JSON": "any JSON",
+    "k8s.io/apiextensions-api/pkg/apis/apiextensions/v1.JSON": "any JSON",
+    "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1.JSON": "any JSON",
     "k8s.io/apimachinery/pkg/api/resource.Quantity": "quantity",
     "k8s.io/apimachinery/pkg/util/intstr.IntOrString": "intorstring",
     "k8s.io/apimachinery/pkg/runtime.RawExtension": "any RawExtension",
@@ -53,21 +58,25 @@ ZEROS: dict[str, Any] = {
 
 
 class Release:
-    """The types below a folder that holds the modules `api`, `apimachinery` and the others of `HOMES`."""
+    """The Go types of a release, by their names in the tables."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, modules: Modules) -> None:
+        self.modules = modules
         self.packages: dict[str, Package] = {}
+        self.group_modules = dict(GROUP_MODULES)
+        server = "apiextensions-apiserver"
+        if modules.has(server) and modules.directory(f"{server}/pkg/apis/apiextensions/v1/types.go").exists():
+            self.group_modules["apiextensions"] = server
 
     def package(self, path: str) -> Package:
         if path not in self.packages:
-            self.packages[path] = read_package(self.folder / path.removeprefix("k8s.io/"))
+            self.packages[path] = read_package(self.modules.directory(path))
         return self.packages[path]
 
-    @staticmethod
-    def path_of(table_name: str) -> tuple[str, str]:
+    def path_of(self, table_name: str) -> tuple[str, str]:
         group, version, name = table_name.split(".")
-        return HOMES.get(group, f"k8s.io/api/{group}/{version}"), name
+        parent = f"{self.group_modules[group]}/pkg/apis" if group in self.group_modules else "api"
+        return f"k8s.io/{parent}/{group}/{version}", name
 
     @staticmethod
     def name_of(path: str, name: str) -> str:
@@ -75,8 +84,50 @@ class Release:
         return f"{group}.{version}.{name}"
 
     def has(self, table_name: str) -> bool:
+        """A release can lack a version of a group. A missing group or an empty package means that it is incomplete."""
         path, name = self.path_of(table_name)
+        directory = self.modules.directory(path)
+        if not directory.exists() and any(directory.parent.glob("v*")):
+            return False
+        if not self.package(path).structs:
+            raise InputError(f"{directory} declares no structs; if they have moved, update GROUP_MODULES in api_types.py")
         return name in self.package(path).structs
+
+    def struct(self, table_name: str) -> Struct:
+        path, name = self.path_of(table_name)
+        if not self.has(table_name):
+            raise InputError(f"cannot find the type {name} in {self.modules.directory(path)}")
+        struct = self.package(path).structs[name]
+        if struct.unparsed:
+            raise InputError(f"cannot parse a field of {name} in {self.modules.directory(path)}: {struct.unparsed[0]}")
+        return struct
+
+    def kind(self, table_name: str) -> str:
+        """Returns "group/version/Kind"."""
+        path, name = self.path_of(table_name)
+        if "GroupName" not in self.package(path).constants:
+            raise InputError(f"cannot find the constant GroupName in {self.modules.directory(path)}")
+        return f"{self.package(path).constants['GroupName']}/{path.rpartition('/')[2]}/{name}"
+
+    def resource_types(self) -> Iterator[str]:
+        """The types for which client-go has a client."""
+        directories = list(self.modules.directory("api").glob("*/v[0-9]*"))
+        for group, module in self.group_modules.items():
+            directories += self.modules.directory(module).glob(f"pkg/apis/{group}/v[0-9]*") if self.modules.has(module) else []
+        for prefix in sorted(f"{d.parent.name}.{d.name}." for d in directories if d.parent.name != "testdata"):
+            for name, struct in self.package(self.path_of(prefix)[0]).structs.items():
+                if "genclient" in struct.marks and "genclient:noVerbs" not in struct.marks:
+                    yield prefix + name
+
+    def gates(self, table_name: str) -> dict[str, list[str]]:
+        """The feature gates of each field."""
+        out: dict[str, list[str]] = {}
+        for member in self.struct(table_name).members:
+            if member.json[0]:
+                out[member.json[0]] = re.findall(r"\w+", ",".join(member.marks.get("featureGate", [])))
+            else:
+                out |= self.gates(self.name_of(*self.resolve(self.path_of(table_name)[0], member.type.removeprefix("*"))))
+        return out
 
     def resolve(self, path: str, go: str) -> tuple[str, str]:
         """The package and the name in it."""
@@ -151,8 +202,12 @@ class Release:
         return out
 
     def type(self, table_name: str) -> Table:
-        path, name = self.path_of(table_name)
-        struct = self.package(path).structs[name]
+        try:
+            return self.translate(self.path_of(table_name)[0], self.struct(table_name))
+        except (KeyError, ValueError) as error:
+            raise InputError(f"cannot resolve an import, constant or tag of {table_name}: {error}") from error
+
+    def translate(self, path: str, struct: Struct) -> Table:
         embedded: list[list[Any]] = []
         fields: Table = {}
         for member in struct.members:
@@ -209,7 +264,7 @@ def merging(member: Member) -> Table:
     if "listType" in member.marks:
         out["list"] = member.marks["listType"][0]
     if "listMapKey" in member.marks:
-        out["keys"] = member.marks["listMapKey"]
+        out["keys"] = list(dict.fromkeys(member.marks["listMapKey"]))  # A key can have both +listMapKey and +k8s:listMapKey.
     if "atomic" in member.marks.get("mapType", []) + member.marks.get("structType", []):
         out["atomic"] = True
     return out

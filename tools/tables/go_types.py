@@ -4,12 +4,15 @@ import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from changes import InputError, read_text
+
 IMPORT = re.compile(r'^\s*(?:import )?(?:(\w+) )?"([^"]+)"$')
 TYPE = re.compile(r"^type (\w+) (.+)$")
 MEMBER = re.compile(r"^\t(?:(\w+)\s+)?([\w.*\[\]]+)\s+`(.*)`")
 CONSTANT = re.compile(r'^\s*(?:const )?(\w+)\s+([\w.]+)?\s*=\s+"([^"]*)"')
 CONVERTED = re.compile(r'^\s*(\w+)\s+=\s+([\w.]+)\("?([\w.]*)"?\)')
-MARK = re.compile(r"^\s*// ?\+(?:k8s:)?(\w+)(?:=(.*))?$")
+MARK = re.compile(r"^\s*// ?\+(?:k8s:)?([\w:]+)(?:=(.*))?$")
+BLOCK_COMMENT = re.compile(r"^\t*/\*.*?\*/", re.MULTILINE | re.DOTALL)
 TAG = re.compile(r'(\w+):"([^"]*)"')
 
 
@@ -38,6 +41,7 @@ class Member:
 class Struct:
     members: list[Member] = field(default_factory=list)
     marks: dict[str, list[str]] = field(default_factory=dict)
+    unparsed: list[str] = field(default_factory=list)  # These lines are an error only if the tables need the struct.
 
 
 @dataclass
@@ -71,10 +75,10 @@ class Comment:
         return out
 
 
-def read_file(text: str, into: Package) -> None:
+def read_file(path: Path, text: str, into: Package) -> None:
     comment = Comment()
     struct: Struct | None = None
-    for line in text.splitlines():
+    for line in BLOCK_COMMENT.sub("", text).splitlines():
         if line.strip().startswith("//"):
             comment.add(line)
             continue
@@ -84,6 +88,8 @@ def read_file(text: str, into: Package) -> None:
             elif member := MEMBER.match(line):
                 marks, words = comment.take()
                 struct.members.append(Member(member[1] or "", member[2], dict(TAG.findall(member[3])), marks, words))
+            elif line.strip():
+                struct.unparsed.append(line.strip())
             continue
         if declared := TYPE.match(line):
             marks, _ = comment.take()
@@ -103,17 +109,19 @@ def read_file(text: str, into: Package) -> None:
             into.imports[imported[1] or imported[2].rsplit("/", 1)[-1]] = imported[2]
         if line.strip():
             comment.take()
+    if struct is not None:
+        raise InputError(f"{path} ends inside a struct")
 
 
 def read_package(folder: Path) -> Package:
     """Enums are those types that are marked as such; their constants may stand before or after them."""
     out = Package()
     marked: set[str] = set()
-    for path in sorted(folder.glob("*.go")):
+    for path in sorted(path for path in folder.iterdir() if path.suffix == ".go"):
         if path.name.startswith(("zz_", "generated", "types_swagger")) or path.name.endswith("_test.go"):
             continue
-        text = path.read_text()
-        read_file(text, out)
+        text = read_text(path)
+        read_file(path, text, out)
         marked.update(re.findall(r"// \+enum\n(?://.*\n)*type (\w+)", text))
     out.enums = {name: values for name, values in out.enums.items() if name in marked}
     return out

@@ -1,22 +1,34 @@
-"""Compares the table of resources with the discovery documents of a Kubernetes release."""
+"""Compares the table of resources with the Go types or the discovery documents of a release, and adds rows to it."""
 
-import json
+import base64
+import hashlib
+import re
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
-Table = dict[str, Any]
+from api_types import Release
+from changes import Change, InputError, Table, difference, read_json
+from merge import KEPT
+
 ALL = "create,delete,deletecollection,get,list,patch,update,watch"
+
+
+def resource_name(row: Table) -> str:
+    return f"{row['group']}/{row['version']}/{row['plural']}"
 
 
 def published(folder: Path) -> dict[str, Table]:
     """Resources and subresources as "group/version/name"."""
     out: dict[str, Table] = {}
     for path in sorted(folder.glob("api*__v*.json")):
-        document = json.loads(path.read_text())
-        where = document["groupVersion"]
-        where = where if "/" in where else "/" + where
-        for resource in document["resources"]:
-            out[f"{where}/{resource['name']}"] = resource
+        document = read_json(path)
+        try:
+            prefix = "" if "/" in document["groupVersion"] else "/"
+            out |= {f"{prefix}{document['groupVersion']}/{resource['name']}": resource for resource in document["resources"]}
+        except (KeyError, TypeError) as error:
+            raise InputError(f"{path} is not a discovery document: {error!r}") from error
+    if not out:
+        raise InputError(f"{folder} contains no discovery documents")
     return out
 
 
@@ -46,25 +58,53 @@ def facts(own: Table, where: str, found: dict[str, Table]) -> Table:
     return {key: out.get(key, value) for key, value in own.items()} | out
 
 
-def update_resources(path: Path, folder: Path, *, write: bool) -> None:
-    """Resources that the table lacks are only named: each needs types, rules and code."""
+def merge_discovery(rows: list[Table], folder: Path) -> Iterator[Change]:
+    """Adds short names and categories to `rows`. Other differences need code, so they are only reported."""
     found = published(folder)
-    table: list[Table] = json.loads(path.read_text())
-    updated: list[Table] = []
-    for own in table:
-        where = f"{own['group']}/{own['version']}/{own['plural']}"
-        new = facts(own, where, found) if where in found else own
-        if where not in found:
-            print(f"gone: {where}")
-        for key in new:
-            if own.get(key) != new[key]:
-                print(f"changed: {where} {key}: {json.dumps(own.get(key))} -> {json.dumps(new[key])}")
-        updated.append(new)
-        found.pop(where, None)
-    served = {f"{own['group']}/{own['version']}/{own['plural']}" for own in table}
-    for name in found:
-        if name.count("/") == 2 and name not in served:
-            print(f"not served: {name}")
-    if write:
-        text = ",\n".join(json.dumps(r, separators=(",", ":")) for r in updated)
-        path.write_text(f"[\n{text}\n]\n")
+    for row in rows:
+        name, old = resource_name(row), dict(row)
+        if name not in found:  # compare_kinds reports removals. A checkout's discovery lacks metrics.k8s.io.
+            continue
+        new = facts(row, name, found)
+        row.update({key: list(dict.fromkeys(row.get(key, []) + new[key])) for key in ("short", "categories") if key in new})
+        if detail := difference(old, row):
+            yield Change("changed", "resource", name, detail)
+        if detail := difference(row, new):
+            yield Change("changed", "resource", name, detail, "not applied")
+
+
+def new_row(release: Release, name: str) -> Table:
+    """The row that follows from a kind's Go type."""
+    group, version, kind = release.kind(name).split("/")
+    marks = release.struct(name).marks
+    plural = re.sub(r"(?<![aeiou])y$", "ie", re.sub(r"s$", "se", kind.lower())) + "s"
+    row: Table = {"group": group, "version": version, "kind": kind, "plural": marks.get("resourceName", [plural])[0]}
+    row |= {"singular": kind.lower(), "namespaced": "genclient:nonNamespaced" not in marks}
+    row["verbs"] = marks.get("genclient:onlyVerbs", ["get,list" if "genclient:readonly" in marks else "*"])[0]
+    if row["verbs"] == "*":
+        row["hash"] = base64.b64encode(hashlib.sha256(release.kind(name).encode()).digest()[:8]).decode()
+        if any(member.json[0] == "status" for member in release.struct(name).members):
+            row["subresources"] = {"status": {"verbs": "get,patch,update"}}
+            row |= {"statusClearedOnCreate": True, "statusKeptOnUpdate": True}
+    return row
+
+
+def add_row(rows: list[Table], row: Table) -> None:
+    """Keeps the rows of a group and version together, and puts a new version first in its group."""
+    group = [i for i, other in enumerate(rows) if other["group"] == row["group"]]
+    version = [i for i in group if rows[i]["version"] == row["version"]]
+    later = [i for i in version if rows[i]["plural"] > row["plural"]]
+    rows.insert([*later, *(i + 1 for i in version[-1:]), *group, len(rows)][0], row)
+
+
+def compare_kinds(release: Release, types: dict[str, Table], rows: list[Table]) -> Iterator[Change]:
+    """Omits the alpha and beta versions of kinds that are served in another version."""
+    served = {table["kind"]: name for name, table in types.items() if "kind" in table}
+    kinds = {kind.rpartition("/")[2] for kind in served}
+    for row in rows:
+        if not release.has(served[f"{row['group']}/{row['version']}/{row['kind']}"]):
+            yield Change("removed", "resource", resource_name(row), action=KEPT)
+    for name in release.resource_types():
+        _, version, kind = name.split(".")
+        if name not in served.values() and (version[1:].isdigit() or kind not in kinds):
+            yield Change("new", "resource", resource_name(new_row(release, name)), name, "not served")

@@ -1,102 +1,124 @@
-"""Brings the tables of API types and resources up to a Kubernetes release, from its published Go types and discovery.
+"""Compares the schema tables with a Kubernetes release, and updates them.
 
-  python3 tools/tables/update.py --types DIR [--discovery DIR] [--write]
-
-DIR of --types holds the published modules (`staging/src/k8s.io` of a Kubernetes checkout), that of
---discovery the files of `api/discovery` there. Without --write it only says what would change. What people add to the
-tables by hand (selectors, rules, descriptions, `off.json`) stays. docs/internals/extending.md says what comes next.
+It lists new, changed and removed types, fields and resources. An update never removes or restricts anything that is
+served, and does not touch descriptions. See docs/internals/kubernetes-releases.md for the whole procedure.
 """
 
 import argparse
-import json
 import sys
 from pathlib import Path
-from typing import Any
 
-from api_types import Release, Table
-from resources import update_resources
+from api_types import Release
+from changes import Change, InputError, Table, compact, read_json, render
+from merge import Merge
+from modules import Modules, gate_states
+from openapi import Documents, find_documents
+from resources import add_row, compare_kinds, merge_discovery, new_row, resource_name
 
 TABLES = Path(__file__).resolve().parents[2] / "policies/api/schema/tables"
-NOT_OF_THE_API = ("resources", "off", "metrics")  # Those of metrics.k8s.io are published apart.
-BY_HAND = ("kind",)  # Marks of types that the source does not have.
+EXAMPLES = """examples:
+  # Compare with a checkout, which also shows the state of each feature gate
+  %(prog)s ~/src/kubernetes
+
+  # Compare with an OpenAPI document
+  %(prog)s swagger.json -o json
+
+  # Update the tables from the Go module cache, add a resource and enable the fields of a feature
+  %(prog)s ~/go/pkg/mod --release v0.38.0 --add resource.v1.DeviceTaintRule --enable VolumeLimitScaling --write
+"""
 
 
-def table_files() -> dict[str, Path]:
-    """By the first word of the names of types: "core", "apps", "meta"."""
-    return {p.stem: p for p in sorted(TABLES.glob("*.json")) if p.stem not in NOT_OF_THE_API}
+class Tables:
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.resources: list[Table] = read_json(directory / "resources.json")
+        self.off: dict[str, list[str]] = read_json(directory / "off.json")
+        self.types: dict[str, Table] = {}
+        for path in sorted(directory.glob("*.json")):
+            if path.stem not in ("resources", "off"):
+                self.types |= read_json(path)
+
+    def write(self) -> None:
+        files: dict[str, Table] = {"off": self.off}
+        for name, table in self.types.items():
+            files.setdefault(name.partition(".")[0], {})[name] = table
+        for stem, entries in files.items():
+            self.write_file(stem, "{}", [f"{compact(name)}:{compact(entries[name])}" for name in sorted(entries)])
+        self.write_file("resources", "[]", [compact(row) for row in self.resources])
+
+    def write_file(self, stem: str, brackets: str, lines: list[str]) -> None:
+        path, text = self.directory / f"{stem}.json", "\n".join([brackets[0], ",\n".join(lines), brackets[1], ""])
+        if not path.exists() or path.read_text("utf-8") != text:
+            path.write_text(text, "utf-8")
+            print(f"Wrote {path}", file=sys.stderr)
 
 
-def merged(old: Table, new: Table) -> Table:
-    """The new facts in the old order of members, so that a change of the tables shows what the release changed."""
-    kept = {k: new.get(k, v) for k, v in old.items() if k in new or k in BY_HAND}
-    return kept | new
+def merge_modules(tables: Tables, options: argparse.Namespace) -> list[Change]:
+    release = Release(Modules(options.path, options.release))
+    if unknown := set(options.add).difference(release.resource_types()):
+        raise InputError(f"--add: the release has no resource of the type {', '.join(sorted(unknown))}")
+    added = [name for name in dict.fromkeys(options.add) if "kind" not in tables.types.get(name, {})]
+    kinds = added + [name + "List" for name in added if release.has(name + "List")]
+    merge = Merge(release, tables.types, tables.off, set(options.enable))
+    merge.run(kinds)
+    tables.types = merge.types | {name: {"kind": release.kind(name)} | merge.types[name] for name in kinds}
+    tables.off = {name: sorted(fields) for name, fields in merge.off.items() if fields}
+    changes = merge.changes
+    for name in added:
+        row = new_row(release, name)
+        add_row(tables.resources, row)
+        changes.append(Change("new", "resource", resource_name(row), name))
+    changes += compare_kinds(release, tables.types, tables.resources)
+    if options.discovery or (options.path / "staging").is_dir():
+        changes += merge_discovery(tables.resources, options.discovery or options.path / "api/discovery")
+    states = gate_states(options.path)
+    for change in changes:
+        change.gates = [f"{gate}: {states[gate]}" if gate in states else gate for gate in change.gates]
+    return changes
 
 
-def merged_type(old: Table, new: Table) -> Table:
-    fields = {name: merged(old["fields"].get(name, {}), value) for name, value in new["fields"].items()}
-    return merged(old, new) | {"fields": fields}
+def compare_openapi(tables: Tables, paths: list[Path], options: argparse.Namespace) -> list[Change]:
+    if options.write or options.add or options.enable or options.release or options.discovery:
+        raise InputError("OpenAPI documents lack protobuf numbers and can only be compared; use the Go modules or a checkout")
+    documents = Documents(paths)
+    if missing := {row["group"] for row in tables.resources} - {name.partition("/")[0] for name in documents.resources}:
+        names = ", ".join(sorted(group or "core" for group in missing))
+        print(f"warning: the documents have no resources of these groups: {names}", file=sys.stderr)
+    return list(documents.compare(tables.types, tables.resources))
 
 
-def references(kind: Table) -> set[str]:
-    plain = {f["type"].removeprefix("map ").lstrip("[]") for f in kind["fields"].values()}
-    return {t for t in plain if t.count(".") == 2} | {name for _, name in kind.get("embedded", [])}
+def parse_arguments(arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, epilog=EXAMPLES, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add, source = parser.add_argument, parser.add_mutually_exclusive_group(required=True)
+    path_help = "Kubernetes checkout, Go module cache, directory of Go modules, or OpenAPI file or directory"
+    source.add_argument("path", nargs="?", type=Path, metavar="PATH", help=path_help)
+    source.add_argument("--types", type=Path, metavar="PATH", help="Same as PATH")
+    add("--release", default="", metavar="VERSION", help="Module version, if the module cache has several")
+    add("--discovery", type=Path, metavar="DIR", help="Directory of discovery documents (default: that of a checkout)")
+    add("--add", action="append", default=[], metavar="TYPE", help="Type of a new resource to serve; repeatable")
+    add("--enable", action="append", default=[], metavar="GATE", help="Feature gate whose fields to accept; repeatable")
+    add("--write", action="store_true", help="Update the tables")
+    add("--tables", type=Path, default=TABLES, metavar="DIR", help="Directory of the tables (default: this repository's)")
+    add("-o", "--output", choices=("text", "json", "yaml"), default="text", help="Output format")
+    options = parser.parse_args(arguments)
+    options.path = options.path or options.types
+    return options
 
 
-def update_types(release: Release, old: dict[str, Table]) -> dict[str, Table]:
-    """All known types, and those that they have come to refer to."""
-    out: dict[str, Table] = {}
-    waiting = sorted(old)
-    while waiting:
-        name = waiting.pop()
-        if name in out or not release.has(name):
-            continue
-        known = old.get(name, {"fields": {}})
-        # What is one of several shapes in JSON has no names for them in the source.
-        out[name] = known if known.get("choice") else merged_type(known, release.type(name))
-        waiting.extend(references(out[name]))
-    return out
-
-
-def report_types(old: dict[str, Table], new: dict[str, Table]) -> None:
-    for name in sorted(old.keys() | new.keys()):
-        if name not in new:
-            print(f"gone: {name}")
-            continue
-        before = old.get(name, {"fields": {}})["fields"]
-        for field, value in new[name]["fields"].items():
-            if before.get(field) != value:
-                print(f"{'changed' if field in before else 'new'}: {name}.{field} {json.dumps(value)}")
-        for field in before.keys() - new[name]["fields"].keys():
-            print(f"gone: {name}.{field}")
-
-
-def line(value: Any) -> str:
-    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
-
-
-def write_types(types: dict[str, Table]) -> None:
-    for group, path in table_files().items():
-        own = {name: kind for name, kind in sorted(types.items()) if name.split(".")[0] == group}
-        path.write_text("{\n" + ",\n".join(f"{line(name)}:{line(kind)}" for name, kind in own.items()) + "\n}\n")
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--types", type=Path, required=True, help="directory with the Go modules, such as api and apimachinery")
-    parser.add_argument("--discovery", type=Path, help="directory with the release's discovery documents")
-    parser.add_argument("--write", action="store_true", help="write the tables")
-    options = parser.parse_args()
-    old: dict[str, Table] = {}
-    for path in table_files().values():
-        old |= json.loads(path.read_text())
-    new = update_types(Release(options.types), old)
-    report_types(old, new)
-    if options.write:
-        write_types(new)
-    if options.discovery:
-        update_resources(TABLES / "resources.json", options.discovery, write=options.write)
+def main(arguments: list[str]) -> int:
+    options = parse_arguments(arguments)
+    try:
+        options.path.stat()
+        tables, documents = Tables(options.tables), find_documents(options.path)
+        changes = compare_openapi(tables, documents, options) if documents else merge_modules(tables, options)
+        if options.write:
+            tables.write()
+    except (InputError, OSError) as error:
+        print(f"error: {error}", file=sys.stderr)
+        return 1
+    print(render(sorted(changes, key=lambda c: (c.action, c.kind != "resource", c.name)), options.output))
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))

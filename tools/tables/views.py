@@ -19,7 +19,9 @@ Table = dict[str, Any]
 TABLES = Path(__file__).resolve().parents[2] / "policies/api/schema/tables"
 # CustomResourceDefinitions contain recursive schemas, which only the generic engine reads.
 SKIPPED = ("apiextensions", "off", "resources")
-RESERVED = {"bool", "continue", "default", "int", "linux", "namespace", "operator", "stdin", "stdout", "template"}
+RESERVED = {"bool", "continue", "default", "int", "linux", "namespace", "operator", "stdin", "stdout", "template", "union"}
+# Fields of a type that contains itself are plain JSON values.
+RECURSIVE = {"authorization.v1.ConditionsAwareDecision"}
 
 STRING, INT = "std::string_view", "std::int64_t"
 # For each scalar: the type that a view returns, the type that an editor takes, and how the editor encodes it.
@@ -55,7 +57,7 @@ def class_of(type_name: str, suffix: str = "") -> str:
 
 
 def is_struct(type_name: str) -> bool:
-    return re.fullmatch(r"\w+\.\w+\.\w+", type_name) is not None
+    return re.fullmatch(r"\w+\.\w+\.\w+", type_name) is not None and type_name not in RECURSIVE
 
 
 def conversions(type_name: str) -> tuple[str, str, str]:
@@ -139,7 +141,9 @@ def write_if_changed(path: Path, text: str) -> None:
 
 
 def used_by(table: Table) -> list[str]:
-    return sorted({name for field in table["fields"].values() for name in re.findall(r"\w+\.\w+\.\w+", field["type"])})
+    return sorted(
+        {name for field in table["fields"].values() for name in re.findall(r"\w+\.\w+\.\w+", field["type"])} - RECURSIVE
+    )
 
 
 def generate(group: str, types: Table, includes: list[str], emit: Callable[[str, Table], Iterator[str]]) -> str:

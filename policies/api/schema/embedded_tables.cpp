@@ -18,7 +18,7 @@
 #define TROUPE_TYPE_TABLES(X) \
   X(meta) X(core) X(admissionregistration) X(apiextensions) X(apiregistration) X(apps) X(authentication) \
   X(authorization) X(autoscaling) X(batch) X(certificates) X(coordination) X(discovery) X(events) X(flowcontrol) \
-  X(metrics) X(networking) X(node) X(policy) X(rbac) X(resource) X(scheduling) X(storage)
+  X(metrics) X(networking) X(node) X(policy) X(rbac) X(resource) X(scheduling) X(storage) X(storagemigration)
 // clang-format on
 #define TROUPE_TABLE_ENTRY(NAME) {#NAME, TROUPE_EMBEDDED(NAME)},
 #define TROUPE_DESCRIPTIONS_ENTRY(NAME) {#NAME, TROUPE_EMBEDDED(NAME##_descriptions)},
