@@ -63,6 +63,8 @@ using token_maker = std::function<std::string(const api::object& account, std::s
 [[nodiscard]] binding unused_tokens();
 [[nodiscard]] binding bootstrap_tokens();
 [[nodiscard]] binding signing_requests(controllers::certificate_maker maker);
+[[nodiscard]] binding pod_request_cleaner();
+[[nodiscard]] binding bundle_publisher(std::string authority);
 // Nodes
 struct node_control {
   controllers::node_lifecycle_config lifecycle{};

@@ -99,6 +99,9 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   out.back().restart_on = authority_pem.changes();
   add([authority_pem] { return cluster_info(authority_pem.get()); });
   out.back().restart_on = authority_pem.changes();
+  add([authority_pem] { return bundle_publisher(authority_pem.get()); });
+  out.back().restart_on = authority_pem.changes();
+  add(pod_request_cleaner);
   add([cidr = host.cluster_cidr] { return pod_cidrs(cidr); });
   for (auto make : {persistent_volumes, local_class})
     add([make, enabled = !host.disables_for_cluster(policies::cluster::component::local_storage)] {

@@ -1,5 +1,9 @@
 #include "actors/controller_manager/bindings.hpp"
+#include "policies/api/pod_certificates.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/controller_manager/certificates/bootstrap_token.hpp"
+#include "policies/controller_manager/certificates/bundle_publisher.hpp"
+#include "policies/controller_manager/certificates/pod_request_cleaner.hpp"
 #include "policies/controller_manager/node/node_ttl.hpp"
 #include "policies/controller_manager/service_account/account_token.hpp"
 
@@ -69,6 +73,28 @@ binding signing_requests(controllers::certificate_maker maker) {
           .plan = [maker = std::move(maker)](const tables& view, const api::object_key& key, api::time_point now) {
             return controllers::plan_signing_request(view.of(controllers::signing_requests_type), maker, key, now);
           }};
+}
+
+binding pod_request_cleaner() {
+  return {.name = "podcertificaterequest-cleaner",
+          .types = {policies::trust::pod_requests_type},
+          .keys = existing_key,
+          .plan = [](const tables& view, const api::object_key& key, api::time_point now) {
+            return controllers::plan_pod_request_cleanup(view.of(policies::trust::pod_requests_type), key, now);
+          }};
+}
+
+binding bundle_publisher(std::string authority) {
+  static const api::object_key only_key{"", "kubernetes.io:kube-apiserver-serving"};
+  return {.name = "kube-apiserver-serving-clustertrustbundle-publisher",
+          .types = {policies::trust::bundles_type},
+          .keys = [](const auto&, const auto&, const tables&, const enqueue& add) { add(only_key); },
+          .plan =
+              [authority = std::move(authority)](const tables& view, const api::object_key&, api::time_point) {
+                return controllers::plan_serving_bundle(view.of(policies::trust::bundles_type), authority);
+              },
+          // An empty list has no change that would start the first plan.
+          .member_keys = [](const tables&, const enqueue& add) { add(only_key); }};
 }
 
 binding node_ttl() {

@@ -147,6 +147,10 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
         auto page = read_node_log(root, path);
         return {page.code, std::move(page.content_type), std::move(page.body)};
       },
+      [=](make_atom, const std::string& type) {
+        // The queue is short enough for RSA keys to be ready before their requests time out.
+        return workers.run(type + " keys", [type] { return net::certificates::generate_pod_key(type); }, 8);
+      },
       [](list_atom, const std::string& directory) {
         return respond_with([&] {
           std::vector<std::string> out;

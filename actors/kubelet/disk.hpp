@@ -5,6 +5,7 @@
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/volumes/volume_workers.hpp"
+#include "net/certificates/pod_key.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
@@ -65,6 +66,8 @@ using disk_actor = caf::typed_actor<
   caf::replies_to<stats_atom, std::string>::with<policies::metrics::file_system>,
   /// Status code, content type and body for a path below a directory of logs. See `read_node_log`.
   caf::replies_to<logs_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
+  /// Generates a key of this type for a pod certificate, on a worker thread.
+  caf::replies_to<make_atom, std::string>::with<net::certificates::pod_key>,
   /// Names in a directory; none if it is not there.
   caf::replies_to<list_atom, std::string>::with<std::vector<std::string>>>;
 
@@ -80,6 +83,7 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
 } // namespace troupe::actors::kubelet
 
 // Only sent inside of a process: each kubelet has its disk actor beside it.
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::certificates::pod_key)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::policies::metrics::file_system)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::env_file_places>)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::policies::node::env_file_texts>)
@@ -108,6 +112,7 @@ public:
   auto check_limits(const shared<disk_limits>& limits) const { return request(stats_atom::value, limits); }
   auto read_env_files(const shared<env_file_places>& places) const { return request(read_atom::value, places); }
   auto file_system_usage(const std::string& path) const { return request(stats_atom::value, path); }
+  auto generate_key(const std::string& type) const { return request(make_atom::value, type); }
   auto list(const std::string& path) const { return request(list_atom::value, path); }
 };
 

@@ -1,5 +1,6 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <memory>
 #include <openssl/err.h>
@@ -7,6 +8,17 @@
 #include <openssl/x509v3.h>
 
 namespace troupe::policies::trust {
+
+api::json::object serving_bundle(std::string_view pem) {
+  using api::json::object;
+  std::string hash(EVP_MAX_MD_SIZE, '\0');
+  EVP_Digest(pem.data(), pem.size(), reinterpret_cast<unsigned char*>(hash.data()), nullptr, EVP_sha256(), nullptr);
+  const auto name = "kubernetes.io:kube-apiserver-serving:" + troupe::text::to_hex(hash.substr(0, 12));
+  return {{"apiVersion", "certificates.k8s.io/v1beta1"},
+          {"kind", "ClusterTrustBundle"},
+          {"metadata", object{{"name", name}}},
+          {"spec", object{{"signerName", serving_signer}, {"trustBundle", pem}}}};
+}
 
 std::vector<pem_block> parse_pem(std::string_view pem) {
   std::vector<pem_block> out;

@@ -8,6 +8,10 @@
 namespace troupe::policies::trust {
 
 inline const api::group_resource bundles_type{"certificates.k8s.io", "clustertrustbundles"};
+inline constexpr std::string_view serving_signer = "kubernetes.io/kube-apiserver-serving";
+
+/// The bundle with the CAs of the API servers. As in Kubernetes, its name ends with a hash of the content.
+[[nodiscard]] api::json::object serving_bundle(std::string_view pem);
 
 struct pem_block {
   std::string type; ///< Such as "CERTIFICATE"

@@ -5,7 +5,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/api_servers.hpp"
@@ -90,13 +89,6 @@ std::optional<json::object> with_second_cidr(const api::object& stored, const ap
   return body;
 }
 
-/// The CA of the API servers' serving certificates. As in Kubernetes, the name ends with a hash of the content.
-json::object serving_trust_bundle(const std::string& pem) {
-  return {{"apiVersion", "certificates.k8s.io/v1beta1"}, {"kind", "ClusterTrustBundle"},
-          {"metadata", meta("kubernetes.io:kube-apiserver-serving:" + net::certificates::sha256(pem).substr(0, 24))},
-          {"spec", {{"signerName", "kubernetes.io/kube-apiserver-serving"}, {"trustBundle", pem}}}};
-}
-
 const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", "v1", "services"},
   endpoints{"", "v1", "endpoints"}, endpoint_slices{"discovery.k8s.io", "v1", "endpointslices"},
   priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
@@ -121,8 +113,8 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
   if (!trusted.front_proxy.empty())
     out.push_back(create(who, config_maps, extension_authentication(trusted)));
   if (!policies::trust::parse_pem(trusted.clients).empty())
-    out.push_back(
-        create(who, {"certificates.k8s.io", "v1beta1", "clustertrustbundles"}, serving_trust_bundle(trusted.clients)));
+    out.push_back(create(who, {"certificates.k8s.io", "v1beta1", "clustertrustbundles"},
+                         policies::trust::serving_bundle(trusted.clients)));
   // The first ones; `api_endpoints` keeps them.
   std::vector<policies::cluster::api_server> servers{{c.node_ip, c.api_port}};
   out.push_back(create(who, endpoints, policies::cluster::api_endpoints(servers)));

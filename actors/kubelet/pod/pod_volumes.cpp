@@ -138,6 +138,7 @@ task<> pod_volumes::run_refresh() {
 task<> pod_volumes::update() {
   const auto& config = context_.config();
   if (!config.disk || context_.view().spec().volumes().empty()) co_return;
+  certificates_.start();
   try {
     const auto found = co_await sources_.read();
     co_await publish_claims(found);
@@ -151,6 +152,7 @@ task<> pod_volumes::update() {
       }
     }
     require_trust_bundles();
+    if (certificates_.is_starting()) throw sandbox_failure("", "", std::chrono::seconds(1));
     co_await write_files(found, errors);
     if (!errors.empty()) throw volume_error(errors.front());
   } catch (const request_error& error) {
@@ -199,8 +201,18 @@ task<> pod_volumes::publish_claims(shared<found_objects> found) {
   }
 }
 
+void pod_volumes::set_trust_bundles(const std::optional<api::object_table>& all) {
+  trust_bundles_ = all;
+  if (!all || !context_.saves_checkpoints()) return;
+  auto used = node::bundles_to_save(*context_.pod, *all);
+  if (used == context_.checkpoint.trust_bundles) return;
+  context_.checkpoint.trust_bundles = std::move(used);
+  context_.save_checkpoint();
+}
+
 /// The first pod that mounts a ClusterTrustBundle starts their informer, so it has to wait for the list.
-void pod_volumes::require_trust_bundles() const {
+void pod_volumes::require_trust_bundles() {
+  if (!trust_bundles_ && context_.is_offline()) trust_bundles_ = node::saved_bundles(context_.checkpoint.trust_bundles);
   if (trust_bundles_ || !node::uses_trust_bundles(*context_.pod)) return;
   if (context_.steady_now() - context_.seen_since < trust_bundles_grace) throw sandbox_failure::retry_soon();
   throw volume_error("ClusterTrustBundles are not loaded yet; the node is waiting for an API server that serves them");
@@ -263,9 +275,12 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::v
       volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, context_.ctx->allocatable);
     if (place.kind == node::volume_kind::content) {
       auto content = node::volume_content(pod, volumes[place.name], source, context_.facts(), tokens, bytes_left);
-      if (content && trust_bundles_)
-        if (auto filled = node::fill_trust_bundles(*content, volumes[place.name], *trust_bundles_, bytes_left); !filled)
-          content = tl::unexpected(filled.error());
+      if (content) {
+        auto filled = node::fill_pod_certificates(*content, volumes[place.name], certificates_.states());
+        if (filled && trust_bundles_)
+          filled = node::fill_trust_bundles(*content, volumes[place.name], *trust_bundles_, bytes_left, pod.uid());
+        if (!filled) content = tl::unexpected(filled.error());
+      }
       if (!content) {
         errors.push_back(set_up_failed(place.name, content.error()));
         continue;

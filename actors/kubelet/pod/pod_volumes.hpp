@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/task.hpp"
 #include "actors/kubelet/disk.hpp"
+#include "actors/kubelet/pod/pod_certificates.hpp"
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
@@ -23,7 +24,7 @@ public:
   [[nodiscard]] bool mounted() const { return mounted_; }
   /// For a pod whose sandbox was started by an earlier kubelet.
   void assume_mounted() { mounted_ = true; }
-  void set_trust_bundles(const std::optional<api::object_table>& all) { trust_bundles_ = all; }
+  void set_trust_bundles(const std::optional<api::object_table>& all);
 
   /// Warns if the pod mounts /var/lib/kubelet, and the node does not use that directory.
   void check_kubelet_directory() const;
@@ -57,7 +58,7 @@ private:
   /// Adds the volumes whose content is not available to `errors`.
   task<> write_files(shared<found_objects> found, std::vector<volume_error>& errors);
   task<> publish_claims(shared<found_objects> found);
-  void require_trust_bundles() const;
+  void require_trust_bundles();
   task<> fetch_token(policies::node::token_need need);
   /// Returns false if the checkpoint has no such token.
   bool use_saved_token(const policies::node::token_need& need);
@@ -69,6 +70,7 @@ private:
   pod_context& context_;
   pod_sources& sources_;
   pod_claims& claims_;
+  pod_certificates certificates_{context_};
   std::map<policies::node::token_need, token> tokens_;
   std::optional<api::object_table> trust_bundles_; ///< Empty until they are listed, or if the pod mounts none
   api::duration backoff_{};

@@ -71,7 +71,8 @@ bool is_cluster_state(std::string_view resource) {
     return true;
   return (group.empty() || group == "apps" || group.ends_with(".k8s.io")) &&
          contains({"nodes", "events", "componentstatuses", "controllerrevisions", "csinodes", "csistoragecapacities",
-                   "volumeattachments", "certificatesigningrequests", "ipaddresses", "servicecidrs", "resourceslices"},
+                   "volumeattachments", "certificatesigningrequests", "podcertificaterequests", "ipaddresses",
+                   "servicecidrs", "resourceslices"},
                   plural);
 }
 

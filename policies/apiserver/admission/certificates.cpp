@@ -1,6 +1,8 @@
+#include "policies/api/pod_certificates.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include "policies/apiserver/authorization/escalation.hpp"
+#include "policies/apiserver/validation/report.hpp"
 #include "policies/text/base64.hpp"
 #include <fmt/format.h>
 
@@ -58,10 +60,27 @@ outcome check_attestation(const request& req) {
   return refuse(req, fmt::format("user not permitted to attest for signerName \"{}\"", signer));
 }
 
+/// These rules need the user and the clock. Kubernetes reports them as validation errors.
+outcome check_pod_signing(const request& req) {
+  if (!req.old || same_at(*req.object, *req.old, {"status"})) return {};
+  api::field_errors errors;
+  validation::report out(errors);
+  if (const auto signer = api::string_at(*req.old, {"spec", "signerName"}); !may_with_signer(req, "sign", signer))
+    out.forbidden(validation::field_path("spec.signerName"),
+                  fmt::format(R"(User "{}" is not permitted to "sign" for signer "{}")", req.by.name, signer));
+  const auto not_before = api::string_at(*req.object, {"status", "notBefore"});
+  if (std::chrono::abs(api::parse_time(not_before).value_or(req.now) - req.now) >= std::chrono::minutes(5))
+    out.invalid(validation::field_path("status.notBefore"), not_before,
+                "must be set to within 5 minutes of kube-apiserver's current time");
+  if (errors.empty()) return {};
+  return api::failure(api::invalid(req.kind.group, req.kind.kind, req.name, errors));
+}
+
 } // namespace
 
 outcome check_certificates(const request& req) {
   if (req.resource == trust::bundles_type) return check_attestation(req);
+  if (req.resource == trust::pod_requests_type) return check_pod_signing(req);
   if (req.resource.group != "certificates.k8s.io" || req.resource.resource != "certificatesigningrequests") return {};
   if (req.what == operation::create) return req.subresource.empty() ? check_subject(req) : outcome{};
   if (req.what != operation::update || !req.old) return {};

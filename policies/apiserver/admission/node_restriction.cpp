@@ -1,9 +1,11 @@
 #include "policies/apiserver/admission/node_restriction.hpp"
+#include "policies/api/pod_certificates.hpp"
 #include "policies/api/pod_references.hpp"
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
+#include "policies/apiserver/admission/pod_certificate_request.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <optional>
@@ -66,8 +68,10 @@ outcome check_new_references(const request& req, std::string_view node) {
   authorization::visit_config_maps(pod, note);
   if (found) return no("configmaps");
   for (const auto volume : spec.volumes())
-    for (const auto source : volume.projected().sources())
+    for (const auto source : volume.projected().sources()) {
       if (source.cluster_trust_bundle()) return no("clustertrustbundles");
+      if (source.pod_certificate()) return no("podcertificates");
+    }
   for (const auto volume : spec.volumes())
     if (volume.persistent_volume_claim()) return no("persistentvolumeclaims");
   return {};
@@ -237,7 +241,8 @@ bool is_restricted_node_label(std::string_view label) {
 
 void find_restricted(const request& req, references& out) {
   auto node = asking_node(req.by);
-  if (!node || node->empty() || !req.resource.group.empty() || !req.object) return;
+  if (!node || node->empty() || !req.object) return;
+  if (!req.resource.group.empty()) return find_certificate_subjects(req, out);
   auto& resource = req.resource.resource;
   if (creates(req, types::pods)) out.push_back({types::nodes, {"", std::string(*node)}});
   if (resource == "pods" && req.subresource == "eviction") out.push_back({types::pods, {req.ns, req.name}});
@@ -258,6 +263,7 @@ outcome restrict_node(const request& req, const lookup& view) {
     if (resource == "persistentvolumeclaims") return check_claim(req, node);
     if (resource == "serviceaccounts" && req.subresource == "token") return check_token(req, view, node);
   }
+  if (req.resource == trust::pod_requests_type) return check_certificate_subjects(req, view, node);
   if (group == "coordination.k8s.io" && resource == "leases") return check_lease(req, node);
   if (group == "storage.k8s.io" && resource == "csinodes" && asked_name(req) != node)
     return refuse(req, "can only access CSINode with the same name as the requesting node");

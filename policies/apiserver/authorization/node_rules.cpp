@@ -69,7 +69,8 @@ verdict claim(const question& q) {
   return by_reference(q);
 }
 
-verdict token(const question& q) {
+verdict account_or_token(const question& q) {
+  if (q.r.verb == "get" && q.r.subresource.empty()) return read_one(q);
   if (q.r.verb != "create" || q.r.name.empty())
     return refused("can only create tokens for individual service accounts");
   if (q.r.subresource != "token") return refused("can only create token subresource of serviceaccount");
@@ -143,6 +144,13 @@ verdict resource_slice(const question& q) {
   return refused("can only list/watch/deletecollection resourceslices with nodeName field selector");
 }
 
+verdict pod_certificate_request(const question& q) {
+  if (!q.r.subresource.empty()) return refused("nodes may not access the status subresource of PodCertificateRequests");
+  // NodeRestriction validates the content of a new request.
+  if (q.r.verb == "create" || (one_of(q.r.verb, {"list", "watch"}) && own_objects_only(q))) return allowed;
+  return refused("can only list/watch podcertificaterequests with nodeName field selector");
+}
+
 using rule = verdict (*)(const question&);
 
 /// The types of which a node may do some things with some objects.
@@ -150,12 +158,13 @@ rule rule_of(const attributes& r) {
   if (r.api_group.empty()) {
     constexpr std::pair<std::string_view, rule> core[] = {
         {"pods", pod},         {"nodes", node_object},           {"secrets", read_one},
-        {"configmaps", read_one}, {"serviceaccounts", token},    {"persistentvolumeclaims", claim},
+        {"configmaps", read_one}, {"serviceaccounts", account_or_token}, {"persistentvolumeclaims", claim},
         {"persistentvolumes", get_one}};
     for (auto& [resource, decide] : core)
       if (r.resource == resource) return decide;
     return nullptr;
   }
+  if (r.api_group == "certificates.k8s.io" && r.resource == "podcertificaterequests") return pod_certificate_request;
   if (r.api_group == "coordination.k8s.io" && r.resource == "leases") return lease;
   if (r.api_group == "storage.k8s.io" && r.resource == "csinodes") return csi_node;
   if (r.api_group == "storage.k8s.io" && r.resource == "volumeattachments") return attachment;

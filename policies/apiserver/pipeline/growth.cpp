@@ -107,7 +107,7 @@ std::uint64_t reserved_bytes(const proposed_write& write, const capacity::restri
                                     "certificatesigningrequests.certificates.k8s.io"}) ||
                          (is_from_component(write) && is_one_of({"endpoints", "endpointslices.discovery.k8s.io"}));
   if (is_system) return for_system;
-  if (is_one_of({lease_type, "resourcequotas"})) return for_tenant;
+  if (is_one_of({lease_type, "resourcequotas", "podcertificaterequests.certificates.k8s.io"})) return for_tenant;
   // A small application can still replace its pods.
   return state.level < capacity::pressure::critical && is_one_of({"pods"}) ? for_tenant : 0;
 }

@@ -50,6 +50,7 @@ static const entry table[] = {
     {"batch", "Job", TROUPE_KIND(job_kind)},
     {"certificates.k8s.io", "CertificateSigningRequest", TROUPE_KIND(certificate_signing_request_kind)},
     {"certificates.k8s.io", "ClusterTrustBundle", TROUPE_KIND(cluster_trust_bundle_kind)},
+    {"certificates.k8s.io", "PodCertificateRequest", TROUPE_KIND(pod_certificate_request_kind)},
     {"coordination.k8s.io", "Lease", TROUPE_KIND(lease_kind)},
     {"discovery.k8s.io", "EndpointSlice", TROUPE_KIND(endpoint_slice_kind)},
     {"events.k8s.io", "Event", TROUPE_KIND(events_v1_event_kind)},

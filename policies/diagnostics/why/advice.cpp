@@ -84,6 +84,9 @@ constexpr advice_rule advice_rules[] = {
     {"ErrImagePull", "", depth::indirect, image_fix},
     {"Failed", "ImagePull", depth::cause, image_fix},
     {"ErrImageNeverPull", "", depth::cause, "Load the image with 'troupe image load', or change imagePullPolicy."},
+    {"", "PodCertificate", depth::cause,
+     "Check that a controller for the signer runs, and read 'kubectl get podcertificaterequests'. "
+     "If it has rejected the request, correct the cause and recreate the pod."},
     {"InvalidImageName", "", depth::cause, "Correct the image name: [REGISTRY/]NAME[:TAG], in lowercase."},
     {"FailedToRetrieveImagePullSecret", "", depth::cause,
      "Create the Secret with 'kubectl create secret docker-registry', or correct imagePullSecrets."},

@@ -67,6 +67,8 @@ std::string_view cause_of(std::string_view code, std::string_view message) {
     const auto* found = std::ranges::find_if(candidates, [&](const auto& each) { return each.is_in(message); });
     return found == candidates.end() ? std::string_view() : found->id;
   };
+  if ((code == "FailedMount" || code == "Denied" || code == "Failed") && causes::pod_certificate.is_in(message))
+    return causes::pod_certificate.id;
   if (code == "Unschedulable")
     return first_of({causes::unbound_claim, causes::unusable_claim, causes::insufficient, causes::host_port,
                      causes::anti_affinity, causes::others_anti_affinity, causes::pod_affinity, causes::topology_spread,

@@ -201,6 +201,17 @@ bool check_lingering(findings& out) {
   return std::ranges::all_of(statuses, [&](auto each) { return each.ready() || is_completed(each); });
 }
 
+/// The kubelet repeats these warnings every ten minutes while they apply.
+void check_certificate_refresh(findings& out) {
+  corev1::event newest;
+  for (const corev1::event event : out.subject.events)
+    if (const auto code = event.reason();
+        code == "CertificateExpired" || code == "CertificateOverdueForRefresh" || code == "CertificateRefreshed")
+      if (last_seen(event) >= last_seen(newest)) newest = event;
+  if (newest.type() == "Warning" && out.now - last_seen(newest) < std::chrono::minutes(15))
+    out.add_detailed(newest.reason(), causes::pod_certificate.id, std::string(newest.message()));
+}
+
 void check_scheduling(findings& out) {
   const corev1::pod pod = out.subject.object;
   const bool attempted = out.add_condition("PodScheduled", "False");
@@ -247,6 +258,7 @@ void check_pod(findings& out) {
     for (const auto container : list)
       explained = check_container(out, container) || explained;
   check_config(out);
+  check_certificate_refresh(out);
   check_dependencies(out);
   if (const auto resize = api::find_condition(status.conditions(), "PodResizePending"); resize.status() == "True")
     out.add("ResizePending", fmt::format("its resize is {}: {}", text::lower(resize.reason()), resize.message()));
@@ -265,7 +277,8 @@ void check_pod(findings& out) {
     if (event.reason() == "FailedToRetrieveImagePullSecret" &&
         std::ranges::any_of(status.container_statuses(), waits_for_image))
       out.add(event.reason(), std::string(event.message()));
-  std::vector<std::string_view> outdated{"FailedScheduling", "FailedToRetrieveImagePullSecret"};
+  std::vector<std::string_view> outdated{"FailedScheduling", "FailedToRetrieveImagePullSecret", "CertificateExpired",
+                                         "CertificateOverdueForRefresh"};
   if (pod.deleting()) outdated.emplace_back("Unhealthy");
   // These failures are over once a container runs.
   if (status.phase() == "Running") outdated.insert(outdated.end(), {"FailedMount", "FailedCreatePodSandBox"});

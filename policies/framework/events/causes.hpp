@@ -45,6 +45,7 @@ inline constexpr cause service_account{"ServiceAccount", "error looking up servi
 inline constexpr cause image_pull{"ImagePull", "Failed to pull image"};
 inline constexpr cause root_user{"RunAsNonRoot", "container's runAsUser breaks non-root policy"};
 inline constexpr cause root_image{"RunAsNonRoot", "container has runAsNonRoot"};
+inline constexpr cause pod_certificate{"PodCertificate", "PodCertificateRequest"};
 inline constexpr cause device_plugin{"DevicePlugin", "device plugin"};
 inline constexpr cause liveness_kill{"Liveness", "failed liveness probe"};
 inline constexpr cause startup_kill{"Startup", "failed startup probe"};

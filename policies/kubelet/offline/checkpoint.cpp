@@ -39,12 +39,19 @@ api::object_ptr to_object(std::string_view pod_uid, const checkpoint& saved) {
   for (const auto& [need, token] : saved.tokens)
     tokens.push_back(
         json::object{{"audience", need.audience}, {"expirationSeconds", need.expiration_seconds}, {"token", token}});
-  return api::object::make({{"apiVersion", "troupe.dev/v1"},
-                            {"kind", "PodCheckpoint"},
-                            {"metadata", json::object{{"name", pod_uid}}},
-                            {"tokens", std::move(tokens)},
-                            {"runtimeHandler", saved.runtime_handler},
-                            {"status", saved.status}});
+  json::object body{{"apiVersion", "troupe.dev/v1"},
+                    {"kind", "PodCheckpoint"},
+                    {"metadata", json::object{{"name", pod_uid}}},
+                    {"tokens", std::move(tokens)},
+                    {"runtimeHandler", saved.runtime_handler},
+                    {"status", saved.status}};
+  for (const auto& [id, each] : saved.certificates)
+    api::ensure_object(body, {"certificates"})[id] = json::object{{"key", each.key},
+                                                                  {"chain", each.chain},
+                                                                  {"refreshAt", api::format_time(each.refresh_at)},
+                                                                  {"notAfter", api::format_time(each.not_after)}};
+  if (!saved.trust_bundles.is_null()) body["trustBundles"] = saved.trust_bundles;
+  return api::object::make(std::move(body));
 }
 
 api::object_key checkpoint_key(corev1::pod pod) {
@@ -60,6 +67,13 @@ checkpoint checkpoint_of(corev1::pod pod, const api::object_table& checkpoints) 
                                 api::int_at(each, {"expirationSeconds"})};
     out.tokens.emplace(need, api::string_at(each, {"token"}));
   }
+  for (const auto& each : api::object_or_empty(object->body(), {"certificates"})) {
+    const auto field = [&](const char* name) { return std::string(api::string_at(each.value(), {name})); };
+    const auto time_at = [&](const char* name) { return api::parse_time(field(name)).value_or(api::time_point()); };
+    out.certificates[std::string(each.key())] = {field("key"), field("chain"), time_at("refreshAt"),
+                                                 time_at("notAfter")};
+  }
+  if (const auto* bundles = object->body().if_contains("trustBundles")) out.trust_bundles = *bundles;
   return out;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/kubelet/volumes/pod_certificate.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 
 namespace troupe::policies::offline {
@@ -12,6 +13,8 @@ struct checkpoint {
   node::token_table tokens;
   std::string runtime_handler;
   api::json::object status; ///< From `local_status`. It is empty while the API server has the current status.
+  std::map<std::string, node::pod_credential> certificates{}; ///< By the ID of their source
+  api::json::value trust_bundles = nullptr;                   ///< From `bundles_to_save`
 };
 
 [[nodiscard]] api::object_ptr to_object(std::string_view pod_uid, const checkpoint& saved);

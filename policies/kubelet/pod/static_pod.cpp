@@ -46,6 +46,7 @@ std::string_view foreign_object(const json::object& pod) {
     for (auto source : volume.projected().sources()) {
       if (source.service_account_token()) return "serviceaccounts";
       if (source.cluster_trust_bundle()) return "clustertrustbundles";
+      if (source.pod_certificate()) return "podcertificates";
     }
   return {};
 }

@@ -2,7 +2,9 @@
 #include "policies/api/selector.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
+#include <algorithm>
 #include <fmt/format.h>
+#include <random>
 #include <set>
 
 namespace troupe::policies::node {
@@ -28,13 +30,17 @@ or_text<std::vector<api::object_ptr>> select_bundles(corev1::cluster_trust_bundl
   return out;
 }
 
-std::string merged_anchors(const std::vector<api::object_ptr>& bundles) {
+/// The order differs between pods, so that applications cannot come to depend on it.
+std::string merged_anchors(const std::vector<api::object_ptr>& bundles, std::string_view pod_uid) {
   std::set<std::string> anchors;
   for (const auto& bundle : bundles)
     for (auto& block : trust::parse_pem(api::string_at(bundle->spec(), {"trustBundle"})))
       anchors.insert(std::move(block.der));
+  std::vector<std::string_view> shuffled(anchors.begin(), anchors.end());
+  std::seed_seq seed(pod_uid.begin(), pod_uid.end());
+  std::shuffle(shuffled.begin(), shuffled.end(), std::minstd_rand(seed));
   std::string out;
-  for (const auto& der : anchors)
+  for (const auto der : shuffled)
     out += trust::certificate_pem(der);
   return out;
 }
@@ -48,8 +54,36 @@ bool uses_trust_bundles(corev1::pod pod) {
   return false;
 }
 
+api::json::value bundles_to_save(corev1::pod pod, const api::object_table& bundles) {
+  constexpr std::size_t bytes_max = 256 << 10;
+  api::object_table used;
+  for (const auto volume : pod.spec().volumes())
+    for (const auto each : volume.projected().sources())
+      if (const auto source = each.cluster_trust_bundle())
+        for (const auto& bundle : select_bundles(source, bundles).value_or(std::vector<api::object_ptr>()))
+          used.put(bundle);
+  api::json::array out;
+  std::size_t bytes = 0;
+  for (const auto& bundle : used) {
+    const api::json::object metadata{{"name", bundle->name()},
+                                     {"labels", api::object_view(*bundle).labels().document()}};
+    out.push_back(api::json::object{{"metadata", metadata}, {"spec", bundle->spec()}});
+    bytes += api::json::serialize(out.back()).size();
+    if (bytes > bytes_max) return nullptr;
+  }
+  return out;
+}
+
+std::optional<api::object_table> saved_bundles(const api::json::value& saved) {
+  if (!saved.is_array()) return {};
+  api::object_table out;
+  for (const auto& each : saved.get_array())
+    if (each.is_object()) out.put(api::object::make(each.get_object()));
+  return out;
+}
+
 or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume, const api::object_table& bundles,
-                                 std::size_t bytes_max) {
+                                 std::size_t bytes_max, std::string_view pod_uid) {
   std::size_t bytes = 0;
   for (const auto& [path, file] : files)
     bytes += cost_of_file(path, file.bytes);
@@ -59,7 +93,7 @@ or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume, con
     const auto selected = select_bundles(source, bundles);
     if (!selected) return tl::unexpected(selected.error());
     auto& file = files[clean_path(source.path())];
-    file.bytes = merged_anchors(*selected);
+    file.bytes = merged_anchors(*selected, pod_uid);
     bytes += file.bytes.size();
     if (bytes > bytes_max) return tl::unexpected(std::string(volume_content_error));
   }

@@ -6,6 +6,10 @@ namespace troupe::policies::node {
 
 [[nodiscard]] bool uses_trust_bundles(corev1::pod pod);
 
+/// Returns the bundles that the pod selects, for its checkpoint, or null if they exceed 256 KiB.
+[[nodiscard]] api::json::value bundles_to_save(corev1::pod pod, const api::object_table& bundles);
+[[nodiscard]] std::optional<api::object_table> saved_bundles(const api::json::value& saved);
+
 /// Fills the files of the volume's `clusterTrustBundle` sources, which `volume_content` leaves empty. Each file gets
 /// every selected certificate once, in a stable order. Fails if all of `files` would exceed `bytes_max`.
 [[nodiscard]] or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume,

@@ -123,6 +123,12 @@ struct collector {
     out[clean_path(path)] = {std::move(bytes), is_private ? token_mode : mode, user};
   }
 
+  /// `fill_pod_certificates` adds the content.
+  void reserve_certificate(corev1::pod_certificate_projection from, std::uint32_t mode) {
+    for (const auto path : {from.credential_bundle_path(), from.key_path(), from.certificate_chain_path()})
+      if (!path.empty()) add_credential(path, {}, mode);
+  }
+
   or_text<void> projected(corev1::projected_volume_source from) {
     const auto mode = mode_of(from.default_mode());
     for (auto each : from.sources()) {
@@ -135,6 +141,8 @@ struct collector {
         done = downward(each.downward_api().items(), mode);
       else if (each.service_account_token())
         done = token(each.service_account_token(), mode);
+      else if (each.pod_certificate())
+        reserve_certificate(each.pod_certificate(), mode);
       else if (each.cluster_trust_bundle())
         add_credential(each.cluster_trust_bundle().path(), {}, mode); // `fill_trust_bundles` adds the content.
       if (!done) return done;

@@ -74,6 +74,9 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
       [](logs_atom, const std::string&, const std::string&) -> caf::result<std::uint32_t, std::string, std::string> {
         return {std::uint32_t{404}, std::string(), std::string()};
       },
+      [count = std::make_shared<int>()](make_atom, const std::string& type) {
+        return net::certificates::pod_key{fmt::format("{}-{}\n", type, ++*count), "stub"};
+      },
       [w](list_atom, const std::string& path) {
         return path == "/pods" ? w->pod_directories : std::vector<std::string>();
       },

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
+#include "policies/apiserver/validation/metadata.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -42,6 +43,20 @@ messages is_trust_bundle_name(std::string_view name, std::string_view signer) {
   if (!name.starts_with(prefix))
     return {fmt::format("ClusterTrustBundle for signerName {} must be named with prefix {}", signer, prefix)};
   return is_dns_subdomain(name.substr(prefix.size()));
+}
+
+std::int64_t pod_certificate_seconds_max(std::string_view signer) {
+  constexpr std::int64_t day = 86400;
+  const auto domain = signer.substr(0, signer.find('/'));
+  return domain == "kubernetes.io" || domain.ends_with(".kubernetes.io") ? day : 91 * day;
+}
+
+void check_signer_annotations(report& out, const field_path& at, const json::object* annotations) {
+  if (!annotations) return;
+  check_annotations(out, at, annotations);
+  for (const auto& each : *annotations)
+    if (const std::string_view key = each.key(); key.find('/') == key.npos)
+      out.invalid(at, key, R"(must be a domain-prefixed key (such as "acme.io/foo"))");
 }
 
 } // namespace troupe::policies::validation

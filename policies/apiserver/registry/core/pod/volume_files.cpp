@@ -2,6 +2,7 @@
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/text/strings.hpp"
+#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::validation {
@@ -84,6 +85,29 @@ void check_bundle_source(report& out, const field_path& at, const json::object& 
   check_local_free_path(out, at / "path", api::string_at(source, {"path"}));
 }
 
+constexpr std::string_view certificate_path_fields[] = {"credentialBundlePath", "keyPath", "certificateChainPath"};
+
+void check_certificate_source(report& out, const field_path& at, const json::object& source) {
+  const auto signer = api::string_at(source, {"signerName"});
+  check_signer(out, at / "signerName", signer);
+  check_signer_annotations(out, at / "userAnnotations", api::object_at(source, {"userAnnotations"}));
+  check_supported(out, at / "keyType", api::string_at(source, {"keyType"}),
+                  {"RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519"});
+  const auto seconds = api::int_at(source, {"maxExpirationSeconds"}, pod_certificate_seconds_min);
+  if (seconds < pod_certificate_seconds_min)
+    out.invalid(at / "maxExpirationSeconds", seconds, "if provided, maxExpirationSeconds must be >= 3600");
+  if (const auto seconds_max = pod_certificate_seconds_max(signer); seconds > seconds_max)
+    out.invalid(at / "maxExpirationSeconds", seconds,
+                fmt::format("if provided, maxExpirationSeconds must be <= {}", seconds_max));
+  bool has_path = false;
+  for (const auto field : certificate_path_fields) {
+    const auto path = api::string_at(source, {field});
+    has_path = has_path || !path.empty();
+    check_local_free_path(out, at / field, path);
+  }
+  if (!has_path) out.required(at, "specify at least one of credentialBundlePath, keyPath, and certificateChainPath");
+}
+
 } // namespace
 
 void check_projected(report& out, const field_path& at, const json::object& projected) {
@@ -121,6 +145,12 @@ void check_projected(report& out, const field_path& at, const json::object& proj
       ++types;
       check_bundle_source(out, entry / "clusterTrustBundle", *bundle);
       claim_path(api::string_at(*bundle, {"path"}), api::string_at(*bundle, {"path"}));
+    }
+    if (auto* certificate = api::object_at(source, {"podCertificate"})) {
+      ++types;
+      check_certificate_source(out, entry / "podCertificate", *certificate);
+      for (const auto field : certificate_path_fields)
+        claim_path(api::string_at(*certificate, {field}), api::string_at(*certificate, {field}));
     }
     if (types > 1) out.forbidden(entry, "may not specify more than 1 volume type per source");
   }

@@ -1,0 +1,172 @@
+#include "policies/api/pod_certificates.hpp"
+#include "policies/api/schema/equality.hpp"
+#include "policies/api/trust_anchors.hpp"
+#include "policies/apiserver/registry/certificates/signer_names.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+constexpr field_path issued_chain_at("status.certificateChain");
+
+void default_pod_request(json::object& body) {
+  if (auto* spec = need_object(body, "spec")) fill_absent(*spec, "maxExpirationSeconds", 86400);
+}
+
+void update_pod_request(std::string_view subresource, json::object& body, const json::object& old, const context&) {
+  if (subresource != "status") return;
+  for (const auto* field : {"labels", "annotations", "finalizers", "ownerReferences"})
+    take(api::ensure_object(body, {"metadata"}), object_or_empty(old, {"metadata"}), field);
+}
+
+std::string stub_request_of(const json::object& body) {
+  return troupe::text::decode_base64(string_at(body, {"spec", "stubPKCS10Request"})).value_or("");
+}
+
+void check_new_pod_request(report& out, const json::object& body) {
+  constexpr std::size_t uid_bytes_max = 128, stub_bytes_max = 10 << 10;
+  const auto& spec = spec_of(body);
+  const auto signer = string_at(spec, {"signerName"});
+  check_signer(out, spec_at / "signerName", signer);
+  check_signer_annotations(out, spec_at / "unverifiedUserAnnotations", object_at(spec, {"unverifiedUserAnnotations"}));
+  for (const auto* field : {"podName", "serviceAccountName", "nodeName"})
+    out.invalid(spec_at / field, string_at(spec, {field}), is_dns_subdomain(string_at(spec, {field})));
+  for (const auto* field : {"podUID", "serviceAccountUID", "nodeUID"}) {
+    const auto uid = string_at(spec, {field});
+    if (uid.empty()) out.invalid(spec_at / field, uid, "must not be empty");
+    if (uid.size() > uid_bytes_max) out.too_long(spec_at / field, uid_bytes_max);
+  }
+  const auto seconds = int_at(spec, {"maxExpirationSeconds"}), seconds_max = pod_certificate_seconds_max(signer);
+  if (seconds < pod_certificate_seconds_min || seconds > seconds_max)
+    out.invalid(spec_at / "maxExpirationSeconds", seconds,
+                fmt::format("must be in the range [{}, {}]", pod_certificate_seconds_min, seconds_max));
+  const auto stub = stub_request_of(body);
+  const auto at = spec_at / "stubPKCS10Request";
+  if (stub.empty()) return out.required(at);
+  if (stub.size() > stub_bytes_max) return out.too_long(at, stub_bytes_max);
+  if (const auto error = trust::stub_request_error(stub); !error.empty()) out.invalid_shown(at, "", error);
+}
+
+void check_pod_request_update(report& out, const json::object& body, const json::object& old) {
+  if (!schema::equal(schema::builtin_type("certificates.v1.PodCertificateRequestSpec"), spec_of(body), spec_of(old)))
+    out.invalid_shown(spec_at, "", immutable);
+}
+
+void check_leaf_names(report& out, const trust::certificate_facts& leaf) {
+  for (const std::string_view name : leaf.dns_names) {
+    if (name.empty()) out.invalid(issued_chain_at, name, "leaf certificate should not contain empty DNSName");
+    if (name.find("..") != name.npos)
+      out.invalid(issued_chain_at, name, "leaf certificate's DNSName should not contain '..'");
+    if (name.starts_with('.') || name.ends_with('.'))
+      out.invalid(issued_chain_at, name, "leaf certificate's DNSName should not start or end with '.'");
+  }
+  for (const std::string_view address : leaf.email_addresses)
+    if (const auto at = address.rfind('@'); at == address.npos || at == 0 || at + 1 == address.size())
+      out.invalid(issued_chain_at, address, "leaf certificate should not contain invalid EmailAddress");
+}
+
+/// Admission compares `notBefore` with the current time.
+void check_issued_times(report& out, const json::object& body, const trust::certificate_facts& leaf) {
+  const auto require = [&](const char* field, api::time_point first, api::time_point last, const char* detail) {
+    const auto value = string_at(body, {"status", field});
+    const auto parsed = api::parse_time(value);
+    if (!parsed) return out.required(status_at / field, detail);
+    if (*parsed < first || *parsed > last) out.invalid(status_at / field, value, detail);
+  };
+  const auto from = leaf.not_before, until = leaf.not_after;
+  const std::chrono::minutes margin(10);
+  require("notBefore", from, from, "must be set to the NotBefore time encoded in the leaf certificate");
+  require("notAfter", until, until, "must be set to the NotAfter time encoded in the leaf certificate");
+  require("beginRefreshAt", from + margin, until - margin,
+          "must be at least 10 minutes after status.notBefore and at least 10 minutes before status.notAfter");
+  const std::int64_t seconds = std::chrono::floor<std::chrono::seconds>(until - from).count();
+  if (seconds < pod_certificate_seconds_min)
+    out.invalid(issued_chain_at, seconds, "leaf certificate lifetime must be >= 1 hour");
+  if (const auto seconds_max = int_at(body, {"spec", "maxExpirationSeconds"}); seconds > seconds_max)
+    out.invalid(issued_chain_at, seconds,
+                fmt::format("leaf certificate lifetime must be <= spec.maxExpirationSeconds ({})", seconds_max));
+}
+
+void check_issued_chain(report& out, const json::object& body) {
+  constexpr std::size_t bytes_max = 100 << 10;
+  const auto pem = string_at(body, {"status", "certificateChain"});
+  if (pem.size() > bytes_max) return out.too_long(issued_chain_at, bytes_max);
+  const auto reject = [&](std::string_view reason) { out.invalid_shown(issued_chain_at, "", reason); };
+  const auto blocks = trust::parse_pem(pem);
+  if (blocks.empty()) return reject("issued certificate chain must contain at least one certificate");
+  for (const auto& block : blocks)
+    if (block.type != "CERTIFICATE")
+      return reject("issued certificate chain must consist entirely of CERTIFICATE PEM blocks");
+  const auto leaf = trust::parse_certificate(blocks.front().der);
+  if (!leaf) return reject("leaf certificate does not parse as valid X.509");
+  if (!trust::has_requested_key(blocks.front().der, stub_request_of(body)))
+    return reject("leaf certificate was not issued to the requested public key");
+  check_leaf_names(out, *leaf);
+  check_issued_times(out, body, *leaf);
+  for (const auto& block : std::span(blocks).subspan(1))
+    if (!trust::parse_certificate(block.der)) return reject("intermediate certificate does not parse as valid X.509");
+}
+
+void check_pod_request_status(report& out, const json::object& body, const json::object& old) {
+  if (same_at(body, old, {"status"})) return;
+  const auto reject = [&](std::string_view reason) { out.invalid_shown(status_at, "", reason); };
+  if (trust::request_state(old) != "Pending")
+    return reject("immutable after PodCertificateRequest is issued, denied, or failed");
+  const auto list = status_at / "conditions";
+  const auto* conditions = array_at(body, {"status", "conditions"});
+  if (!conditions || conditions->empty())
+    return reject(R"(status is immutable unless transitioning to "Issued", "Denied", or "Failed")");
+  if (conditions->size() > 1)
+    return out.invalid_shown(list, "",
+                             R"(There may be at most one condition with type "Issued", "Denied", or "Failed")");
+  const auto at = list[0];
+  const auto state = trust::request_state(body);
+  check_supported(out, at / "type", state, {"Issued", "Denied", "Failed"});
+  check_supported(out, at / "status", string_at(conditions->front(), {"status"}), {"True"});
+  check_conditions(out, list, conditions);
+  if (!out.empty()) return;
+  if (state == "Issued") return check_issued_chain(out, body);
+  for (const auto* field : {"certificateChain", "notBefore", "beginRefreshAt", "notAfter"})
+    if (!string_at(body, {"status", field}).empty())
+      return reject("non-condition status fields must be empty when denying or failing the PodCertificateRequest");
+}
+
+json::value signer_annotations_cell(const row& r) {
+  std::set<std::string> pairs;
+  for (const auto& each : object_or_empty(r.body, {"spec", "unverifiedUserAnnotations"}))
+    pairs.insert(fmt::format("{}={}", std::string_view(each.key()), string_at(each.value(), {})));
+  return json::value(pairs.empty() ? "<none>" : troupe::text::join(pairs, ","));
+}
+
+constexpr column pod_request_columns[] = {
+    name_column,
+    {"PodName", "string", "", 0, "Pod that mounts the certificate.",
+     [](const row& r) { return text_or(r.body, {"spec", "podName"}, ""); }},
+    {"ServiceAccountName", "string", "", 0, "ServiceAccount of the pod.",
+     [](const row& r) { return text_or(r.body, {"spec", "serviceAccountName"}, ""); }},
+    {"NodeName", "string", "", 0, "Node of the pod.",
+     [](const row& r) { return text_or(r.body, {"spec", "nodeName"}, ""); }},
+    {"SignerName", "string", "", 0, "Name of the requested signer.",
+     [](const row& r) { return text_or(r.body, {"spec", "signerName"}, ""); }},
+    {"State", "string", "", 0, "Pending, Issued, Denied or Failed.",
+     [](const row& r) { return json::value(trust::request_state(r.body)); }},
+    {"UnverifiedUserAnnotations", "string", "", 1, "Data that the pod passes to the signer.", signer_annotations_cell},
+};
+
+} // namespace
+
+kind pod_certificate_request_kind() {
+  return {.defaults = default_pod_request,
+          .valid = {.update = check_pod_request_update,
+                    .status = check_pod_request_status,
+                    .create = check_new_pod_request},
+          .prepare = {.update = update_pod_request},
+          .columns = table_columns<pod_request_columns>};
+}
+
+} // namespace troupe::policies::kinds
