@@ -1,7 +1,6 @@
 #include "policies/api/image_reference.hpp"
 #include "policies/apiserver/defaulting/fill.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
-#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 
 namespace troupe::policies::defaulting {
 
@@ -120,7 +119,6 @@ void set_pod(json::object& body) {
   if (auto* resources = object_in(*spec, "resources"))
     for (auto list : {"limits", "requests"})
       normalize_quantities(*resources, list);
-  set_pod_resources(*spec);
   if (auto* status = object_in(body, "status")) {
     align_address(*status, "podIP", "podIPs");
     align_address(*status, "hostIP", "hostIPs");

@@ -1,5 +1,6 @@
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
+#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 #include <map>
 
 namespace troupe::policies::strategy {
@@ -65,6 +66,12 @@ void keep_observed_generations(json::object& status, const json::object& old) {
   }
 }
 
+/// Unchanged values stay as they are, because a pod from an earlier release can have fewer defaults.
+void complete_pod_resources(json::object& spec, const json::object& old) {
+  if (api::object_or_empty(spec, {"resources"}) != api::object_or_empty(old, {"spec", "resources"}))
+    defaulting::set_pod_resources(spec);
+}
+
 /// What a resize may say: the resources, and how containers take new ones. Containers that are not the same as before
 /// are left for validation to complain about.
 void keep_all_but_resources(json::object& body, const json::object& old) {
@@ -84,6 +91,7 @@ void keep_all_but_resources(json::object& body, const json::object& old) {
     }
   }
   take(spec, *asked, "resources");
+  complete_pod_resources(spec, old);
   body = old;
   body["metadata"] = std::move(metadata);
   body["spec"] = std::move(spec);
@@ -92,7 +100,8 @@ void keep_all_but_resources(json::object& body, const json::object& old) {
 } // namespace
 
 void create_pod(json::object& body, const context& ctx) {
-  auto* spec = api::object_at(body, {"spec"});
+  auto* spec = object_in(body, "spec");
+  if (spec) defaulting::set_pod_resources(*spec);
   json::object status{{"phase", "Pending"}, {"qosClass", qos_class(validation::spec_of(body))}};
   if (auto* gates = api::array_at(body, {"spec", "schedulingGates"}); gates && !gates->empty())
     status["conditions"] =
@@ -119,6 +128,10 @@ void update_pod(std::string_view subresource, json::object& body, const json::ob
     if (auto* qos = api::find(old, {"status", "qosClass"}); qos && !status.contains("qosClass"))
       status["qosClass"] = *qos;
     keep_observed_generations(status, old);
+  } else if (auto* spec = object_in(body, "spec"); spec && subresource.empty()) {
+    // An old client drops the field.
+    if (!spec->contains("resources")) take(*spec, validation::spec_of(old), "resources");
+    complete_pod_resources(*spec, old);
   } else if (subresource == "resize") {
     keep_all_but_resources(body, old);
   } else if (subresource == "ephemeralcontainers") {

@@ -32,8 +32,9 @@ std::string_view qos_class(const json::object& pod_spec) {
     all_limited &= add(owner, "limits", limits);
   };
   // Amounts of the pod as a whole decide alone.
-  if (auto* whole = pod_spec.if_contains("resources"); whole && whole->is_object())
-    count(json::object{{"resources", *whole}});
+  const auto& whole = api::object_or_empty(pod_spec, {"resources"});
+  if (!api::object_or_empty(whole, {"requests"}).empty() || !api::object_or_empty(whole, {"limits"}).empty())
+    count(json::object{{"resources", whole}});
   else
     for (auto list : {"containers", "initContainers"})
       for (auto& container : api::list_at(pod_spec, {list}))

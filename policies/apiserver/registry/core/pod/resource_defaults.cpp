@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
+#include <algorithm>
 
 namespace troupe::policies::defaulting {
 
@@ -24,6 +25,20 @@ void limit_huge_pages(json::object& resources, const json::object& spec) {
     if (!name.starts_with(huge_pages) || api::find(resources, {"requests", name})) continue;
     auto& limits = api::ensure_object(resources, {"limits"});
     if (!limits.contains(name)) limits[name] = amount.text();
+  }
+}
+
+/// A pod whose containers all have a limit gets their sum, or its own request if that is larger.
+void limit_like_containers(json::object& resources, const json::object& spec) {
+  auto limits = container_amounts(spec, "limits"), requests = read_amounts(api::object_at(resources, {"requests"}));
+  for (const char* name : {"cpu", "memory"}) {
+    const auto is_limited = [&](const json::value& c) {
+      return api::find(c, {"resources", "limits", name}) != nullptr;
+    };
+    if (limits.contains(name) && !api::find(resources, {"limits", name}) &&
+        std::ranges::all_of(api::list_at(spec, {"containers"}), is_limited) &&
+        std::ranges::all_of(api::list_at(spec, {"initContainers"}), is_limited))
+      api::ensure_object(resources, {"limits"})[name] = std::max(limits[name], requests[name]).text();
   }
 }
 
@@ -68,13 +83,13 @@ void set_pod_resources(json::object& spec) {
   auto filled = [&](std::string_view list) { return !api::object_or_empty(*resources, {list}).empty(); };
   if (!filled("limits") && !filled("requests")) return;
   limit_huge_pages(*resources, spec);
-  if (!filled("limits")) return;
   auto& requests = api::ensure_object(*resources, {"requests"});
   for (auto& [name, amount] : container_amounts(spec, "requests"))
     if (fits_pod_level(name) && !name.starts_with(huge_pages) && !requests.contains(name))
       requests[name] = amount.text();
-  for (auto& limit : *api::object_at(*resources, {"limits"}))
+  for (auto& limit : api::object_or_empty(*resources, {"limits"}))
     if (fits_pod_level(limit.key()) && !requests.contains(limit.key())) requests[limit.key()] = limit.value();
+  limit_like_containers(*resources, spec);
 }
 
 } // namespace troupe::policies::defaulting

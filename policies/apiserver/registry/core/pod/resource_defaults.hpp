@@ -19,7 +19,8 @@ using amounts = std::map<std::string, api::quantity, std::less<>>;
 
 /// Whether a pod as a whole can have amounts of the resource: cpu, memory and huge pages.
 [[nodiscard]] bool fits_pod_level(std::string_view resource) noexcept;
-/// Completes `resources` of a pod that has some: requests follow from its containers, or from its limits.
+/// Completes `resources` of a pod that has some: requests follow from its containers, or from its limits. It must run
+/// after mutating admission, which can add containers.
 void set_pod_resources(api::json::object& spec);
 
 } // namespace troupe::policies::defaulting

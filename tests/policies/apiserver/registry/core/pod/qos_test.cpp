@@ -5,6 +5,7 @@ namespace troupe::policies::strategy {
 
 TEST(qos, follows_requests_and_limits) {
   const std::vector<std::pair<std::string_view, std::string_view>> cases{
+      {R"({"resources":{},"containers":[{"resources":{"requests":{"cpu":"1"}}}]})", "Burstable"},
       {R"({"containers":[{"name":"a"}]})", "BestEffort"},
       {R"({"containers":[{"resources":{"requests":{"cpu":"0"}}}]})", "BestEffort"},
       {R"({"containers":[{"resources":{"requests":{"a.b/gpu":"1"}}}]})", "BestEffort"},

@@ -23,6 +23,12 @@ TEST(pod_resources, requests_follow_from_containers_or_limits) {
   EXPECT_EQ(completed(spec("{}")), "{}");
 }
 
+TEST(pod_resources, limits_follow_if_all_containers_have_one) {
+  EXPECT_EQ(completed(R"({"resources":{"requests":{"cpu":"3"}},"containers":[
+    {"resources":{"limits":{"cpu":"1","memory":"1Gi"}}},{"resources":{"limits":{"cpu":"1"}}}]})"),
+            R"({"requests":{"cpu":"3"},"limits":{"cpu":"3"}})");
+}
+
 TEST(pod_resources, the_peak_counts_init_containers) {
   auto spec = api::json::parse(R"({"containers":[{"resources":{"requests":{"cpu":"1"}}}],"initContainers":[
     {"restartPolicy":"Always","resources":{"requests":{"cpu":"1"}}},{"resources":{"requests":{"cpu":"3"}}}]})");
