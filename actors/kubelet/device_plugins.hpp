@@ -21,6 +21,10 @@ struct device_grant {
   std::vector<std::string> cdi_devices;
 };
 
+struct device_health {
+  std::map<std::string, api::json::array> containers; ///< The `allocatedResourcesStatus`, by container name
+};
+
 /// The kubelet lists the pods that have not ended. It fails with `unavailable` until it knows all of them.
 using reads_active_pods = caf::replies_to<read_atom>::with<shared<pod_list>>;
 
@@ -28,6 +32,8 @@ using reads_active_pods = caf::replies_to<read_atom>::with<shared<pod_list>>;
 using devices_actor = caf::typed_actor<
     /// The subscriber gets (stats_atom, node::device_amounts) now and after each change.
     caf::reacts_to<watch_atom, caf::actor>,
+    /// The subscriber gets (changed_atom, shared<device_health>) for the pod with this UID, now and after each change.
+    caf::reacts_to<watch_atom, std::string, caf::actor>,
     /// Gives a pod what its containers ask for, once for its life; what nobody here offers is not looked at. With the
     /// uids of the pods that have not ended: the devices of others are free. The last argument lists the pods that were
     /// already running when the kubelet started.
@@ -41,3 +47,4 @@ using devices_actor = caf::typed_actor<
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::policies::node::device_amounts)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::device_grant)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::device_grant>)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::device_health>)

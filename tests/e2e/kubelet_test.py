@@ -37,6 +37,11 @@ def offered(k: Kubectl) -> tuple[str | None, str | None]:
     return status["allocatable"].get(RESOURCE), status["capacity"].get(RESOURCE)
 
 
+def device_health(k: Kubectl, name: str) -> str:
+    devices = ".status.containerStatuses[0].allocatedResourcesStatus[*].resources[*]"
+    return k.run("get", "pod", name, "-o", f"jsonpath={{{devices}.resourceID}} {{{devices}.health}}")
+
+
 def test_device_plugins(k: Kubectl) -> None:
     """Containers get the devices of a plugin with what it says of them; broken ones are not given."""
     with plugin(k, "one", "two") as (process, home):
@@ -48,6 +53,7 @@ def test_device_plugins(k: Kubectl) -> None:
         wait_for("three lines", lambda: len(k.run("logs", "user").splitlines()) >= 3)
         said = k.run("logs", "user")
         expect_equal(said.split("\n")[:3], ["yes", "allocate two", "start two"])
+        expect_equal(device_health(k, "user"), "two Healthy")
         process.send_signal(signal.SIGUSR1)
         wait_for("the broken one", lambda: offered(k) == ("1", "2"))
         k.apply(
@@ -64,6 +70,8 @@ def test_device_plugins(k: Kubectl) -> None:
             "Allocate failed due to requested number of devices unavailable for example.com/thing",
             k.json("get", "pod", "second")["status"]["message"],
         )
+        process.terminate()
+        wait_for("the pod to report the lost device", lambda: device_health(k, "user") == "two Unhealthy")
         k.run("delete", "pod", "user", "second", "--grace-period=1")
     wait_for("its end", lambda: offered(k) == ("0", "2"))
 

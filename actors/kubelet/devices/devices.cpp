@@ -187,7 +187,18 @@ void manager_state::closed(std::uint64_t number) {
   }
 }
 
+void manager_state::report_health() {
+  std::erase_if(health_subscribers, [](const auto& each) { return !each.second.pod.lock(); });
+  for (auto& [uid, each] : health_subscribers) {
+    auto current = ledger.health_of(uid);
+    if (current == each.reported.containers) continue;
+    each.reported.containers = std::move(current);
+    each.pod.notify(changed_atom::value, share(kubelet::device_health(each.reported)));
+  }
+}
+
 void manager_state::tell() {
+  report_health();
   auto now = ledger.amounts();
   auto same = std::equal(now.begin(), now.end(), told.begin(), told.end(), [](auto& a, auto& b) {
     return a.first == b.first && a.second.capacity == b.second.capacity && a.second.allocatable == b.second.allocatable;
@@ -256,6 +267,7 @@ task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> runn
     failure = error.cause();
   }
   save();
+  report_health();
   failure ? response.deliver(failure) : response.deliver();
 }
 
@@ -298,6 +310,10 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         self->state.subscriber = who;
         self->state.told.clear();
         self->state.tell();
+      },
+      [self](watch_atom, const std::string& uid, const caf::actor& pod) {
+        self->state.health_subscribers[uid] = {pod};
+        self->state.report_health();
       },
       [self](make_atom, const object_handle& pod, const std::vector<std::string>& living,
              const shared<kubelet::pod_list>& running) -> caf::result<void> {

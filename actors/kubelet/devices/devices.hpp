@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/kubelet/devices/plugin_calls.hpp"
@@ -60,6 +61,7 @@ struct manager_state {
   caf::result<void> allocate_one(const shared<device_request>& request);
   caf::result<shared<kubelet::device_grant>> start(const std::string& pod, const std::string& container);
   void tell();
+  void report_health();
   void save() const;
 
   struct plugin {
@@ -80,6 +82,11 @@ struct manager_state {
   std::optional<runtime::worker_pool> pool;
   std::set<std::string> living_pods;  ///< UIDs, from the latest request
   std::set<std::string> undiscovered; ///< Sockets in plugins_registry whose registration has not finished
+  struct health_subscriber {
+    weak_handle<> pod;
+    kubelet::device_health reported{};
+  };
+  std::map<std::string, health_subscriber> health_subscribers; ///< By the UID of the pod
   caf::actor subscriber;
   policies::node::device_amounts told;
   std::uint64_t numbers = 0;

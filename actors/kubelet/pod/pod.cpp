@@ -69,6 +69,7 @@ void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_han
   admit(misfit);
   volumes_.check_kubelet_directory();
   sources_.watch();
+  watch_device_health(context_);
   if (volumes_.mounted() && !api::is_terminal(*context_.pod)) volumes_.refresh();
   sync();
 }
@@ -224,6 +225,11 @@ caf::behavior pod_state::handlers() {
       [this](changed_atom, const shared<informer::update>& bundles) {
         volumes_.set_trust_bundles(bundles->all);
         on_source_changed();
+      },
+      [this](changed_atom, const shared<device_health>& update) {
+        for (const auto& [container, resources] : update->containers)
+          context_.record_of(container).device_health = resources;
+        sync();
       },
       [this](event_atom, const shared<runtime::container_event>& event) { on_runtime_event(*event); },
       [this](open_atom, const shared<streams::request>& request, const caf::actor& client) {

@@ -24,6 +24,7 @@ namespace troupe::actors::kubelet {
 ///   (changed_atom, object_handle)            the pod as it shall be; a null handle: it is gone from the API
 ///   (changed_atom)                           a config map or secret that it uses changed
 ///   (changed_atom, shared<informer::update>) all ClusterTrustBundles, if it mounts one
+///   (changed_atom, shared<device_health>)    from the device manager
 ///   (event_atom, shared<container_event>)    from the runtime
 ///   (open_atom, shared<streams::request>, actor client) → actor: a session
 ///   (stop_atom, std::string why)             the node has no room for it any more

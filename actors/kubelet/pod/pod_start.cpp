@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/pod_start.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/metrics/scoped_timer.hpp"
 #include "actors/kubelet/device_plugins.hpp"
@@ -330,6 +331,12 @@ private:
 };
 
 } // namespace
+
+void watch_device_health(pod_context& context) {
+  if (context.config().devices && wants_devices(*context.pod))
+    actors::notify(context.config().devices, watch_atom::value, std::string(context.pod->uid()),
+                   context.self->core().subscriber());
+}
 
 task<> start_sandbox(pod_context& context, const start_services& services) {
   context.record.sandbox_busy = true;

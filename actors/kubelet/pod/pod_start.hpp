@@ -26,6 +26,9 @@ struct start_services {
   pod_containers& containers;
 };
 
+/// Subscribes the pod to the health of its devices from device plugins, if it requests any.
+void watch_device_health(pod_context& context);
+
 /// Takes a pod from its devices to its sandbox. A failure becomes an Event.
 task<> start_sandbox(pod_context& context, const start_services& services);
 /// Takes one container from its image to its start. A failure becomes the container's waiting reason.

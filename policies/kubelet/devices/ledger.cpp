@@ -41,6 +41,23 @@ void ledger::list(const std::string& resource, id_set healthy, id_set broken, nu
   stocks_[resource] = {std::move(healthy), std::move(broken), std::nullopt, std::move(topology)};
 }
 
+std::map<std::string, json::array> ledger::health_of(std::string_view pod) const {
+  std::map<std::string, json::array> out;
+  for (const auto& each : given_) {
+    if (each.pod != pod) continue;
+    const auto stock = stocks_.find(each.resource);
+    const bool is_known = stock != stocks_.end();
+    json::array entries;
+    for (const auto& id : each.devices) {
+      std::string_view health = is_known && stock->second.broken.contains(id) ? "Unhealthy" : "Unknown";
+      if (is_known && stock->second.healthy.contains(id)) health = "Healthy";
+      entries.push_back(json::object{{"resourceID", id}, {"health", health}});
+    }
+    out[each.container].push_back(json::object{{"name", each.resource}, {"resources", std::move(entries)}});
+  }
+  return out;
+}
+
 std::vector<std::int64_t> ledger::numa_nodes_of(std::string_view resource, const std::string& id) const {
   const auto stock = stocks_.find(resource);
   if (stock == stocks_.end() || !stock->second.topology.contains(id)) return {};

@@ -66,6 +66,9 @@ public:
   /// Whether each container of the pod that requests `resource` has an allocation.
   [[nodiscard]] bool accounts_for(const api::object& pod, std::string_view resource) const;
 
+  /// Returns the `allocatedResourcesStatus` of each container of the pod that has devices.
+  [[nodiscard]] std::map<std::string, api::json::array> health_of(std::string_view pod) const;
+
   /// What outlives the process; the devices themselves are told anew by their plugins.
   [[nodiscard]] api::json::object checkpoint() const;
   /// Returns false if a part is damaged. The other parts are restored.

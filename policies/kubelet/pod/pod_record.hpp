@@ -73,6 +73,7 @@ struct container_record {
   api::time_point hold_until{}; ///< not tried again before: a failed pull, creation or start
   back_off crash;               ///< between restarts
   back_off pull;                ///< between image pulls
+  api::json::array device_health{}; ///< Its `allocatedResourcesStatus`
 
   [[nodiscard]] bool running() const noexcept { return current && current->state == run_state::running; }
   [[nodiscard]] bool exited() const noexcept { return current && current->state == run_state::exited; }

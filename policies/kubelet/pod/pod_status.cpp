@@ -109,6 +109,7 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
   }
   if (shown && !shown->user.empty()) out.set_user(shown->user);
   if (const auto signal = container.spec.lifecycle().stop_signal(); signal && shown) out.set_stop_signal(*signal);
+  if (!r.device_health.empty()) out.set_allocated_resources_status(r.device_health);
   add_volume_mounts(out, container.spec);
   return s;
 }
@@ -224,6 +225,7 @@ pod_record record_of(corev1::pod pod) {
         r.current = run_from(std::exchange(before, {}), attempt);
       }
       if (each.resources()) r.resources = each.resources().document();
+      r.device_health = each.allocated_resources_status().document();
       r.pod_resources = whole.document();
       if (r.current) r.current->image_id = each.image_id();
       if (r.current) r.current->user = each.user().document();
