@@ -8,6 +8,7 @@
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/process.hpp"
+#include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/rootless.hpp"
@@ -315,7 +316,10 @@ int pull(const std::vector<std::string>& data_dirs, const std::string& name, con
   place::outcome<image_info> image;
   for (const auto& data_dir : data_dirs) {
     pull_request request{.image = name};
-    const auto of_node = actors::runtime::registry_settings(data_dir).read_logins();
+    const actors::runtime::registry_settings registries(data_dir);
+    auto of_node = registries.read_logins();
+    if (const auto reference = policies::oci::parse_reference(name); reference && user.empty())
+      registries.add_provider_logins(reference->name(), of_node);
     for (const auto& [file, error] : of_node.errors)
       err << fmt::format("Warning: {}: {}\n", file, error);
     if (!user.empty())

@@ -5,11 +5,8 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
-#include "net/process/process.hpp"
-#include "policies/api/documents/document.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/kubelet/images/image_access.hpp"
-#include <fmt/format.h>
 #include <unistd.h>
 
 namespace troupe::actors::kubelet {
@@ -31,67 +28,20 @@ constexpr health::problem_kind image_access_not_saved{
 
 namespace oci = policies::oci;
 namespace files = runtime::files;
-using policies::node::credential_provider;
-
-std::vector<credential_provider> providers_of(const health::reporter& problems, const std::string& file) {
-  if (file.empty()) return {};
-  auto complain = [&](const std::string& why) {
-    credential_providers_invalid.set(problems, file, why);
-    return std::vector<credential_provider>{};
-  };
-  auto text = files::read(file);
-  if (!text) return complain("the file cannot be read");
-  auto document = policies::documents::read_object(*text);
-  if (!document) return complain(document.error());
-  auto found = policies::node::parse_credential_providers(*document);
-  return found ? std::move(*found) : complain(found.error());
-}
 
 } // namespace
-
-/// Programs run with the node's environment and their own on top.
-void registry_access_state::ask(const credential_provider& p, const std::string& image,
-                                std::vector<oci::registry_login>& into) {
-  auto now = env->now();
-  std::erase_if(cache, [&](auto& each) { return each.second.until <= now; });
-  for (auto& key : {image, image.substr(0, image.find('/')), std::string()})
-    if (auto known = cache.find(p.name + " " + key); known != cache.end()) {
-      auto& logins = known->second.answer.logins;
-      into.insert(into.end(), logins.begin(), logins.end());
-      return;
-    }
-  net::process::command c{.argv = {config.providers_dir + "/" + p.name}};
-  c.argv.insert(c.argv.end(), p.args.begin(), p.args.end());
-  for (auto** variable = ::environ; variable && *variable; ++variable)
-    c.env.emplace_back(*variable);
-  for (auto& [variable, value] : p.env)
-    c.env.push_back(fmt::format("{}={}", variable, value));
-  auto request = policies::node::provider_request(p, image);
-  c.input = request;
-  c.limit = std::chrono::minutes(1);
-  auto done = net::process::run(c);
-  auto answer = done.ok()
-                    ? policies::node::parse_provider_answer(p, image, done.out)
-                    : tl::unexpected(done.timed_out ? std::string("the credential provider timed out") : done.err);
-  if (!answer) {
-    problems.record(credential_provider_failed.about(p.name, fmt::format("image {}: {}", image, answer.error())));
-    return;
-  }
-  into.insert(into.end(), answer->logins.begin(), answer->logins.end());
-  auto until = now + std::chrono::seconds(answer->cache_seconds);
-  if (answer->cache_seconds > 0) cache[p.name + " " + answer->valid_for] = {std::move(*answer), until};
-}
 
 /// Files are read at each pull: logging in with docker or podman counts at once.
 std::vector<runtime::credentials> registry_access_state::logins(const std::string& image) {
   auto [all, errors] = runtime::registry_settings(config.data_dir).read_logins(config.auth_file);
   for (const auto& [file, error] : errors)
     problems.record(registry_credentials_invalid.about(file, error));
-  if (auto ref = oci::parse_reference(image))
-    for (auto& p : providers)
-      if (policies::node::knows_image(p, ref->name())) ask(p, ref->name(), all);
+  runtime::node_logins provided{.logins = std::move(all)};
+  if (auto ref = oci::parse_reference(image)) providers.add_logins(ref->name(), env->now(), provided);
+  for (const auto& [provider, error] : provided.errors)
+    problems.record(credential_provider_failed.about(provider, error));
   std::vector<runtime::credentials> out;
-  for (auto& login : oci::logins_for(std::move(all), image))
+  for (auto& login : oci::logins_for(std::move(provided.logins), image))
     out.push_back({login.user, login.password});
   return out;
 }
@@ -102,15 +52,20 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   s.env = std::move(env);
   s.config = std::move(config);
   s.problems = health::reporter(*self);
-  s.providers = providers_of(s.problems, s.config.providers_file);
+  if (auto loaded = runtime::credential_providers::load(s.config.providers_file, s.config.providers_dir))
+    s.providers = std::move(*loaded);
+  else
+    credential_providers_invalid.set(s.problems, s.config.providers_file, loaded.error());
   using runtime::registry_settings;
-  if (const auto saved = registry_settings(s.config.data_dir).record(registry_settings::auth_file, s.config.auth_file);
-      !saved)
-    registry_settings_not_saved.set(s.problems, registry_settings::auth_file, saved.error());
+  for (const auto& [setting, path] : {std::pair{registry_settings::auth_file, s.config.auth_file},
+                                      std::pair{registry_settings::providers_dir, s.config.providers_dir},
+                                      std::pair{registry_settings::providers_file, s.config.providers_file}})
+    if (const auto saved = registry_settings(s.config.data_dir).record(setting, path); !saved)
+      registry_settings_not_saved.set(s.problems, setting, saved.error());
   auto record = s.config.data_dir + "/image-access.json";
   tell_state(self, [self] {
     auto& now = self->state;
-    return api::json::object{{"providers", now.providers.size()}, {"answersKept", now.cache.size()}};
+    return api::json::object{{"providers", now.providers.size()}, {"answersKept", now.providers.cached()}};
   });
   return {
       [self](read_atom, const std::string& image) { return share(self->state.logins(image)); },

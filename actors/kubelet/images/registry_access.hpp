@@ -3,10 +3,9 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/runtime/interface/credential_providers.hpp"
 #include "actors/runtime/interface/messages.hpp"
-#include "policies/kubelet/images/credential_provider.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -31,18 +30,11 @@ struct registry_access_state {
   static inline const char* name = "registry_access";
 
   [[nodiscard]] std::vector<runtime::credentials> logins(const std::string& image);
-  void ask(const policies::node::credential_provider& p, const std::string& image,
-           std::vector<policies::oci::registry_login>& into);
 
   environment_ptr env;
   registry_access_config config;
   health::reporter problems;
-  std::vector<policies::node::credential_provider> providers;
-  struct remembered {
-    policies::node::provider_answer answer;
-    api::time_point until;
-  };
-  std::map<std::string, remembered> cache; ///< by program and what its answer is valid for
+  runtime::credential_providers providers;
 };
 /// `spawn_blocking(system, *env, registry_access, env, config)`.
 registry_access_actor::behavior_type registry_access(stateful<registry_access_state, registry_access_actor::base>* self,

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <future>
 #include <numeric>
+#include <spdlog/spdlog.h>
 #include <thread>
 
 namespace troupe::actors::runtime {
@@ -210,14 +211,17 @@ tl::expected<stored_image, std::string> image_store::pull(const pull_request& re
   const registry_settings registries(own.parent_path());
   const auto configured =
       hosts_directory_.empty() ? registries.path_of(registry_settings::hosts_dir) : hosts_directory_;
+  if (!configured) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, configured.error()));
   auto hosts =
-      registry::hosts_of(ref->domain, {own.string(), configured, "/etc/containerd/certs.d", "/etc/docker/certs.d"});
+      registry::hosts_of(ref->domain, {own.string(), *configured, "/etc/containerd/certs.d", "/etc/docker/certs.d"});
   if (!hosts) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, hosts.error()));
-  const auto of_node = registries.read_logins();
-  for (auto& host : *hosts)
-    if (const auto* login =
-            host.mirror ? oci::mirror_login(of_node.logins, host.settings.url, ref->repository) : nullptr)
+  auto of_node = registries.read_logins();
+  for (auto& host : *hosts) {
+    if (!host.mirror) continue;
+    registries.add_provider_logins(oci::name_on_mirror(host.settings.url, ref->repository), of_node);
+    if (const auto* login = oci::mirror_login(of_node.logins, host.settings.url, ref->repository))
       host.own_login = registry::login{login->user, login->password};
+  }
   auto state = std::make_shared<pull_state>();
   {
     std::lock_guard guard(mutex_);
@@ -241,9 +245,12 @@ tl::expected<stored_image, std::string> image_store::pull(const pull_request& re
       break;
     }
   }
-  if (!out)
-    for (const auto& [file, error] : of_node.errors)
+  for (const auto& [file, error] : of_node.errors) {
+    if (out)
+      spdlog::warn("images: credentials_not_used source={} error=\"{}\"", file, error);
+    else
       out.error() += fmt::format("; credentials in {} were not used: {}", file, error);
+  }
   std::lock_guard guard(mutex_);
   if (auto at = pulls_.find(request.image); at != pulls_.end() && at->second == state) pulls_.erase(at);
   return out;

@@ -1,5 +1,7 @@
 #include "actors/runtime/interface/registry_settings.hpp"
+#include "actors/runtime/interface/credential_providers.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/api/documents/encoding.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -24,8 +26,26 @@ tl::expected<void, std::string> registry_settings::record(std::string_view setti
   return tl::unexpected(fmt::format("remove {}: {}", file, std::generic_category().message(errno)));
 }
 
-std::string registry_settings::path_of(std::string_view setting) const {
-  return files::read(record_path(setting)).value_or(stored_path(setting));
+tl::expected<std::string, std::string> registry_settings::path_of(std::string_view setting) const {
+  const auto file = record_path(setting);
+  if (!files::exists(file)) return stored_path(setting);
+  auto path = files::read(file).value_or("");
+  if (!path.starts_with('/')) return tl::unexpected(file + " is unreadable or damaged; restart the node to rewrite it");
+  return path;
+}
+
+void registry_settings::add_provider_logins(const std::string& image, node_logins& to) const {
+  const auto file = path_of(providers_file);
+  if (file == stored_path(providers_file) && !files::exists(*file)) return;
+  auto providers = file.and_then([&](const std::string& config) {
+    return path_of(providers_dir).and_then([&](const std::string& binaries) {
+      return credential_providers::load(config, binaries);
+    });
+  });
+  if (providers)
+    providers->add_logins(image, {}, to);
+  else
+    to.errors[std::string(providers_file)] = providers.error();
 }
 
 node_logins registry_settings::read_logins(const std::string& auth_path) const {
@@ -33,7 +53,8 @@ node_logins registry_settings::read_logins(const std::string& auth_path) const {
   node_logins out;
   const auto add = [&](const std::string& path, login_file form, bool required) {
     if (!required && !files::exists(path)) return;
-    const auto content = files::read(path);
+    auto content = files::read(path);
+    if (content) content = policies::documents::to_utf8(*content).value_or(*content);
     auto error = content ? policies::oci::login_file_error(*content, form) : "it cannot be read";
     if (!error.empty()) out.errors[path] = std::move(error);
     for (auto& login : policies::oci::parse_logins(content.value_or(""), form))
@@ -41,7 +62,10 @@ node_logins registry_settings::read_logins(const std::string& auth_path) const {
   };
   const auto configured = auth_path.empty() ? path_of(auth_file) : auth_path;
   add(data_dir_ + "/config.json", login_file::config_json, false);
-  add(configured, login_file::config_json, configured != stored_path(auth_file));
+  if (configured)
+    add(*configured, login_file::config_json, *configured != stored_path(auth_file));
+  else
+    out.errors[std::string(auth_file)] = configured.error();
   add("/root/.docker/config.json", login_file::config_json, false);
   add("/root/.dockercfg", login_file::dockercfg, false);
   return out;

@@ -42,6 +42,8 @@ bool labels_match(std::string_view pattern, std::string_view host) {
   });
 }
 
+std::string_view default_port_suffix(std::string_view url) { return url.starts_with("http://") ? ":80" : ":443"; }
+
 } // namespace
 
 std::vector<registry_login> parse_logins(std::string_view json, login_file form) {
@@ -82,12 +84,18 @@ std::string login_file_error(std::string_view json, login_file form) {
   return {};
 }
 
+std::string name_on_mirror(std::string_view url, std::string_view repository) {
+  auto name = place_of(std::string(url).append("/").append(repository));
+  const auto port = default_port_suffix(url);
+  if (split_place(name).port == port.substr(1)) name.erase(name.find('/') - port.size(), port.size());
+  return name;
+}
+
 const registry_login* mirror_login(const std::vector<registry_login>& all, std::string_view url,
                                    std::string_view repository) {
-  auto name = place_of(std::string(url).append("/").append(repository));
-  // The default port is optional, both in the URL and in the login.
-  const std::string port = url.starts_with("http://") ? ":80" : ":443";
-  if (split_place(name).port == port.substr(1)) name.erase(name.find('/') - port.size(), port.size());
+  const auto name = name_on_mirror(url, repository);
+  // The default port is optional in the login too.
+  const auto port = default_port_suffix(url);
   const auto with_port = split_place(name).port.empty() ? std::string(name).insert(name.find('/'), port) : name;
   const registry_login* best = nullptr;
   for (const auto& each : all)

@@ -23,6 +23,9 @@ enum class login_file {
 /// Returns why `parse_logins` skips the document or one of its entries, or an empty string. It quotes no secret.
 [[nodiscard]] std::string login_file_error(std::string_view json, login_file form);
 
+/// Returns the name of a repository on the mirror with this API URL, without a default port.
+[[nodiscard]] std::string name_on_mirror(std::string_view url, std::string_view repository);
+
 /// Returns the most specific login for a repository on the mirror with this API URL, or null.
 [[nodiscard]] const registry_login* mirror_login(const std::vector<registry_login>& all, std::string_view url,
                                                  std::string_view repository);

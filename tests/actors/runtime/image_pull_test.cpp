@@ -142,10 +142,45 @@ TEST_F(image_pull_test, a_mirror_gets_its_own_login_from_the_files_that_the_node
   const auto unclosed = R"({"auths": {")" + mirror.address() + R"(": {"username": "me", "password": "word"}})";
   ASSERT_TRUE(files::write(dir / "logins", unclosed));
   EXPECT_TRUE(pull().ends_with("/logins were not used: it is not a valid JSON object"));
-  ASSERT_TRUE(files::write(dir / "logins", unclosed + "}"));
+  ASSERT_TRUE(files::write(dir / "logins", "\xEF\xBB\xBF" + unclosed + "}"));
   EXPECT_EQ(pull({{"for", "origin"}}), "1 layers by -1");
   ASSERT_TRUE(node.record(registry_settings::auth_file, ""));
-  EXPECT_NE(node.path_of(registry_settings::auth_file), (dir / "logins").string());
+  EXPECT_NE(node.path_of(registry_settings::auth_file).value(), (dir / "logins").string());
+  ASSERT_TRUE(files::write(dir / "images/registry-hosts-dir.path", ""));
+  EXPECT_NE(pull().find("is unreadable or damaged"), std::string::npos);
+}
+
+TEST_F(image_pull_test, a_mirror_gets_its_login_from_a_credential_provider) {
+  registry mirror({.user = "me", .password = "word"});
+  mirror.add_image("team/web", "1", {tar({{.path = "m"}})});
+  fs::create_directories(dir / "certs.d/_default");
+  ASSERT_TRUE(files::write(dir / "certs.d/_default/hosts.toml", "[host.'http://" + mirror.address() + "']"));
+  const registry_settings node(dir);
+  ASSERT_TRUE(node.record(registry_settings::providers_file, dir / "providers"));
+  ASSERT_TRUE(node.record(registry_settings::providers_dir, "/usr/bin"));
+  EXPECT_TRUE(pull().ends_with("the file cannot be read"));
+  const auto configure = [&](std::string_view variable) {
+    return files::write(dir / "providers", fmt::format(R"(
+apiVersion: kubelet.config.k8s.io/v1
+kind: CredentialProviderConfig
+providers:
+- name: printenv
+  apiVersion: credentialprovider.kubelet.k8s.io/v1
+  matchImages: ["{0}"]
+  defaultCacheDuration: 1m
+  args: [{1}]
+  env:
+  - name: PATH
+    value: |
+      {{"apiVersion": "credentialprovider.kubelet.k8s.io/v1", "kind": "CredentialProviderResponse",
+       "cacheKeyType": "Registry", "auth": {{"{0}": {{"username": "me", "password": "word"}}}}}}
+)",
+                                                       mirror.address(), variable));
+  };
+  ASSERT_TRUE(configure("NOT_SET"));
+  EXPECT_NE(pull().find("exit code 1"), std::string::npos);
+  ASSERT_TRUE(configure("PATH"));
+  EXPECT_EQ(pull(), "1 layers by -1");
 }
 
 TEST_F(image_pull_test, two_pulls_of_one_image_fetch_each_layer_once) {

@@ -1,7 +1,7 @@
-#include "policies/kubelet/images/credential_provider.hpp"
+#include "policies/runtime/interface/credential_provider.hpp"
 #include <gtest/gtest.h>
 
-namespace troupe::policies::node {
+namespace troupe::policies::oci {
 namespace {
 
 TEST(credential_provider, programs_are_asked_about_their_images) {
@@ -35,4 +35,4 @@ TEST(credential_provider, mistakes_are_told) {
 }
 
 } // namespace
-} // namespace troupe::policies::node
+} // namespace troupe::policies::oci

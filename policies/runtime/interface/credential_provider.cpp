@@ -1,9 +1,9 @@
-#include "policies/kubelet/images/credential_provider.hpp"
+#include "policies/runtime/interface/credential_provider.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
-namespace troupe::policies::node {
+namespace troupe::policies::oci {
 
 namespace {
 
@@ -40,7 +40,7 @@ parse_credential_providers(const api::json::object& config) {
 }
 
 bool knows_image(const credential_provider& p, std::string_view image) {
-  return std::any_of(p.images.begin(), p.images.end(), [&](auto& place) { return oci::covers(place, image); });
+  return std::any_of(p.images.begin(), p.images.end(), [&](auto& place) { return covers(place, image); });
 }
 
 std::string provider_request(const credential_provider& p, std::string_view image) {
@@ -69,4 +69,4 @@ tl::expected<provider_answer, std::string> parse_provider_answer(const credentia
   return out;
 }
 
-} // namespace troupe::policies::node
+} // namespace troupe::policies::oci

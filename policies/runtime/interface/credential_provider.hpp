@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Programs that know users of registries, as those of clouds: the kubelet's credential provider plugins.
-namespace troupe::policies::node {
+namespace troupe::policies::oci {
 
 struct credential_provider {
   std::string name;        ///< of the program
@@ -28,11 +28,11 @@ parse_credential_providers(const api::json::object& config);
 [[nodiscard]] std::string provider_request(const credential_provider& p, std::string_view image);
 
 struct provider_answer {
-  std::vector<oci::registry_login> logins;
+  std::vector<registry_login> logins;
   std::string valid_for; ///< an image, a registry, or empty: everything
   std::int64_t cache_seconds = 0;
 };
 [[nodiscard]] tl::expected<provider_answer, std::string>
 parse_provider_answer(const credential_provider& p, std::string_view image, std::string_view output);
 
-} // namespace troupe::policies::node
+} // namespace troupe::policies::oci
