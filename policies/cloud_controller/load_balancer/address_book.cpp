@@ -60,6 +60,14 @@ std::vector<std::string_view> addresses_for(corev1::service service, const api::
   return out;
 }
 
+std::string_view address_annotation_of(corev1::service service) {
+  return service.annotations()[address_request_of(service).source];
+}
+
+bool pool_contains(const address_pool& pool, const any_ip& address) {
+  return std::ranges::any_of(pool, [&](const auto& span) { return span.contains(address); });
+}
+
 } // namespace
 
 tl::expected<address_pool, std::string> parse_pool(std::string_view list) {
@@ -111,6 +119,9 @@ void address_book::observe(corev1::service service) {
   }
   now.on_nodes =
       !services::is_announced(service) && service.spec().load_balancer_class().value_or(builtin_class) == builtin_class;
+  if (const auto annotation = address_annotation_of(service);
+      !annotation.empty() && services::is_announced(service) && held_by(service.uid()) == nullptr)
+    inherited_requests_.emplace(service.uid(), annotation);
   if (auto before = seen_.find(service.uid()); before != seen_.end()) {
     if (before->second == now) return;
     seen_.erase(before);
@@ -126,6 +137,7 @@ void address_book::forget(std::string_view uid) {
 
 void address_book::release(std::string_view uid) {
   erase_uid(waiting_, uid);
+  erase_uid(inherited_requests_, uid);
   if (erase_uid(granted_, uid)) wake_waiting();
 }
 
@@ -241,6 +253,16 @@ address_book::outcome address_book::from_nodes(corev1::service service, const ap
   return wanted;
 }
 
+/// Earlier releases ignore the annotations, and an upgrade must not change an address that clients use.
+bool address_book::defers_request(corev1::service service, const address_pool& pool) const {
+  const auto* own = held_by(service.uid());
+  if (own == nullptr || !inherited_requests_.contains(service.uid())) return false;
+  return std::ranges::all_of(own->addresses, [&](const auto& each) { return pool_contains(pool, each); }) &&
+         std::ranges::any_of(address_request_of(service).addresses, [&](auto each) {
+           return std::ranges::count(own->addresses, services::parse_any_ip(each).value_or(any_ip())) == 0;
+         });
+}
+
 address_book::outcome address_book::from_pool(corev1::service service, const address_pool& pool,
                                               const api::json::array& nodes) const {
   auto wanted = claim_of(service);
@@ -263,11 +285,10 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
              !intersect(wanted.ports, user.second->ports);
     });
   };
-  auto in_pool = [&](const any_ip& a) { return std::ranges::any_of(pool, [&](auto& s) { return s.contains(a); }); };
-  const auto request = address_request_of(service);
+  const auto request = defers_request(service, pool) ? address_request() : address_request_of(service);
   for (const auto text : request.addresses) {
     auto asked = services::parse_any_ip(text);
-    if (!asked || !in_pool(*asked))
+    if (!asked || !pool_contains(pool, *asked))
       return tl::unexpected(fmt::format("{} {:.60} is not in the pool", request.source, text));
     if (auto user = users.find(*asked); !is_free(*asked))
       return tl::unexpected(
@@ -279,8 +300,8 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
     // An IPv4 Service can also have an IPv6 address. Its connections are relayed, which hides the client.
     const bool native = has_family(service, v4 ? text::ip_family::ipv4 : text::ip_family::ipv6);
     if (!native && (v4 || services::keeps_client_addresses(service))) continue;
-    auto kept = std::ranges::find_if(preferred,
-                                     [&](auto& a) { return services::is_ipv4(a) == v4 && in_pool(a) && is_free(a); });
+    auto kept = std::ranges::find_if(
+        preferred, [&](auto& a) { return services::is_ipv4(a) == v4 && pool_contains(pool, a) && is_free(a); });
     if (auto address = kept != preferred.end() ? *kept : first_of(pool, v4, is_free))
       wanted.addresses.push_back(*address);
     else if (v4 && first_of(pool, v4, [](auto&) { return true; }))
@@ -311,6 +332,9 @@ api::json::object address_book::ensure(const api::json::object& request) {
   const corev1::service service = api::object_at(request, {"service"});
   auto* nodes = api::array_at(request, {"nodes"});
   if (!service || !nodes) return {{"error", "the request has no service or no nodes"}, {"final", true}};
+  if (const auto inherited = inherited_requests_.find(service.uid());
+      inherited != inherited_requests_.end() && inherited->second != address_annotation_of(service))
+    inherited_requests_.erase(inherited);
   auto pool = pool_;
   // A control-plane node that was started without the pool must not take addresses from their users.
   if (auto* own = held_by(service.uid()); pool.empty() && own && !own->on_nodes)
@@ -328,6 +352,10 @@ api::json::object address_book::ensure(const api::json::object& request) {
     ingress.push_back(api::json::object{{"ip", services::to_text(address)}, {"ports", ports}});
   api::json::object out{{"ingress", std::move(ingress)}, {"announce", !found->on_nodes}};
   if (const auto warning = ignored_annotations(service, !pool.empty()); !warning.empty()) out["warning"] = warning;
+  if (defers_request(service, pool))
+    out["warning"] = fmt::format("the Service keeps its address, although the annotation {} requests another one; to "
+                                 "move it, set spec.loadBalancerIP, or remove the annotation and add it again",
+                                 address_request_of(service).source);
   return out;
 }
 

@@ -77,6 +77,8 @@ private:
                                   const api::json::array& nodes) const;
   [[nodiscard]] api::json::object refuse(corev1::service service, const api::json::array& nodes,
                                          const std::string& why);
+  /// Whether the Service keeps its addresses although an annotation requests others.
+  [[nodiscard]] bool defers_request(corev1::service service, const address_pool& pool) const;
   void wake_waiting();
 
   address_pool pool_;
@@ -86,6 +88,8 @@ private:
   std::map<std::int64_t, std::string> gateway_ports_;
   std::map<std::string, api::object_key, std::less<>> waiting_;
   std::set<api::object_key> woken_;
+  /// By UID, the unchanged annotation of each Service that already had pool addresses when it was first observed.
+  std::map<std::string, std::string, std::less<>> inherited_requests_;
 };
 
 } // namespace troupe::policies::load_balancer

@@ -150,5 +150,23 @@ TEST_F(address_book_test, metallb_annotations_take_effect_or_are_reported) {
     EXPECT_TRUE(ask(annotated("three", 80, invalid)).starts_with("metallb.io/loadBalancerIPs ")) << invalid;
 }
 
+TEST_F(address_book_test, an_annotation_that_an_earlier_release_ignored_applies_only_after_a_change) {
+  auto annotated = service("one", 80);
+  api::set_at(annotated, {"metadata", "annotations", "metallb.io/loadBalancerIPs"}, "192.0.2.245");
+  book = address_book(parse_pool("192.0.2.240-192.0.2.250").value());
+  shows(annotated, "192.0.2.241");
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(ask(annotated), "192.0.2.241");
+  EXPECT_TRUE(api::string_at(last, {"warning"}).starts_with("the Service keeps its address"));
+  EXPECT_EQ(ask(service("one", 80)), "192.0.2.241");
+  shows(annotated, "192.0.2.241");
+  EXPECT_EQ(ask(annotated), "192.0.2.245");
+  EXPECT_FALSE(last.contains("warning"));
+
+  book = address_book(parse_pool("192.0.2.243-192.0.2.250").value());
+  shows(annotated, "192.0.2.241");
+  EXPECT_EQ(ask(annotated), "192.0.2.245");
+}
+
 } // namespace
 } // namespace troupe::policies::load_balancer
