@@ -303,4 +303,7 @@ def test_external_names_and_trusted_proxies(c: Any) -> None:
             s.gives(403, "closed", X_Forwarded_For=chain)
         seen = s.gives(200, "login", Cookie="user=jo", X_Forwarded_For="2001:db8::1").seen
         expect_equal(seen["x-real-ip"], "2001:db8::1")
+        fleet.of(hosts[0], "config", "set", "ingress-deny-external-names=true")
+        s.gives(503, "alias")
+        s.gives(200, "tunnel", X_Forwarded_Proto="https")
         take_down(fleet, hosts[0])

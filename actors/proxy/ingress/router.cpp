@@ -107,7 +107,7 @@ void router_state::translate() {
   auto ingresses = served;
   for (auto& each : served)
     if (each->kind() == "Gateway") ingresses.erase(each->key());
-  wanted = model::translate(ingresses, view.services, view.slices, view.decode);
+  wanted = model::translate(ingresses, view.services, view.slices, view.decode, !config.denies_external_names);
   wanted.table.has_routes = !ingresses.empty();
   for (auto& each : served)
     if (each->kind() == "Gateway") policies::gateway::translate(*each, view, wanted);

@@ -37,6 +37,7 @@ public:
   void report_annotations(networkingv1::ingress ingress);
   translation out;
   nginx_routes nginx;
+  bool allows_external_names = true;
 
 private:
   void complain(networkingv1::ingress ingress, std::string_view reason, std::string message) {
@@ -108,6 +109,10 @@ void translator::use_fallback_service(networkingv1::ingress ingress, http_routes
 
 void translator::follow_external_name(networkingv1::ingress ingress, corev1::service service, std::int64_t port,
                                       http_routes::backend* to, int aliases) {
+  if (!allows_external_names)
+    return complain(
+        ingress, "UnsupportedBackend",
+        fmt::format("service \"{}\" is of type ExternalName, and ingress-deny-external-names is set", service.name()));
   constexpr int aliases_max = 8;
   auto name = service.spec().external_name();
   if (name.ends_with('.')) name.remove_suffix(1);
@@ -378,12 +383,13 @@ void translator::add_certificates(networkingv1::ingress ingress) {
 } // namespace
 
 translation translate(const api::object_table& served, const api::object_table& services,
-                      const api::object_table& slices, const decoder& decode) {
+                      const api::object_table& slices, const decoder& decode, bool external_names) {
   std::vector<api::object_ptr> by_age;
   for (auto& ingress : served)
     by_age.push_back(with_original_spec(ingress));
   std::ranges::stable_sort(by_age, {}, [](auto& x) { return metav1::object_meta(x->metadata()).creation_timestamp(); });
   translator all(services, slices, decode);
+  all.allows_external_names = external_names;
   for (auto& ingress : by_age)
     all.nginx.add(*ingress, decode);
   std::vector<api::object_ptr> canaries;

@@ -26,6 +26,6 @@ using decoder = std::function<std::string(std::string_view)>;
 
 /// The routes of all `served_copy`s. Where two ingresses claim the same, the older one gets it.
 [[nodiscard]] translation translate(const api::object_table& served, const api::object_table& services,
-                                    const api::object_table& slices, const decoder& decode);
+                                    const api::object_table& slices, const decoder& decode, bool external_names = true);
 
 } // namespace troupe::policies::ingress

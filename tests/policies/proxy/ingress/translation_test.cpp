@@ -143,5 +143,16 @@ TEST(translation, an_external_name_leads_to_a_host_or_another_service) {
     EXPECT_EQ(reasons_of(through(name)), "i:UnsupportedBackend ") << name;
 }
 
+TEST(translation, external_names_can_be_denied) {
+  for (const std::string name : {"web.b.svc", "nas.lan"}) {
+    const auto alias = named("a/alias", R"("spec": {"type": "ExternalName", "externalName": ")" + name + R"("})");
+    const auto t = translate(table_of({made_in(2020, "a/i", one_rule("/", to_service("alias", R"("number": 80)")))}),
+                             table_of({alias}), {}, {}, false);
+    EXPECT_EQ(reasons_of(t), "i:UnsupportedBackend ");
+    EXPECT_EQ(t.table.backends.at("a/alias:80").external_name, "");
+    EXPECT_EQ(t.services.size(), 1U);
+  }
+}
+
 } // namespace
 } // namespace troupe::policies::ingress
