@@ -14,7 +14,7 @@ helm::table_source helm_tables(const tables& view) {
 
 std::vector<api::group_resource> helm_types(const policies::schema::registry& types) {
   if (types.find_stored(helm::charts_type) == nullptr) return {};
-  std::vector out{helm::charts_type,   helm::jobs_type,       helm::secrets_type,
+  std::vector out{helm::crds_type,     helm::charts_type,     helm::jobs_type,     helm::secrets_type,
                   helm::bindings_type, helm::namespaces_type, helm::endpoints_type};
   if (types.find_stored(helm::configs_type) != nullptr) out.push_back(helm::configs_type);
   return out;
@@ -24,7 +24,7 @@ std::vector<api::group_resource> helm_types(const policies::schema::registry& ty
 
 binding helm_charts() {
   return {.name = "helm",
-          .types = {helm::crds_type},
+          .types = {},
           .keys =
               [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
                 for (const auto& key : helm::affected_charts(helm_tables(view), type, c.after ? *c.after : *c.before))

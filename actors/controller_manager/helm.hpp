@@ -3,7 +3,7 @@
 
 namespace troupe::actors::controller {
 
-/// Follows only CRDs until the cluster has the type HelmChart.
+/// Follows no objects until the cluster has the type HelmChart.
 [[nodiscard]] binding helm_charts();
 
 } // namespace troupe::actors::controller

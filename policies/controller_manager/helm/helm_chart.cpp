@@ -122,18 +122,19 @@ struct chart_planner {
           out.events.push_back({object, true, "UnknownField", fmt::format("spec.{} is ignored", name)});
   }
 
-  void set_status(const std::string& reason) {
+  void set_status(const std::string& reason, std::string message = "") {
     const auto job = job_name(chart->deleting());
-    const auto message = fmt::format("See 'kubectl logs -n {} job/{}'", key.ns, job);
+    if (message.empty()) message = fmt::format("See 'kubectl logs -n {} job/{}'", key.ns, job);
     json::object status(chart->status(), json::storage_ptr());
     status["jobName"] = job;
     status["observedGeneration"] = chart->generation();
     const auto set = [&](const char* type, bool value) {
       return controllers::set_condition(status, {type, value ? "True" : "False", reason, message}, now);
     };
-    set("JobCreated", reason != "Pending");
-    set("Failed", reason == "Failed");
-    if (set("Ready", reason == "Installed") && (reason == "Failed" || reason == "Stalled"))
+    set("JobCreated", reason != "Pending" && reason != "Invalid");
+    const bool failed = reason == "Failed" || reason == "Invalid";
+    set("Failed", failed);
+    if (set("Ready", reason == "Installed") && (failed || reason == "Stalled"))
       out.events.push_back({chart, true, reason, "Helm has not succeeded. " + message});
     if (status != chart->status()) out.then(controllers::update_status(charts_type, *chart, std::move(status)));
   }
@@ -144,6 +145,17 @@ struct chart_planner {
     auto body = controllers::editable(*chart);
     controllers::remove_finalizer(body, uninstall_finalizer);
     out.then(controllers::update(charts_type, std::move(body)));
+  }
+
+  /// The Event is about `cause`, because a terminating namespace accepts no Events either.
+  void abandon(const api::object_ptr& cause) {
+    const auto target = kubectl::or_else(std::string(api::string_at(chart->spec(), {"targetNamespace"})), key.ns);
+    if (chart->deleting() && holds_finalizer(*chart, uninstall_finalizer))
+      out.events.push_back({cause, true, "ReleaseNotUninstalled",
+                            fmt::format("Helm did not run for the deleted HelmChart {}, so objects of the release may "
+                                        "remain; see 'helm status -n {} {}'",
+                                        key.text(), target, key.name)});
+    release();
   }
 
   void follow_job(const api::object& job) {
@@ -162,9 +174,10 @@ struct chart_planner {
   void run() {
     const auto definition = tables(crds_type).find({"", charts_type.text()});
     const auto ns = tables(namespaces_type).find({"", key.ns});
+    if (!chart || !definition || !is_own_definition(*definition)) return release();
     // A terminating namespace accepts no Job. Deleting the CRD must not uninstall every release.
-    if (!chart || !definition || !is_own_definition(*definition) || definition->deleting() || (ns && ns->deleting()))
-      return release();
+    if (definition->deleting()) return abandon(definition);
+    if (ns && ns->deleting()) return abandon(ns);
     if (!holds_finalizer(*chart, uninstall_finalizer)) {
       if (chart->deleting()) return release();
       auto body = controllers::editable(*chart);
@@ -181,6 +194,11 @@ struct chart_planner {
       auto removal = controllers::remove(jobs_type, *job);
       removal.policy = controllers::propagation::foreground;
       return out.then(std::move(removal));
+    }
+    if (!chart->deleting() && api::string_at(chart->spec(), {"chart"}).empty() &&
+        api::string_at(chart->spec(), {"chartContent"}).empty()) {
+      revoke_access();
+      return set_status("Invalid", "Set spec.chart or spec.chartContent");
     }
     set_status("Pending");
     start_job();

@@ -2,6 +2,7 @@
 #include "net/http/target.hpp"
 #include "policies/api/cli/manifests.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/framework/helm_types.hpp"
 #include <algorithm>
 #include <glob.h>
 #include <thread>
@@ -64,6 +65,32 @@ void check_metadata_types(const manifest& from) {
       check(entry.second, field);
 }
 
+/// A cluster gets the CRDs of HelmChart on first use. That needs an administrator, because charts run as cluster-admin.
+void create_helm_types(session& s) {
+  namespace helm = policies::helm;
+  const auto is_served = [&](std::string_view kind) { return s.type_of(helm::api_version, kind).has_value(); };
+  if (is_served("HelmChart") || is_served("HelmChartConfig")) return;
+  const auto version = s.server().get("/version");
+  if (!has(view(version)["gitVersion"].text(), "troupe")) return;
+  if (!contains({"apply", "create"}, s.command) || s.dry() != dry_run::none)
+    return remark("Warning: to create the CRDs of HelmChart, run 'troupe import --helm-crds'\n");
+  for (const auto& each : helm::definitions()) {
+    const json::value definition = each;
+    const auto type = builtin(view(definition)["apiVersion"].text(), view(definition)["kind"].text(), false);
+    try {
+      const auto created = s.server().send("POST", type.path(""), definition);
+      remark("{} created\n", title_of(created));
+    } catch (const failure& error) {
+      if (view(error.status)["reason"] != "AlreadyExists")
+        fail("cannot enable HelmCharts: {}\nAsk an administrator to run 'troupe import --helm-crds'.", error.message);
+    }
+  }
+  for (const auto until = in(30s); std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(100ms)) {
+    s.expire_types();
+    if (is_served("HelmChart") && is_served("HelmChartConfig")) return;
+  }
+}
+
 item item_of_manifest(session& s, manifest from) {
   const view object = from.object;
   words unset;
@@ -81,6 +108,7 @@ item item_of_manifest(session& s, manifest from) {
   const auto version = object["apiVersion"].text(), kind = object["kind"].text();
   const auto name = object["metadata.name"].text(), ns = object["metadata.namespace"].text();
   if (s.flags.on("local")) return {builtin(version, kind), ns, name, from.source, std::move(from.object)};
+  if (version == policies::helm::api_version) create_helm_types(s);
   const auto type = s.type_of(version, kind);
   if (!type)
     fail("resource mapping not found for name: {} namespace: {} from {}: no matches for kind {} in version {}\n"

@@ -34,6 +34,8 @@ public:
 
   /// From the cache on disk, unless that is old or `fresh` ones are asked for.
   [[nodiscard]] const resource_types& types(bool fresh = false);
+  /// Makes the next lookup of an unknown type ask the server again.
+  void expire_types() { types_fresh_ = false; }
   /// The server is asked again before a type counts as unknown.
   [[nodiscard]] resource_type type_named(std::string_view word);
   [[nodiscard]] std::optional<resource_type> type_of(std::string_view api_version, std::string_view kind);

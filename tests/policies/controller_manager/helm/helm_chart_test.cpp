@@ -10,7 +10,8 @@ using controllers::document;
 struct HelmChart : testing::Test {
   HelmChart() {
     w.put(crds_type, definitions().back());
-    w.put(charts_type, document("{'metadata':{'name':'a','namespace':'n'},'spec':{'valuesSecrets':[{'name':'s'}]}}"));
+    w.put(charts_type, document("{'metadata':{'name':'a','namespace':'n'},"
+                                "'spec':{'chart':'c','valuesSecrets':[{'name':'s'}]}}"));
   }
   void settle() {
     const table_source tables = [&](const auto& type) -> const api::object_table& { return w.table(type); };
@@ -59,6 +60,14 @@ TEST_F(HelmChart, ATerminatingNamespaceIsNotBlocked) {
   settle();
   EXPECT_TRUE(w.table(charts_type).empty());
   EXPECT_TRUE(w.table(bindings_type).empty());
+  EXPECT_TRUE(w.events.at(0).starts_with("Warning ReleaseNotUninstalled"));
+}
+
+TEST_F(HelmChart, WithoutAChartNoJobRuns) {
+  w.edit(charts_type, key, [](auto& body) { api::erase_at(body, {"spec", "chart"}); });
+  settle();
+  EXPECT_TRUE(w.table(jobs_type).empty());
+  EXPECT_TRUE(w.events.at(0).starts_with("Warning Invalid"));
 }
 
 TEST_F(HelmChart, TheChartsOfAnotherControllerAreLeftAlone) {
