@@ -1,12 +1,14 @@
 """`troupe import` from k3s: its configuration, an export, and the data of local-path volumes."""
 
+import base64
+import gzip
 import json
 import pathlib
 
 from cluster import Cluster
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, manifest, run_command
 from import_test import imported
-from own_client import own_cluster
+from own_client import own_client, own_cluster
 
 RUNS = "clusters"
 
@@ -37,6 +39,13 @@ def test_a_node_starts_with_the_translated_configuration(k):
         expect_in("refused", imported(k, *line, status=1).stdout)
         (old / "config.yaml.d/more.yaml").write_text("kubelet-arg: max-pods=42\nnode-label+: [b=2]\n")
         expect_not_in("hidden", imported(k, *line, "--check").stdout)
+        (old / "k3s.service").write_text("ExecStart=k3s server --etcd-s3 --etcd-s3-endpoint s3.test --etcd-s3-bucket old")
+        with_service = (*line, "--k3s-service", str(old / "k3s.service"), "--check", "-o", "json")
+        expect_in("no backup would reach S3", imported(k, *with_service, status=1).stdout)
+        (old / "k3s.service.env").write_text("AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=hidden\n")
+        report = imported(k, *with_service).stdout
+        expect_not_in("hidden", report)
+        expect_equal(json.loads(report)["settings"]["backup-s3-url"], "https://s3.test/old/troupe")
         expect(not new.exists(), "files were written")
         imported(k, *line)
         expect_equal(json.loads((new / "registry-auth.json").read_text()), {"auths": {"mirror.test": {"auth": "YTpi"}}})
@@ -105,13 +114,42 @@ def test_references_to_traefik_pods_and_missing_nodes_are_reported(k):
     expect_in('select the node "nas"', report)
 
 
-def test_an_imported_helm_chart_gets_its_crd_and_a_job(k):
-    def chart(name, source):
-        return {"apiVersion": "helm.cattle.io/v1", "kind": "HelmChart", "metadata": {"name": name}, "spec": {"chart": source}}
+def test_the_report_names_files_and_changed_addresses(k):
+    spec, status = {"type": "LoadBalancer", "ports": [{"port": 80}]}, {"loadBalancer": {"ingress": [{"ip": "192.0.2.9"}]}}
+    web = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec, "status": status}
+    with k.folder() as home:
+        pathlib.Path(home, "a.yaml").write_text(manifest([web, config_map("twice")]))
+        pathlib.Path(home, "b.yaml").write_text(manifest([config_map("twice") | {"immutable": True}]))
+        pathlib.Path(home, "kustomization.yaml").write_text("resources: [a.yaml]")
+        report = json.loads(imported(k, "-n", k.namespace, "-f", str(home), "--check", "-o", "json", status=1).stdout)
+    reasons = {pathlib.Path(each["file"]).name: each["reason"] for each in report["items"]}
+    expect_in("192.0.2.9 may change", reasons["a.yaml"])
+    expect_in("a.yaml has another one", reasons["b.yaml"])
+    expect_in("with -k", reasons["kustomization.yaml"])
 
+
+def chart(name, source):
+    metadata = {"name": name, "namespace": "default"}
+    return {"apiVersion": "helm.cattle.io/v1", "kind": "HelmChart", "metadata": metadata, "spec": {"chart": source}}
+
+
+def test_applying_a_helm_chart_creates_its_crd(k):
+    with own_cluster(k) as target:
+        own_client(target).apply(chart("mine", "oci://charts.test/a"))
+        target.run("wait", "helmchart/mine", "--for=condition=JobCreated", "--timeout=120s")
+        exported = target.run("get", "crds", "-o", "yaml")
+    expect_in("is added for the built-in Helm controller", imported(k, "-f", "-", "--check", stdin=exported).stdout)
+
+
+def test_an_imported_helm_chart_gets_its_crd_and_a_job(k):
+    content = base64.b64encode(base64.b64encode(gzip.compress(b'{"chart": {"metadata": {"version": "1.2.3"}}}')))
+    labels = {"name": "mine", "status": "deployed", "version": "1"}
+    release = {"apiVersion": "v1", "kind": "Secret", "type": "helm.sh/release.v1", "data": {"release": content.decode()}}
+    release["metadata"] = {"name": "sh.helm.release.v1.mine.v1", "namespace": "default", "labels": labels}
     charts = [chart("mine", "oci://charts.test/a"), chart("traefik", "https://%{KUBERNETES_API}%/static/charts/traefik.tgz")]
     with own_cluster(k) as target:
-        imported(target, "-f", "-", stdin=manifest(charts))
+        imported(target, "-f", "-", stdin=manifest([*charts, release]))
+        expect_equal(target.json("get", "helmchart", "mine")["spec"]["version"], "1.2.3")
         expect_equal(list(target.names("helmcharts")), ["mine"])
         target.run("wait", "helmchart/mine", "--for=condition=JobCreated", "--timeout=120s")
         expect_in("0 to create", imported(target, "--helm-crds").stdout)

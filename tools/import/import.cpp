@@ -1,6 +1,8 @@
 #include "policies/api/cli/portable.hpp"
 #include "policies/api/cli/yaml_output.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/cloud_controller/load_balancer/address_request.hpp"
+#include "policies/cluster/k3s/chart_versions.hpp"
 #include "policies/cluster/k3s/local_path.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/proxy/ingress/translation.hpp"
@@ -8,6 +10,7 @@
 #include "policies/text/base64.hpp"
 #include "storage/files/replace.hpp"
 #include "tools/import/k3s_config.hpp"
+#include "tools/import/report.hpp"
 #include "tools/import/volume_import.hpp"
 #include "tools/kubectl/command.hpp"
 #include "tools/options/command_error.hpp"
@@ -32,6 +35,11 @@ struct candidate {
 };
 using candidates = std::vector<candidate>;
 
+bool requests_address(view object) {
+  return object["kind"] == "Service" &&
+         !policies::load_balancer::address_request_of(object.value().as_object()).addresses.empty();
+}
+
 candidate candidate_of(const json::value& object) {
   const view seen = object;
   item what{builtin(seen["apiVersion"].text(), seen["kind"].text()), seen["metadata.namespace"].text(),
@@ -55,15 +63,17 @@ candidate candidate_of(const json::value& object) {
     remarks.emplace_back("no selector matches the built-in ingress proxy; to allow it, add an ipBlock for the nodes");
   if (what.type.kind == "HelmChart" && has(seen["spec.chart"].text(), "%{KUBERNETES_API}%"))
     remarks.emplace_back("the API server serves no charts; put the archive in spec.chartContent");
-  if (what.type.kind == "HelmChart" && seen["spec.repo"] && !seen["spec.version"])
-    remarks.emplace_back("it has no version, so Helm installs the latest one");
+  if (k3s::lacks_chart_version(seen)) remarks.emplace_back("it has no version, so Helm installs the latest one");
+  if (const auto address = seen["status.loadBalancer.ingress"].item(0)["ip"];
+      address && what.type.kind == "Service" && !requests_address(seen))
+    remarks.push_back(fmt::format("its address {} may change; to keep a pool address, set loadBalancerIP", address));
   // A manifest that somebody wrote means its addresses and nodes; one that a cluster has printed does not.
   what.object = seen["metadata.uid"] || seen["metadata.resourceVersion"] ? portable(object) : object;
   return {.what = std::move(what), .remarks = std::move(remarks)};
 }
 
 /// Removes the objects of system namespaces, except those that clearly belong to the user.
-void drop_system_objects(std::vector<json::value>& objects) {
+void drop_system_objects(const session& s, std::vector<json::value>& objects) {
   const auto is_chart = [](view object) { return object["apiVersion"] == policies::helm::api_version; };
   std::set<std::string> chart_inputs;
   for (const view each : objects) {
@@ -82,9 +92,20 @@ void drop_system_objects(std::vector<json::value>& objects) {
         k3s::is_local_path_claim(each))
       return false;
     if ((each["spec.template"] || each["spec.jobTemplate"]) && !stays_behind(each) && !name.starts_with("svclb-"))
-      say("Skipped {} {}, because it is in {}\n", each["kind"], name, ns);
+      inform(s.flags, "Skipped {} {}, because it is in {}\n", each["kind"], name, ns);
     return true;
   });
+}
+
+/// Without a version, the first Job in this cluster would upgrade the release.
+void pin_chart_versions(const session& s, std::vector<json::value>& objects) {
+  for (auto& each : objects) {
+    const auto version = k3s::lacks_chart_version(each) ? k3s::deployed_version(each, objects) : "";
+    if (version.empty()) continue;
+    place(each, "spec.version") = version;
+    inform(s.flags, "Set the version of HelmChart {} to {}, which is installed\n", view(each)["metadata.name"],
+           version);
+  }
 }
 
 std::vector<json::value> objects_of_cluster(session& target) {
@@ -114,7 +135,8 @@ std::vector<json::value> objects_of_cluster(session& target) {
         }
       });
   }
-  if (named.empty()) drop_system_objects(out);
+  pin_chart_versions(target, out);
+  if (named.empty()) drop_system_objects(target, out);
   return out;
 }
 
@@ -131,12 +153,14 @@ void export_cluster(session& s) {
   if (std::filesystem::exists(file)) fail("{} already exists; delete it, or choose another file", file.string());
   const auto done = storage::files::replace(file, content, storage::files::durability::power_failure);
   if (!done) throw failure(done.error().message);
-  say("Exported {} objects to {}. Keep it private, because it contains Secrets.\n", objects.size(), file.string());
+  inform(s.flags, "Exported {} objects to {}. Keep it private, because it contains Secrets.\n", objects.size(),
+         file.string());
+  print_report(s.flags, json::object{{"file", file.string()}, {"exported", objects.size()}}, {});
 }
 
-/// Moves the PVCs of local-path volumes out of `objects`. They keep the name of their volume, so that no provisioner
-/// gives them an empty one.
-candidates take_claims_with_data(std::vector<json::value>& objects) {
+/// Moves the PVCs of local-path volumes out of `objects`, and leaves nulls. They keep the name of their volume, so
+/// that no provisioner gives them an empty one.
+candidates take_claims_with_data(const session& s, std::vector<json::value>& objects) {
   std::map<std::string, json::value> unclaimed;
   std::set<std::string> other_volumes;
   for (const view each : objects) {
@@ -146,7 +170,7 @@ candidates take_claims_with_data(std::vector<json::value>& objects) {
       other_volumes.insert(each["metadata.name"].text());
   }
   candidates out;
-  std::erase_if(objects, [&](view each) {
+  const auto take = [&](view each) {
     if (k3s::is_local_path_volume(each)) return true;
     const auto name = each["spec.volumeName"].text();
     if (other_volumes.contains(name)) return false;
@@ -155,10 +179,12 @@ candidates take_claims_with_data(std::vector<json::value>& objects) {
     place(out.back().what.object, "spec.volumeName") = name;
     unclaimed.erase(name);
     return true;
-  });
+  };
+  for (auto& each : objects)
+    if (take(each)) each = nullptr;
   for (const auto& [name, volume] : unclaimed)
-    say("{} is not copied, because no imported PVC uses the volume {}\n", quote(k3s::directory_of(volume)),
-        quote(name));
+    inform(s.flags, "{} is not copied, because no imported PVC uses the volume {}\n", quote(k3s::directory_of(volume)),
+           quote(name));
   return out;
 }
 
@@ -184,9 +210,13 @@ std::set<std::string> storage_classes_of(view object) {
   return out;
 }
 
+bool is_helm_definition(view object) {
+  return object["kind"] == "CustomResourceDefinition" && object["spec.group"] == policies::helm::charts_type.group;
+}
+
 /// Adds the classes and CRDs of k3s under their own names, so that charts and manifests still match the imported
 /// objects.
-void add_k3s_classes(session& s, candidates& all) {
+void add_k3s_classes(session& s, candidates& all, bool source_has_helm) {
   const auto add = [&](bool used, const json::value& object, const std::string& remark) {
     auto added = candidate_of(object);
     const auto& what = added.what;
@@ -198,8 +228,11 @@ void add_k3s_classes(session& s, candidates& all) {
     all.push_back(std::move(added));
   };
   const bool uses_helm = std::ranges::any_of(all, [](auto& each) { return each.what.type.group == "helm.cattle.io"; });
+  // CRDs in a manifest belong to another controller, so the built-in one needs no permissions.
+  const bool has_other_helm = std::ranges::any_of(all, [](auto& each) { return is_helm_definition(each.what.object); });
   for (const auto& definition : policies::helm::definitions())
-    add(uses_helm || s.flags.on("helm-crds"), definition, "is added for the built-in Helm controller");
+    add(((uses_helm || source_has_helm) && !has_other_helm) || s.flags.on("helm-crds"), definition,
+        "is added for the built-in Helm controller");
   json::value traefik = policies::ingress::own_class(false);
   place(traefik, "metadata.name") = "traefik";
   add(std::ranges::any_of(all, [](auto& each) { return ingress_class_of(each.what.object) == "traefik"; }), traefik,
@@ -216,25 +249,32 @@ void add_k3s_classes(session& s, candidates& all) {
 candidates gather(session& s, std::size_t& left_out) {
   std::vector<json::value> objects;
   if (s.flags.given("from-kubeconfig") || s.flags.given("from-context")) objects = objects_of_cluster(s);
-  for (auto& each : read_named_files(s))
+  words sources(objects.size());
+  for (auto& each : read_named_files(s)) {
     objects.push_back(std::move(each.object));
+    sources.push_back(std::move(each.source));
+  }
+  pin_chart_versions(s, objects);
   const auto key = [](view object) {
     return fmt::format("{}/{}", object["metadata.namespace"], object["metadata.name"]);
   };
   std::set<std::string> selecting; // Services whose Endpoints a controller writes.
   for (const view each : objects)
     if (each["kind"] == "Service" && each["spec.selector"].size() != 0) selecting.insert(key(each));
-  auto out = s.flags.on("empty-volumes") ? candidates() : take_claims_with_data(objects);
-  for (auto& object : objects) {
-    const view seen = object;
+  auto out = s.flags.on("empty-volumes") ? candidates() : take_claims_with_data(s, objects);
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    if (objects[i].is_null()) continue;
+    const view seen = objects[i];
     const bool made = stays_behind(seen) || is_bundled_ingress_class(seen) ||
                       (seen["kind"] == "Endpoints" && selecting.contains(key(seen)));
     if ((seen["metadata.uid"] && made) || is_bundled_chart(seen))
       ++left_out;
     else
-      out.push_back(candidate_of(object));
+      out.emplace_back(candidate_of(objects[i])).what.source = sources[i];
   }
-  add_k3s_classes(s, out);
+  add_k3s_classes(s, out, std::ranges::any_of(objects, is_helm_definition));
+  // Other Services could get the requested addresses first.
+  std::ranges::stable_partition(out, [](const auto& each) { return requests_address(each.what.object); });
   std::stable_sort(out.begin(), out.end(),
                    [](auto& a, auto& b) { return creation_rank(a.what.type.kind) < creation_rank(b.what.type.kind); });
   return out;
@@ -359,6 +399,8 @@ void check_data(session& s, candidate& claim) {
 
 void check(session& s, const candidates& all, candidate& one) {
   auto& what = one.what;
+  if (what.type.group == "kustomize.config.k8s.io" || (what.type.kind.empty() && has(what.source, "kustomization.y")))
+    fail("it is a kustomization; import its directory with -k instead of -f");
   if (what.type.kind.empty() || what.type.version.empty()) fail("it has no apiVersion or no kind");
   const auto served = s.type_of(what.type.api_version(), what.type.kind);
   const auto type = served ? served : coming_type(all, what.type);
@@ -366,6 +408,14 @@ void check(session& s, const candidates& all, candidate& one) {
   what.type = *type;
   what.ns = type->namespaced ? or_else(what.ns, s.ns()) : "";
   if (type->namespaced) place(what.object, "metadata.namespace") = what.ns;
+  for (const auto* earlier = all.data(); earlier != &one && !what.name.empty(); ++earlier)
+    if (const auto& other = earlier->what; other.name == what.name && other.ns == what.ns &&
+                                           other.title() == what.title() && earlier->refusal.empty() &&
+                                           other.object != what.object) {
+      one.remarks.push_back(
+          fmt::format("its definition in {} is ignored, because {} has another one", what.source, other.source));
+      break;
+    }
   if (what.type.group == "traefik.io" || what.type.group == "traefik.containo.us")
     one.remarks.emplace_back("it has no effect unless Traefik runs in this cluster");
   if (!served) return one.remarks.push_back("cannot be validated until its CRD is created");
@@ -377,25 +427,41 @@ void check(session& s, const candidates& all, candidate& one) {
   check_providers(s, all, one);
 }
 
-void report(const candidates& all, std::size_t left_out) {
-  std::string lines;
+void report_objects(const session& s, const candidates& all, std::size_t left_out) {
+  json::array rows;
   std::size_t refused = 0, existing = 0;
   for (const auto& each : all) {
     const auto add = [&](std::string_view verdict, const std::string& text) {
-      lines += printable(
-          fmt::format("{}\t{}\t{}\t{}\n", verdict, each.what.ns, each.what.title(), replace_all(text, "\n", " ")));
+      rows.push_back(json::object{{"verdict", verdict},
+                                  {"namespace", each.what.ns},
+                                  {"object", each.what.title()},
+                                  {"reason", text},
+                                  {"file", each.what.source}});
     };
     refused += each.refusal.empty() ? 0 : 1;
     existing += each.exists ? 1 : 0;
-    if (!each.refusal.empty()) add("refused", each.refusal);
+    if (!each.refusal.empty())
+      add("refused", each.what.source.empty() || each.what.source == "STDIN"
+                         ? each.refusal
+                         : fmt::format("{} (in {})", each.refusal, each.what.source));
     if (each.exists) add("exists", "already exists and is not changed");
     if (!each.data.remark.empty()) add(each.data.volume.is_null() ? "waits" : "copy", each.data.remark);
     for (const auto& text : each.exists ? words() : each.remarks)
       add("differs", text);
   }
-  if (!lines.empty()) print_table("VERDICT\tNAMESPACE\tOBJECT\tREASON\n" + lines + "\n");
-  say("{} to create, {} already present, {} refused, {} skipped as managed by the source cluster\n",
-      all.size() - refused - existing, existing, refused, left_out);
+  json::array errors;
+  for (const auto& each : s.failures)
+    errors.emplace_back(each.message);
+  print_report(s.flags,
+               json::object{{"items", rows},
+                            {"errors", errors},
+                            {"toCreate", all.size() - refused - existing},
+                            {"present", existing},
+                            {"refused", refused},
+                            {"skipped", left_out}},
+               {"verdict", "namespace", "object", "reason"});
+  inform(s.flags, "{} to create, {} already present, {} refused, {} skipped as managed by the source cluster\n",
+         all.size() - refused - existing, existing, refused, left_out);
 }
 
 void create(session& s, const item& what) {
@@ -404,10 +470,10 @@ void create(session& s, const item& what) {
     try {
       const auto made =
           s.server().send("POST", s.write_path(what.type.path(what.ns), "troupe-import", true), what.object);
-      return say("{} created{}\n", title_of(made), what.ns.empty() ? "" : " in " + what.ns);
+      return inform(s.flags, "{} created{}\n", title_of(made), what.ns.empty() ? "" : " in " + what.ns);
     } catch (const failure& why) {
       if (view(why.status)["reason"] == "AlreadyExists")
-        return say("{} was created in the meantime and is not changed\n", what.title());
+        return inform(s.flags, "{} was created in the meantime and is not changed\n", what.title());
       const bool early = (why.not_found() && what.type.singular.empty()) ||
                          (why.code == 403 && has(why.message, "serviceaccount \"default\" not found"));
       if (!early || std::chrono::steady_clock::now() >= until) throw why.during("creating", what.title());
@@ -434,18 +500,21 @@ void create_all(session& s, const candidates& all) {
   }
   const auto waiting =
       std::ranges::count_if(all, [](auto& each) { return each.data.volume.is_null() && !each.data.remark.empty(); });
-  if (waiting != 0) say("PVCs that still wait for their data: {}. See \"waits\" above.\n", waiting);
+  if (waiting != 0) inform(s.flags, "PVCs that still wait for their data: {}. See \"waits\" above.\n", waiting);
 }
 
 void import_selected(session& s) {
   const bool from_cluster = s.flags.given("from-kubeconfig") || s.flags.given("from-context");
+  if (s.flags.given("output") && !contains({"json", "yaml"}, s.flags.text("output")))
+    fail("--output must be json or yaml");
   if (s.flags.given("export") && (!from_cluster || s.flags.on("check")))
     fail("--export needs --from-kubeconfig or --from-context, and cannot be used with --check");
   if (s.flags.given("k3s-config")) {
     if (from_cluster || s.flags.given("filename")) fail("use --k3s-config first, and import the objects separately");
     return import_k3s_config(s.flags);
   }
-  if (s.flags.given("output-dir")) fail("--output-dir needs --k3s-config");
+  for (const std::string name : {"output-dir", "k3s-service"})
+    if (s.flags.given(name)) fail("--{} needs --k3s-config", name);
   const bool only_crds = !from_cluster && s.flags.on("helm-crds");
   if ((from_cluster == s.flags.given("filename") && !only_crds) || (!from_cluster && s.flags.given("from-namespace")))
     fail("specify either files with -f, or a cluster with --from-kubeconfig or --from-context\n"
@@ -463,7 +532,7 @@ void import_selected(session& s) {
     }
     s.server().on_warning = [](const std::string&) {}; // They are told once, in the report.
   }
-  report(all, left_out);
+  report_objects(s, all, left_out);
   if (std::ranges::any_of(all, [](auto& each) { return each.needs_data && !each.refusal.empty(); }))
     throw failure::verbatim("Nothing was created. Fix the refused PVCs, or use --empty-volumes to import no data.");
   const bool clean =
@@ -495,7 +564,7 @@ command import_command() {
       "--from-namespace shop\n--k3s-config /etc/rancher/k3s\n"
       "--from-kubeconfig /etc/rancher/k3s/k3s.yaml --export k3s-export.yaml\n-f k3s-export.yaml",
       "@files check force#import from-context from-kubeconfig from-namespace export#import k3s-config "
-      "output-dir#import data-dir#import empty-volumes helm-crds",
+      "output-dir#import data-dir#import empty-volumes helm-crds k3s-service output#import",
       run_import};
 }
 

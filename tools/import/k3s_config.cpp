@@ -2,7 +2,9 @@
 #include "net/user_files/text_file.hpp"
 #include "policies/api/documents/yaml_writer.hpp"
 #include "policies/cluster/k3s/registries.hpp"
+#include "policies/cluster/k3s/service.hpp"
 #include "storage/files/replace.hpp"
+#include "tools/import/report.hpp"
 #include "tools/troupe/settings_file.hpp"
 #include <set>
 
@@ -15,17 +17,17 @@ namespace {
 
 using output_files = std::map<fs::path, std::string>;
 
-json::object read_k3s_file(const fs::path& path) {
+json::object read_k3s_file(const arguments& flags, const fs::path& path) {
   const auto loaded = load_settings_file(path);
   if (!loaded) throw failure(loaded.error());
-  say("Read {}\n", path.string());
+  inform(flags, "Read {}\n", path.string());
   return loaded->value().is_null() ? json::object() : loaded->value().get_object();
 }
 
 /// A dangling link counts, so that it is reported as unreadable.
 bool has_entry(const fs::path& path) { return fs::exists(fs::symlink_status(path)); }
 
-json::object read_k3s_config(const fs::path& file) {
+json::object read_k3s_config(const arguments& flags, const fs::path& file) {
   std::set<fs::path> parts;
   if (has_entry(file)) parts.insert(file);
   if (const auto directory = file.string() + ".d"; has_entry(directory))
@@ -34,13 +36,51 @@ json::object read_k3s_config(const fs::path& file) {
         parts.insert(entry.path());
   json::object merged;
   for (const auto& part : parts)
-    k3s::merge_config(merged, read_k3s_file(part));
-  if (parts.empty()) say("There is no {}, so the defaults of k3s apply\n", file.string());
+    k3s::merge_config(merged, read_k3s_file(flags, part));
+  if (parts.empty()) inform(flags, "There is no {}, so the defaults of k3s apply\n", file.string());
   return merged;
 }
 
+/// The service of this host does not belong to a configuration that was copied from another host.
+std::string find_k3s_service(const arguments& flags, const fs::path& config) {
+  if (flags.given("k3s-service")) return flags.text("k3s-service");
+  if (config.lexically_normal() != "/etc/rancher/k3s/config.yaml") return {};
+  words units{"/etc/systemd/system/k3s.service", "/etc/systemd/system/k3s-agent.service"};
+  std::erase_if(units, [](const auto& each) { return !has_entry(each); });
+  if (units.size() > 1) fail("both {} exist; choose one with --k3s-service", join(units, " and "));
+  return join(units, "");
+}
+
+std::vector<k3s::translation> read_k3s_service(const arguments& flags, const std::string& unit, json::object& config) {
+  if (unit.empty())
+    return {{.source = "(service)", .note = "to translate its flags, name its unit with --k3s-service"}};
+  const auto load = [&](const std::string& path) {
+    const auto content = net::user_files::read_text(path);
+    if (!content) throw failure(content.error());
+    inform(flags, "Read {}\n", path);
+    return *content + "\n\n";
+  };
+  std::set<fs::path> parts{fs::path(unit)};
+  if (has_entry(unit + ".d"))
+    for (const auto& entry : fs::directory_iterator(unit + ".d"))
+      if (entry.path().extension() == ".conf") parts.insert(entry.path());
+  std::string merged;
+  for (const auto& part : parts)
+    merged += load(part);
+  const auto variables = has_entry(unit + ".env") ? load(unit + ".env") : "";
+  try {
+    auto skipped = k3s::merge_service(config, merged, variables);
+    if (const auto named = view(config["config"]).text(); !named.empty())
+      skipped.push_back({.source = "config", .note = fmt::format("make sure that --k3s-config names {}", named)});
+    config.erase("config");
+    return skipped;
+  } catch (const failure& error) {
+    fail("cannot translate {}: {}; to ignore the service, use --k3s-service=''", unit, error.message);
+  }
+}
+
 /// Removes the settings that it handles from `config`.
-k3s::registry_files read_k3s_registries(const fs::path& directory, json::object& config) {
+k3s::registry_files read_k3s_registries(const arguments& flags, const fs::path& directory, json::object& config) {
   const auto named = view(config["private-registry"]).text();
   const bool mirrors_only = k3s::is_true(config["disable-default-registry-endpoint"]);
   config.erase("private-registry");
@@ -48,7 +88,7 @@ k3s::registry_files read_k3s_registries(const fs::path& directory, json::object&
   // The directory may be a copy from another host.
   const auto file = directory / replace_all(or_else(named, "registries.yaml"), "/etc/rancher/k3s/", "");
   if (named.empty() && !has_entry(file)) return {};
-  const json::value document = read_k3s_file(file);
+  const json::value document = read_k3s_file(flags, file);
   try {
     return k3s::translate_registries(document, mirrors_only);
   } catch (const failure& error) {
@@ -71,7 +111,7 @@ output_files add_registries(const k3s::registry_files& registries, const fs::pat
   return files;
 }
 
-void write_new_files(const output_files& files) {
+void write_new_files(const arguments& flags, const output_files& files) {
   for (const auto& [path, content] : files)
     if (has_entry(path) && net::user_files::read_bytes(path) != content)
       fail("{} exists and differs, so nothing was written; move it, or choose another --output-dir", path.string());
@@ -79,7 +119,7 @@ void write_new_files(const output_files& files) {
     const auto done =
         storage::files::replace(path, content, storage::files::durability::power_failure, {.parent_mode = 0755});
     if (!done) throw failure(done.error().message);
-    say("Wrote {}\n", path.string());
+    inform(flags, "Wrote {}\n", path.string());
   }
 }
 
@@ -87,35 +127,54 @@ void write_new_files(const output_files& files) {
 
 void import_k3s_config(const arguments& flags) {
   const fs::path from = flags.text("k3s-config"), to = fs::absolute(flags.text("output-dir", "/etc/troupe"));
-  if (!fs::exists(from)) fail("{} does not exist", from.string());
-  const auto file = fs::absolute(fs::is_directory(from) ? from / "config.yaml" : from);
-  if (fs::exists(to) && fs::equivalent(to, file.parent_path())) fail("--output-dir must not be the directory of k3s");
-  auto config = read_k3s_config(file);
-  const auto registries = read_k3s_registries(file.parent_path(), config);
+  const auto file = fs::absolute(fs::is_directory(from) || !fs::exists(from) ? from / "config.yaml" : from);
+  const auto unit = find_k3s_service(flags, file);
+  // An agent often has only its service.
+  if (!fs::exists(from) && (unit.empty() || flags.given("k3s-service"))) fail("{} does not exist", from.string());
+  if (fs::weakly_canonical(to / "config.yaml").parent_path() == fs::weakly_canonical(file.parent_path()))
+    fail("--output-dir must not be the directory of k3s");
+  auto config = read_k3s_config(flags, file);
+  const auto of_service = read_k3s_service(flags, unit, config);
+  const bool uses_s3 = config.contains("etcd-s3") && k3s::is_true(config.at("etcd-s3"));
+  const auto s3 = k3s::take_s3_destination(config);
+  const auto registries = read_k3s_registries(flags, file.parent_path(), config);
   auto all = k3s::translate_config(config, node_setting_names());
+  all.insert(all.end(), of_service.begin(), of_service.end());
+  if (s3) all.push_back({"etcd-s3", "backup-s3-url", s3->url});
 
-  std::string refused, lines;
+  const auto row = [](std::string_view verdict, const std::string& source, const std::string& result) {
+    return json::object{{"verdict", verdict}, {"k3s", source}, {"troupe", result}};
+  };
+  json::array refused, rows;
   std::erase_if(all, [&](const k3s::translation& each) {
     const auto error = each.setting.empty() ? "" : node_setting_error(each.setting, each.value);
-    if (!error.empty()) refused += fmt::format("refused\t{}\t{}\n", each.source, error);
+    if (!error.empty()) refused.push_back(row("refused", each.source, error));
     return !error.empty();
   });
   for (const auto& path : registries.certificates)
     if (const auto content = net::user_files::read_bytes(path); !content)
-      refused += fmt::format("refused\tregistry certificate\t{}\n", content.error());
+      refused.push_back(row("refused", "registry certificate", content.error()));
   auto files = add_registries(registries, to, all);
+  if (s3 && k3s::settings_of(all).contains("backup-s3-url")) {
+    files[to / "s3-credentials"] = s3->credentials;
+    all.push_back({"etcd-s3 keys", "backup-s3-credentials-file", to / "s3-credentials"});
+  }
+  if (uses_s3 && !s3)
+    refused.push_back(
+        row("refused", "etcd-s3", "the bucket or its keys are not in the files, so no backup would reach S3"));
   for (const auto& each : all)
-    lines += each.setting.empty() ? fmt::format("skipped\t{}\t{}\n", each.source, each.note)
-                                  : fmt::format("translated\t{}\t{}: {}\n", each.source, each.setting, each.value);
-  print_table(printable(fmt::format("\nVERDICT\tK3S\tTROUPE\n{}{}\n", lines, refused)));
-  say("Flags and K3S_* variables of the k3s service are not read; see 'systemctl cat k3s'.\n");
+    rows.push_back(each.setting.empty()
+                       ? row("skipped", each.source, each.note)
+                       : row("translated", each.source, fmt::format("{}: {}", each.setting, each.value)));
+  rows.insert(rows.end(), refused.begin(), refused.end());
+  print_report(flags, json::object{{"items", rows}, {"settings", k3s::settings_of(all)}}, {"verdict", "k3s", "troupe"});
   if (!refused.empty() && (flags.on("check") || !flags.on("force")))
     throw failure::verbatim("Nothing was written. Use --force to write the valid settings anyway.");
   if (flags.on("check")) return;
   files[to / "config.yaml"] = policies::documents::write_yaml(k3s::settings_of(all));
-  write_new_files(files);
-  say("Start Troupe with --config {0}, or add TROUPE_CONFIG={0} to /etc/default/troupe.\n",
-      (to / "config.yaml").string());
+  write_new_files(flags, files);
+  inform(flags, "Start Troupe with --config {0}, or add TROUPE_CONFIG={0} to /etc/default/troupe.\n",
+         (to / "config.yaml").string());
 }
 
 } // namespace troupe::tools::kubectl::importing

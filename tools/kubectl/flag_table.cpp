@@ -286,6 +286,8 @@ constexpr flag flag_table[] = {
     {"from-namespace", 0, listed, "Import only the objects in these namespaces"},
     {"export#import", 0, textual, "Save the source cluster's objects in this file, for a later import with -f"},
     {"k3s-config", 0, textual, "Directory with the config.yaml and registries.yaml of k3s to translate"},
+    {"k3s-service", 0, textual, "systemd unit with the flags of k3s (default: this host's, for /etc/rancher/k3s)"},
+    {"output#import", 'o', textual, "Print the report as json or yaml, and progress on standard error"},
     {"output-dir#import", 0, textual, "Directory for the translated configuration (default: /etc/troupe)"},
     {"data-dir#import", 0, textual, "Data directory of this host's node, which receives the local-path volumes"},
     {"empty-volumes", 0, truth, "Give local-path PVCs new, empty volumes instead of their data"},

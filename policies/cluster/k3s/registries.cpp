@@ -81,6 +81,8 @@ void add_registry_config(const std::string& host, view config, registry_files& o
   if (encoded.empty()) return;
   if (host == "*")
     out.skipped.push_back({.source = path + " auth", .note = "name each registry that should get this login"});
+  else if (config["auth.username"] != "" && config["auth.password"] == "")
+    out.skipped.push_back({.source = path + " auth", .note = "it has no password; quote one that starts with # or !"});
   else
     out.auths[host == "registry-1.docker.io" ? "docker.io" : host] = json::object{{"auth", encoded}};
 }

@@ -15,7 +15,7 @@ bool is_among(std::string_view name, std::string_view names) {
 
 using name_row = std::pair<std::string_view, std::string_view>;
 
-constexpr std::string_view same_names = "tls-san cluster-cidr service-cidr cluster-domain node-name node-ip node-label "
+constexpr std::string_view same_names = "tls-san cluster-cidr service-cidr cluster-domain node-ip node-label "
                                         "node-taint node-external-ip image-credential-provider-*";
 constexpr name_row renamed_settings[] = {
     {"flannel-iface", "node-interface"},    {"https-listen-port", "api-port"},
@@ -53,6 +53,7 @@ constexpr name_row setting_notes[] = {
     {"resolv-conf", "set upstreamNameservers in the ConfigMap kube-dns"},
     {"etcd-snapshot-schedule-cron", "set backup-interval to a duration, such as 6h"},
     {"etcd-snapshot-dir", "set backup-dir to a directory that k3s does not use"},
+    {"etcd-s3-skip-ssl-verify", "set backup-s3-ca-file to the certificate of the server's CA"},
     {"etcd-s3*", "set backup-s3-url to https://ENDPOINT/BUCKET/FOLDER, and put the keys in backup-s3-credentials-file"},
     {"etcd-expose-metrics supervisor-metrics", "the API server serves the metrics at /metrics"},
     {"datastore-* etcd-*", "Troupe uses its built-in store, which has no such setting"},
@@ -112,6 +113,7 @@ translation translate_disabled(const std::string& name) {
 
 translation translate_value(const std::string& name, view value) {
   const auto joined = kubectl::join(values_of(value), ",");
+  if (name == "node-name") return {name, name, kubectl::lower(joined)};
   if (is_among(name, same_names)) return {name, name, joined};
   if (const auto setting = row_for(name, renamed_settings); !setting.empty()) return {name, setting, joined};
   if (const auto assignment = row_for(name, boolean_settings); !assignment.empty())
@@ -173,6 +175,27 @@ std::vector<translation> translate_config(const json::object& config, const word
     if (!config.contains("server") && !settings_of(out).contains(added.setting)) out.push_back(std::move(added));
   }
   return out;
+}
+
+std::optional<s3_destination> take_s3_destination(json::object& config) {
+  const json::value original = config;
+  const auto get = [&](const std::string& suffix) { return view(original).member("etcd-s3" + suffix); };
+  if (!is_true(get("")) || get("-bucket") == "" || get("-access-key") == "" || get("-secret-key") == "")
+    return std::nullopt;
+  // A folder of its own keeps the snapshots of k3s and Troupe's backups apart.
+  auto path =
+      kubectl::split(fmt::format("{}/{}/{}/troupe",
+                                 get("-endpoint")
+                                     .text(get("-region") == "" ? "s3.amazonaws.com"
+                                                                : fmt::format("s3.{}.amazonaws.com", get("-region"))),
+                                 get("-bucket"), get("-folder")),
+                     '/');
+  std::erase(path, "");
+  for (const auto* suffix : {"", "-endpoint", "-bucket", "-folder", "-insecure", "-access-key", "-secret-key"})
+    config.erase(fmt::format("etcd-s3{}", suffix));
+  return s3_destination{fmt::format("{}://{}", is_true(get("-insecure")) ? "http" : "https", kubectl::join(path, "/")),
+                        fmt::format("[default]\naws_access_key_id = {}\naws_secret_access_key = {}\n",
+                                    get("-access-key"), get("-secret-key"))};
 }
 
 json::object settings_of(const std::vector<translation>& all) {

@@ -23,6 +23,12 @@ void merge_config(json::object& merged, const json::object& file);
 [[nodiscard]] std::vector<translation> translate_setting(const std::string& name, view value, const words& known);
 /// Has at least one entry for each key, and adds the defaults of k3s that workloads may depend on.
 [[nodiscard]] std::vector<translation> translate_config(const json::object& config, const words& known);
+struct s3_destination {
+  std::string url{};
+  std::string credentials{}; ///< The content of an AWS credentials file
+};
+/// If `config` has a complete S3 destination for snapshots, this removes its settings and returns it.
+[[nodiscard]] std::optional<s3_destination> take_s3_destination(json::object& config);
 /// Returns Troupe's configuration file.
 [[nodiscard]] json::object settings_of(const std::vector<translation>& all);
 /// Returns what to write in Troupe's configuration file instead of a setting of k3s, or an empty string.

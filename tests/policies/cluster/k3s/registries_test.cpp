@@ -35,5 +35,10 @@ configs:
   EXPECT_THROW((void)translate_registries(read_document("mirrors: [a]"), false), kubectl::failure);
 }
 
+TEST(K3sRegistries, ALoginWithoutAPasswordIsReported) {
+  const auto document = read_document("configs: {z: {auth: {username: a}}}");
+  EXPECT_EQ(translate_registries(document, false).skipped.at(0).source, "configs z auth");
+}
+
 } // namespace
 } // namespace troupe::policies::k3s

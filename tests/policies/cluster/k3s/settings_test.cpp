@@ -33,5 +33,18 @@ TEST(K3sSettings, EachArgumentGetsItsEquivalent) {
   EXPECT_EQ(equivalent_of("typo", arguments, {}), "");
 }
 
+TEST(K3sSettings, ACompleteS3DestinationIsTranslated) {
+  auto config = read_document("{etcd-s3: 'true', etcd-s3-bucket: b, etcd-s3-folder: /f/, etcd-s3-access-key: a, "
+                              "etcd-s3-region: r, node-name: MyHost, server: x}")
+                    .as_object();
+  EXPECT_FALSE(take_s3_destination(config));
+  config["etcd-s3-secret-key"] = "s";
+  const auto found = take_s3_destination(config).value();
+  EXPECT_EQ(found.url, "https://s3.r.amazonaws.com/b/f/troupe");
+  EXPECT_EQ(found.credentials, "[default]\naws_access_key_id = a\naws_secret_access_key = s\n");
+  EXPECT_EQ(settings_of(translate_config(config, {})),
+            read_document("{backup-s3-region: r, node-name: myhost}").as_object());
+}
+
 } // namespace
 } // namespace troupe::policies::k3s

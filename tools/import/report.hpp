@@ -1,0 +1,15 @@
+#pragma once
+#include "tools/kubectl/command.hpp"
+
+namespace troupe::tools::kubectl::importing {
+
+/// Prints progress or a note. With --output, it goes to standard error.
+template <class... Args> void inform(const arguments& flags, fmt::format_string<Args...> format, Args&&... args) {
+  const auto line = printable(fmt::vformat(format, fmt::make_format_args(args...)));
+  flags.given("output") ? write_err(line) : write_out(line);
+}
+
+/// Prints the `columns` of the report's `items` as a table. With --output, it prints the whole report in that format.
+void print_report(const arguments& flags, const json::value& report, const words& columns);
+
+} // namespace troupe::tools::kubectl::importing
