@@ -45,6 +45,14 @@ std::int64_t common_user(corev1::pod pod) {
   return users.size() == 1 ? *users.begin() : -1;
 }
 
+using user_id = std::optional<std::int64_t>;
+
+user_id default_user_of(corev1::volume volume) {
+  if (volume.config_map()) return volume.config_map().default_user();
+  if (volume.secret()) return volume.secret().default_user();
+  return volume.downward_api() ? volume.downward_api().default_user() : volume.projected().default_user();
+}
+
 struct collector {
   corev1::pod pod;
   const object_source& source;
@@ -52,13 +60,14 @@ struct collector {
   const token_table& tokens;
   volume_files out;
   std::size_t bytes_left;
+  user_id default_user;
 
-  or_text<void> add(std::string_view path, std::string bytes, std::uint32_t mode) {
+  or_text<void> add(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
     const auto size = cost_of_file(path, bytes);
     if (size > bytes_left)
       return tl::unexpected(std::string(volume_content_error));
     bytes_left -= size;
-    out[clean_path(path)] = {std::move(bytes), mode};
+    out[clean_path(path)] = {std::move(bytes), mode, owner.value_or(default_user.value_or(-1))};
     return {};
   }
 
@@ -66,7 +75,7 @@ struct collector {
     for (auto data : {plain_data(from, secret), base64_data(from, secret)})
       for (auto [key, text] : data)
         if (auto bytes = bytes_of_key(from, secret, key))
-          if (auto done = add(key, std::move(*bytes), mode); !done) return done;
+          if (auto done = add(key, std::move(*bytes), mode, std::nullopt); !done) return done;
     return {};
   }
 
@@ -87,7 +96,7 @@ struct collector {
         return tl::unexpected(secret ? fmt::format("references non-existent secret key: {}", key)
                                      : fmt::format("configmap references non-existent config key: {}", key));
       }
-      if (auto done = add(item.path(), std::move(*found), mode_of(item.mode(), mode)); !done) return done;
+      if (auto done = add(item.path(), std::move(*found), mode_of(item.mode(), mode), item.user()); !done) return done;
     }
     return {};
   }
@@ -104,7 +113,7 @@ struct collector {
             resource_value(container, resource.resource(), resource.divisor(), facts, pod.spec().resources().limits());
       }
       if (!text) return tl::unexpected(text.error());
-      if (auto done = add(item.path(), std::move(*text), mode_of(item.mode(), mode)); !done) return done;
+      if (auto done = add(item.path(), std::move(*text), mode_of(item.mode(), mode), item.user()); !done) return done;
     }
     return {};
   }
@@ -112,21 +121,21 @@ struct collector {
   or_text<void> token(corev1::service_account_token_projection from, std::uint32_t mode) {
     auto found = tokens.find(need_of(from));
     if (found == tokens.end()) return tl::unexpected(std::string("failed to fetch token: no token yet"));
-    add_credential(from.path(), found->second, mode);
+    add_credential(from.path(), found->second, mode, from.user());
     return {};
   }
 
   /// The file is private if its readers are known. With fsGroup, the group's read permission is added on disk.
-  void add_credential(std::string_view path, std::string bytes, std::uint32_t mode) {
+  void add_credential(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
     const auto user = common_user(pod);
     const bool is_private = user >= 0 || pod.spec().security_context().fs_group().value_or(-1) >= 0;
-    out[clean_path(path)] = {std::move(bytes), is_private ? token_mode : mode, user};
+    out[clean_path(path)] = {std::move(bytes), is_private ? token_mode : mode, owner.value_or(default_user.value_or(user))};
   }
 
   /// `fill_pod_certificates` adds the content.
   void reserve_certificate(corev1::pod_certificate_projection from, std::uint32_t mode) {
     for (const auto path : {from.credential_bundle_path(), from.key_path(), from.certificate_chain_path()})
-      if (!path.empty()) add_credential(path, {}, mode);
+      if (!path.empty()) add_credential(path, {}, mode, from.user());
   }
 
   or_text<void> projected(corev1::projected_volume_source from) {
@@ -143,8 +152,8 @@ struct collector {
         done = token(each.service_account_token(), mode);
       else if (each.pod_certificate())
         reserve_certificate(each.pod_certificate(), mode);
-      else if (each.cluster_trust_bundle())
-        add_credential(each.cluster_trust_bundle().path(), {}, mode); // `fill_trust_bundles` adds the content.
+      else if (const auto bundle = each.cluster_trust_bundle())
+        add_credential(bundle.path(), {}, mode, bundle.user()); // `fill_trust_bundles` adds the content.
       if (!done) return done;
     }
     return {};
@@ -195,7 +204,7 @@ api::time_point token_refresh_time(api::time_point issued, api::time_point expir
 
 or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
                                      const pod_facts& facts, const token_table& tokens, std::size_t bytes_max) {
-  collector c{pod, source, facts, tokens, {}, bytes_max};
+  collector c{pod, source, facts, tokens, {}, bytes_max, default_user_of(volume)};
   or_text<void> done;
   if (const auto map = volume.config_map())
     done = c.keys(map, map.name(), false, mode_of(map.default_mode()));

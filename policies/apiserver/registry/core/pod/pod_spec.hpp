@@ -41,6 +41,7 @@ void check_node_selector(report& out, const field_path& at, const json::object& 
 check_volumes(report& out, const field_path& at, const json::array* volumes, const json::object* pod);
 void check_host_path(report& out, const field_path& at, const json::object& source);
 void check_projected(report& out, const field_path& at, const json::object& source);
+void check_file_owner(report& out, const field_path& at, const json::object& in, std::string_view name);
 void check_file_mode(report& out, const field_path& at, const json::object& in, std::string_view name);
 void check_key_to_path(report& out, const field_path& at, const json::object& item);
 void check_downward_file(report& out, const field_path& at, const json::object& file);

@@ -48,6 +48,7 @@ void check_size_limit(report& out, const field_path& at, const json::object& sou
 void check_keyed(report& out, const field_path& at, const json::object& source, std::string_view name) {
   check_required(out, at, source, name);
   check_file_mode(out, at, source, "defaultMode");
+  check_file_owner(out, at, source, "defaultUser");
   for (const auto& [item_at, item] : objects_in(at, source, "items"))
     check_key_to_path(out, item_at, item);
 }
@@ -112,6 +113,7 @@ void check_one_source(report& out, const field_path& at, std::string_view type, 
     check_image(out, at, source, of_template);
   else if (type == "downwardAPI") {
     check_file_mode(out, at, source, "defaultMode");
+    check_file_owner(out, at, source, "defaultUser");
     for (const auto& file : objects_in(api::array_at(source, {"items"})))
       check_downward_file(out, at, file);
   } else

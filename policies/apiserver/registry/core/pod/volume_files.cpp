@@ -29,11 +29,17 @@ void check_file_mode(report& out, const field_path& at, const json::object& in, 
     out.invalid(at / name, mode, "must be a number between 0 and 0777 (octal), both inclusive");
 }
 
+void check_file_owner(report& out, const field_path& at, const json::object& in, std::string_view name) {
+  const auto id = api::int_at(in, {name});
+  out.invalid(at / name, id, is_user_id(id));
+}
+
 void check_key_to_path(report& out, const field_path& at, const json::object& item) {
   check_required(out, at, item, "key");
   check_required(out, at, item, "path");
   check_local_free_path(out, at / "path", api::string_at(item, {"path"}));
   check_file_mode(out, at, item, "mode");
+  check_file_owner(out, at, item, "user");
 }
 
 void check_downward_file(report& out, const field_path& at, const json::object& file) {
@@ -49,6 +55,7 @@ void check_downward_file(report& out, const field_path& at, const json::object& 
     out.required(at, "one of fieldRef and resourceFieldRef is required");
   }
   check_file_mode(out, at, file, "mode");
+  check_file_owner(out, at, file, "user");
 }
 
 namespace {
@@ -112,6 +119,7 @@ void check_certificate_source(report& out, const field_path& at, const json::obj
 
 void check_projected(report& out, const field_path& at, const json::object& projected) {
   check_file_mode(out, at, projected, "defaultMode");
+  check_file_owner(out, at, projected, "defaultUser");
   std::set<std::string_view> paths;
   auto claim_path = [&](std::string_view path, std::string_view shown_name) {
     if (!path.empty() && !paths.insert(path).second) out.invalid(at, shown_name, "conflicting duplicate paths");
@@ -152,6 +160,8 @@ void check_projected(report& out, const field_path& at, const json::object& proj
       for (const auto field : certificate_path_fields)
         claim_path(api::string_at(*certificate, {field}), api::string_at(*certificate, {field}));
     }
+    for (const auto* type : {"serviceAccountToken", "clusterTrustBundle", "podCertificate"})
+      if (const auto* credential = api::object_at(source, {type})) check_file_owner(out, entry / type, *credential, "user");
     if (types > 1) out.forbidden(entry, "may not specify more than 1 volume type per source");
   }
 }
