@@ -6,10 +6,11 @@
 namespace troupe::policies::scheduling {
 
 std::vector<plugin> default_plugins() {
-  return {node_unschedulable::make(),  node_name::make(),      taint_toleration::make(),    node_affinity::make(),
-          node_ports::make(),          resources_fit::make(),  volume_restrictions::make(), volume_limits::make(),
-          volume_binding::make(),      volume_zone::make(),    topology_spread::make(),     pod_affinity::make(),
-          balanced_allocation::make(), image_locality::make(), dynamic_resources::make(), node_declared_features::make()};
+  return {
+      node_unschedulable::make(),  node_name::make(),      taint_toleration::make(),    node_affinity::make(),
+      node_ports::make(),          resources_fit::make(),  volume_restrictions::make(), volume_limits::make(),
+      volume_binding::make(),      volume_zone::make(),    topology_spread::make(),     pod_affinity::make(),
+      balanced_allocation::make(), image_locality::make(), dynamic_resources::make(),   node_declared_features::make()};
 }
 
 bool may_help(const std::vector<plugin>& plugins, plugin_set rejectors, const pod_info& pod,

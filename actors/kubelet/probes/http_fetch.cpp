@@ -61,7 +61,8 @@ header_list request_headers(const network_check& c, const std::string& referer) 
   }
   if (!given.contains("host")) out.emplace_back("Host", text::join_host_port(c.host, c.port));
   if (!given.contains("user-agent"))
-    out.emplace_back("User-Agent", fmt::format("kube-{}/" TROUPE_KUBERNETES_RELEASE, c.is_hook ? "lifecycle" : "probe"));
+    out.emplace_back("User-Agent",
+                     fmt::format("kube-{}/" TROUPE_KUBERNETES_RELEASE, c.is_hook ? "lifecycle" : "probe"));
   if (!given.contains("referer") && !referer.empty()) out.emplace_back("Referer", referer);
   if (!given.contains("accept")) out.emplace_back("Accept", "*/*");
   return out;
@@ -85,7 +86,8 @@ tl::expected<answer, std::string> get_http1(connection& wire, const std::string&
 
 tl::expected<answer, std::string> get_h2c(connection& wire, const std::string& path, const header_list& headers,
                                           steady::time_point deadline) {
-  constexpr std::string_view forbidden[] = {"connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"};
+  constexpr std::string_view forbidden[] = {"connection", "keep-alive", "proxy-connection", "transfer-encoding",
+                                            "upgrade"};
   header_list head{{":authority", ""}, {":method", "GET"}, {":scheme", "http"}, {":path", path}};
   for (const auto& [name, value] : headers) {
     if (auto key = text::lower(name); key == "host")
@@ -139,7 +141,8 @@ check_result fetch(network_check c, steady::time_point deadline) {
 
 check_result carry_out(const network_check& check) {
   auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
-  if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls) return ask_health(check, deadline);
+  if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls)
+    return ask_health(check, deadline);
   if (check.what != network_check::kind::tcp) return fetch(check, deadline);
   connection wire(deadline);
   int problem = wire.open(check.host, check.port);

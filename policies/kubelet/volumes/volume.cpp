@@ -129,7 +129,8 @@ struct collector {
   void add_credential(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
     const auto user = common_user(pod);
     const bool is_private = user >= 0 || pod.spec().security_context().fs_group().value_or(-1) >= 0;
-    out[clean_path(path)] = {std::move(bytes), is_private ? token_mode : mode, owner.value_or(default_user.value_or(user))};
+    out[clean_path(path)] = {std::move(bytes), is_private ? token_mode : mode,
+                             owner.value_or(default_user.value_or(user))};
   }
 
   /// `fill_pod_certificates` adds the content.

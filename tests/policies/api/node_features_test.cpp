@@ -35,7 +35,7 @@ TEST(node_features, a_resize_of_a_sidecar_needs_none) {
 TEST(node_features, depend_on_the_kind_of_kubelet) {
   const auto supports = [](std::string_view version, std::string_view feature, bool declared) {
     json::object node;
-    set_at(node, {"status", "nodeInfo", "kubeletVersion"}, version);
+    set_at(node, {"status", "nodeInfo", "kubeletVersion"}, json::value(version));
     if (declared) set_at(node, {"status", "declaredFeatures"}, json::array(1, json::value(feature)));
     return node_supports(node, feature);
   };

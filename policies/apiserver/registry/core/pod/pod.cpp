@@ -3,6 +3,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/pod_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -63,7 +64,10 @@ kind pod_kind() {
           .columns = table_columns<pod_columns>};
 }
 
-void set_pod_defaults(json::object& pod) { set_pod(pod); }
+void set_pod_defaults(json::object& pod) {
+  set_pod(pod);
+  if (auto* spec = defaulting::object_in(pod, "spec")) defaulting::set_pod_resources(*spec);
+}
 
 api::field_errors validate_new_pod(const json::object& pod) {
   return validate_create(pod_kind().valid, scope::namespaced, pod);

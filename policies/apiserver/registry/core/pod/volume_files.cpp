@@ -161,7 +161,8 @@ void check_projected(report& out, const field_path& at, const json::object& proj
         claim_path(api::string_at(*certificate, {field}), api::string_at(*certificate, {field}));
     }
     for (const auto* type : {"serviceAccountToken", "clusterTrustBundle", "podCertificate"})
-      if (const auto* credential = api::object_at(source, {type})) check_file_owner(out, entry / type, *credential, "user");
+      if (const auto* credential = api::object_at(source, {type}))
+        check_file_owner(out, entry / type, *credential, "user");
     if (types > 1) out.forbidden(entry, "may not specify more than 1 volume type per source");
   }
 }
