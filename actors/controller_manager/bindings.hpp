@@ -55,6 +55,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding volume_attachments();
 // Devices
 [[nodiscard]] binding resource_claims();
+[[nodiscard]] binding device_taint_eviction();
 // Access
 [[nodiscard]] binding role_aggregation();
 /// `make` gives a token for an account that holds as long as it is in the Secret of that name.

@@ -90,6 +90,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
                     bootstrap_tokens,
                     resource_claims})
     add(make);
+  add(device_taint_eviction);
   add(helm_charts);
   add([env] { return disruption(env); });
   add([env] { return policy_status(env); });

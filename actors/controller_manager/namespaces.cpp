@@ -33,7 +33,7 @@ std::vector<controllers::namespaced_type> content_of(const tables& view) {
 
 api::object_key namespace_key(std::string_view name) { return {"", std::string(name)}; }
 
-const api::group_resource quota_type{"", "resourcequotas"};
+const api::group_resource quota_type{"", "resourcequotas"}, device_classes{"resource.k8s.io", "deviceclasses"};
 
 /// Types whose objects lie in namespaces and are worth counting. Events come and go without a quota.
 std::vector<api::group_resource> countable_types(const policies::schema::registry& types) {
@@ -108,10 +108,13 @@ binding root_certificate(std::string certificate) {
 
 binding resource_quota() {
   return {.name = "resourcequota",
-          .types = {quota_type},
+          .types = {quota_type, device_classes},
           .keys =
               [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
                 auto& any = c.after ? c.after : c.before;
+                if (type == device_classes) // A class decides which extended resource its claims count for.
+                  for (const auto& quota : view.of(quota_type))
+                    add(quota->key());
                 // Charges change the status only; they are right, and informers of what they count may lag behind them.
                 if (type == quota_type && c.after &&
                     (!c.before || !api::semantically_equal(c.before->spec(), c.after->spec())))
@@ -123,7 +126,7 @@ binding resource_quota() {
           .plan =
               [](const tables& view, const api::object_key& key, api::time_point now) {
                 const auto content = content_of(view);
-                return controllers::plan_resource_quota({view.of(quota_type), content}, key, now);
+                return controllers::plan_resource_quota({view.of(quota_type), content, view.of(device_classes)}, key, now);
               },
           .more_types = countable_types,
           .keys_of = quota_type};

@@ -24,9 +24,8 @@ void scheduler_state::run() {
   for (std::size_t tried = 0; tried < config.batch_max && writes < config.writes_max; ++tried) {
     auto pod = queue.take(now);
     if (!pod) break;
-    constexpr std::size_t storage_types = 6, device_types = 3;
-    bool early = (!pod->claims.empty() && storage_known.size() < storage_types) ||
-                 (devices_known.size() < device_types && policies::dra::has_claims(*pod->object));
+    constexpr std::size_t storage_types = 6;
+    bool early = (!pod->claims.empty() && storage_known.size() < storage_types) || !knows_devices_for(*pod);
     if (early) queue.failed(pod->key, now);
     else place(pod);
   }
@@ -100,6 +99,7 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
                      "persistentvolumes", "storageclasses.storage.k8s.io", "csinodes.storage.k8s.io",
                      "csidrivers.storage.k8s.io", "csistoragecapacities.storage.k8s.io"})
     needs.follow(type);
+  needs.follow(policies::dra::classes_type.text());
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) {

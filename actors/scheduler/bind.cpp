@@ -2,7 +2,6 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/scheduler/scheduler.hpp"
-#include "policies/api/editors/resource_v1.hpp"
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <fmt/format.h>
 
@@ -52,7 +51,7 @@ void scheduler_state::place(const scheduling::pod_ptr& pod) {
   if (!chosen) meter.refused->observe(took.count());
   (chosen ? meter.scheduled : meter.unschedulable)->fetch_add(1, std::memory_order_relaxed);
   if (!chosen) return refuse(pod, std::move(chosen.error()));
-  if (policies::dra::has_claims(*pod->object)) return device_claims.reserve(pod, chosen->node);
+  if (scheduling::uses_devices(*pod, all.devices)) return device_claims.reserve(pod, chosen->node);
   bind_or_reserve(pod, chosen->node);
 }
 
@@ -71,6 +70,13 @@ bool scheduler_state::bind_or_reserve(const scheduling::pod_ptr& pod, const std:
   volume_claims.reserve(pod, node);
   self->delayed_send(self, config.claims_timeout, cancel_atom::value, pod->key.ns, pod->key.name, pod->uid);
   return false;
+}
+
+task<> scheduler_state::await_binding_timeout(scheduling::pod_ptr pod, std::string message) {
+  events::record(recorder, identity(), config.scheduler_name, "", *pod->object, false, "BindingConditionsPending",
+                 std::move(message));
+  pod.reset(); // The timer usually outlives the reservation.
+  co_await wait_for(self->core(), config.claims_timeout);
 }
 
 task<> scheduler_state::bind(scheduling::pod_ptr pod, std::string node) {
@@ -100,7 +106,7 @@ void scheduler_state::release(const scheduling::pod_ptr& pod, const std::string&
   assumed.erase(found);
   all.erase_pod(pod->key);
   auto now = self->clock().now();
-  queue.moved(how.plugins(), {scheduling::cluster_event::kind::pod_removed, nullptr, all.find(node)}, now);
+  retry_after({scheduling::cluster_event::kind::pod_removed, nullptr, all.find(node)});
   queue.failed(pod->key, now);
   report(pod, {"SchedulerError", "binding rejected: " + why, std::nullopt});
 }
@@ -116,11 +122,8 @@ void scheduler_state::refuse(const scheduling::pod_ptr& pod, scheduling::diagnos
     else if (!result.waiting)
       all.withdraw(pod->key);
   }
-  for (auto& claim : scheduling::claims_to_deallocate(*pod, all, why)) {
-    api::json::object body(claim->body(), api::json::storage_ptr());
-    resourcev1::resource_claim_editor(body).set_status({});
-    write_for(pod, apiserver::update(identity(), resource_claims_path, std::move(body), "status"));
-  }
+  for (const auto& call : claim_releases(*pod, all, why))
+    write_for(pod, call);
   queue.rejected(pod->key, why.rejectors, self->clock().now());
   report(pod, {"Unschedulable", why.text(), nominated});
 }

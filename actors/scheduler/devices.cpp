@@ -2,6 +2,7 @@
 #include "policies/api/editors/resource_v1.hpp"
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 
 /// A pod with ResourceClaims: it counts on its node, and its devices as taken, while the claims are written. It is
 /// bound when the informer shows them. The informer has then shown all earlier writes of claims, too, so a device that
@@ -33,7 +34,36 @@ apiserver::call_ptr claim_status_write(const api::object& claim, const api::obje
   return apiserver::update(identity(), resource_claims_path, std::move(body), "status");
 }
 
+apiserver::call_ptr extended_status_write(const scheduling::pod_info& pod, const api::json::value& status) {
+  api::json::object patch;
+  patch["metadata"].emplace_object()["uid"] = pod.uid;
+  patch["status"].emplace_object()["extendedResourceClaimStatus"] = status;
+  return apiserver::merge_patch(identity(), {"", "v1", "pods"}, pod.key, patch, "status");
+}
+
 } // namespace
+
+std::vector<apiserver::call_ptr> claim_releases(const scheduling::pod_info& pod, const scheduling::cluster& all,
+                                                const scheduling::diagnosis& why) {
+  std::vector<apiserver::call_ptr> out;
+  for (const auto& claim : scheduling::claims_to_deallocate(pod, all, why)) {
+    api::json::object body(claim->body(), api::json::storage_ptr());
+    const resourcev1::resource_claim_editor edit(body);
+    edit.status().clear_reserved_for();
+    for (const auto user : dra::users_of(*claim))
+      if (user.uid() != pod.uid) edit.status().add_to_reserved_for(user);
+    if (dra::users_of(body).empty()) edit.set_status({});
+    out.push_back(apiserver::update(identity(), resource_claims_path, std::move(body), "status"));
+  }
+  // The spec of a claim is immutable, and another node may need other requests.
+  const auto extended = scheduling::extended_claim_of(pod, all.devices);
+  if (extended && !dra::allocation_of(*extended) && !extended->deleting()) {
+    const api::json::object preconditions{{"resourceVersion", std::to_string(extended->revision())}};
+    out.push_back(
+        apiserver::remove(identity(), resource_claims_path, extended->key(), {{"preconditions", preconditions}}));
+  }
+  return out;
+}
 
 void device_reservations::fail(const reservation& failed, std::string_view reason) {
   binder_.release(failed.pod, failed.node, std::string("running PreBind plugin \"DynamicResources\": ").append(reason));
@@ -44,39 +74,59 @@ void device_reservations::reserve(const scheduling::pod_ptr& pod, const std::str
   binder_.assume(pod, node);
   if (!choices) return fail({pod, node}, "cannot allocate all claims");
   auto mine = waiting_[pod->key] = std::make_shared<entry>(entry{{pod, node}});
-  for (auto& [claim, allocation] : *choices) {
-    if (dra::is_reserved_for(*claim, pod->uid)) continue;
+  for (auto& choice : choices->claims) {
+    const auto key = choice.claim->key();
+    mine->claims.push_back(key);
+    if (dra::is_reserved_for(*choice.claim, pod->uid)) continue;
     ++mine->open;
-    if (allocation) {
-      all_.devices.assume(claim->key(), *allocation);
-      mine->allocating.push_back(claim->key());
+    if (choice.allocation) {
+      all_.devices.assume(key, *choice.allocation);
+      mine->allocating.push_back(key);
     }
-    start_task(binder_.run_writes(reserve_claim(mine, claim, std::move(allocation))));
+    start_task(binder_.run_writes(reserve_claim(mine, std::move(choice))));
+  }
+  if (const auto& status = choices->extended_status) {
+    ++mine->open;
+    start_task(binder_.run_writes(write_pod_status(mine, extended_status_write(*pod, *status))));
   }
   check();
 }
 
-task<> device_reservations::reserve_claim(entry_ptr mine, api::object_ptr claim,
-                                          std::optional<api::json::object> allocation) {
+task<> device_reservations::write_pod_status(entry_ptr mine, apiserver::call_ptr call) {
+  const auto written = co_await write_object(mine, call);
+  if (!written) co_return;
+  --mine->open;
+  check();
+}
+
+task<> device_reservations::reserve_claim(entry_ptr mine, scheduling::device_choice choice) {
+  auto& claim = choice.claim;
+  auto& allocation = choice.allocation;
+  if (choice.is_new) {
+    const auto create = apiserver::create(identity(), resource_claims_path, claim->body());
+    claim = co_await write_object(mine, create);
+    if (!claim) co_return;
+    if (!binder_.can_write()) co_return fail(*mine, "the API server is not available");
+  }
   // The finalizer is written first, so that the claim cannot be deleted while its devices are in use.
   if (allocation && !has_claim_finalizer(*claim)) {
     api::json::object body(claim->body(), api::json::storage_ptr());
     resourcev1::resource_claim_editor(body).metadata().add_to_finalizers(dra::finalizer);
     const auto add_finalizer = apiserver::update(identity(), resource_claims_path, std::move(body));
-    claim = co_await write_claim(mine, add_finalizer);
+    claim = co_await write_object(mine, add_finalizer);
     if (!claim) co_return;
     if (!has_claim_finalizer(*claim)) co_return fail(*mine, "the finalizer could not be added to the ResourceClaim");
     if (!binder_.can_write()) co_return fail(*mine, "the API server is not available");
   }
   const auto set_status = claim_status_write(*claim, *mine->pod->object, std::move(allocation), env_->now());
-  claim = co_await write_claim(mine, set_status);
+  claim = co_await write_object(mine, set_status);
   if (!claim) co_return;
   --mine->open;
   mine->written[claim->key()] = claim->revision();
   check();
 }
 
-task<api::object_ptr> device_reservations::write_claim(const entry_ptr& mine, apiserver::call_ptr call) {
+task<api::object_ptr> device_reservations::write_object(const entry_ptr& mine, apiserver::call_ptr call) {
   const auto reply = co_await binder_.write(std::move(call));
   const auto found = waiting_.find(mine->pod->key);
   if (found == waiting_.end() || found->second != mine) co_return nullptr;
@@ -85,13 +135,37 @@ task<api::object_ptr> device_reservations::write_claim(const entry_ptr& mine, ap
   co_return nullptr;
 }
 
+bool device_reservations::waits_for_binding(const entry_ptr& mine) {
+  for (const auto& key : mine->claims) {
+    const auto claim = all_.devices.claims().find(key);
+    const auto pending = claim ? dra::pending_binding_condition(*claim) : std::string_view();
+    if (pending.empty()) continue;
+    if (std::exchange(mine->has_timer, true)) return true;
+    auto message = fmt::format("waiting for binding conditions for device on node {}: {} of ResourceClaim {}",
+                               mine->node, pending, key.name);
+    start_task(binder_.run_writes(time_out(mine, binder_.await_binding_timeout(mine->pod, std::move(message)))));
+    return true;
+  }
+  return false;
+}
+
+task<> device_reservations::time_out(std::weak_ptr<entry> weak, task<> timeout) {
+  co_await timeout;
+  const auto mine = weak.lock();
+  if (!mine) co_return;
+  for (const auto& key : mine->claims)
+    if (const auto claim = all_.devices.claims().find(key); claim && dra::allocation_of(*claim))
+      all_.devices.mark_timed_out(key);
+  check();
+}
+
 void device_reservations::check() {
   if (!binder_.can_write()) return; // Looked at again when it is back.
   std::vector<entry_ptr> shown;
   for (auto& [key, each] : waiting_)
     if (each->open == 0 && std::ranges::all_of(each->written, [&](auto& written) {
           auto claim = all_.devices.claims().find(written.first);
-          return !claim || claim->revision() >= written.second;
+          return (claim ? claim->revision() : claims_revision_) >= written.second;
         }))
       shown.push_back(each);
   for (auto& each : shown) {
@@ -101,6 +175,7 @@ void device_reservations::check() {
       fail(*each, why);
       continue;
     }
+    if (waits_for_binding(each)) continue;
     forget(each->pod->key, false);
     // Volumes may have gone since the node was chosen.
     if (!binder_.bind_or_reserve(each->pod, each->node)) volumes_.check();

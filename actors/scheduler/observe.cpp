@@ -97,10 +97,15 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
   queue.put(pod, self->clock().now());
 }
 
+void scheduler_state::retry_after(scheduling::cluster_event event) {
+  event.devices = &all.devices;
+  queue.moved(how.plugins(), event, self->clock().now());
+}
+
 void scheduler_state::pod_came(const std::string& node) {
   if (queue.unschedulable() == 0) return;
   scheduling::cluster_event event{scheduling::cluster_event::kind::pod_added, nullptr, all.find(node)};
-  queue.moved(how.plugins(), event, self->clock().now());
+  retry_after(event);
 }
 
 void scheduler_state::storage_changed(const informer::update& u) {
@@ -123,16 +128,38 @@ void scheduler_state::storage_changed(const informer::update& u) {
     if (!known || known->revision() < c.after->revision() || known->uid() != c.after->uid()) table.put(c.after);
     // Room for volumes is in a namespace, and yet for all.
     auto* about = type == "csistoragecapacities" ? nullptr : &*c.after;
-    queue.moved(how.plugins(), {scheduling::cluster_event::kind::storage_changed, nullptr, nullptr, about},
-                self->clock().now());
+    retry_after({scheduling::cluster_event::kind::storage_changed, nullptr, nullptr, about});
   }
   volume_claims.check();
 }
 
 void scheduler_state::follow_devices() {
   if (std::exchange(follows_devices, true)) return;
-  for (auto* type : {&policies::dra::claims_type, &policies::dra::slices_type, &policies::dra::classes_type})
+  for (auto* type : {&policies::dra::claims_type, &policies::dra::slices_type, &policies::dra::taint_rules_type})
     dependencies(self, directory).follow(type->text());
+  start_task(detect_missing_taint_rules());
+}
+
+/// An API server of an older release has neither DeviceTaintRules nor a permission for them, so no list ever arrives.
+task<> scheduler_state::detect_missing_taint_rules() {
+  constexpr caf::timespan interval = std::chrono::seconds(2);
+  const auto& type = policies::dra::taint_rules_type;
+  const auto call = apiserver::list(identity(), {"resource.k8s.io", "v1", "devicetaintrules"});
+  while (true) {
+    co_await wait_for(self->core(), interval);
+    if (devices_known.contains(type.resource)) co_return;
+    if (!api) continue;
+    const auto reply = co_await write(call);
+    if (reply && (reply->code == 403 || reply->code == 404)) devices_known.insert(type.resource);
+    resume();
+  }
+}
+
+bool scheduler_state::knows_devices_for(const scheduling::pod_info& pod) const {
+  constexpr std::size_t device_types = 4;
+  if (devices_known.size() == device_types) return true;
+  if (!pod.requests.scalars.empty() && !devices_known.contains(policies::dra::classes_type.resource)) return false;
+  return !scheduling::uses_devices(pod, all.devices);
 }
 
 void scheduler_state::devices_changed(const informer::update& u) {
@@ -143,15 +170,16 @@ void scheduler_state::devices_changed(const informer::update& u) {
     all.devices.change(u.type, c.before.pointer(), c.after.pointer());
     helps_all |=
         c.before && policies::dra::allocation_of(*c.before) && !(c.after && policies::dra::allocation_of(*c.after));
-    if (!helps_all && c.after) wake_for_devices(&*c.after);
+    if (!helps_all) wake_for_devices(c.after ? &*c.after : &*c.before);
   }
+  if (u.type == policies::dra::claims_type) device_claims.claims_seen(u.revision);
+  if (!all.devices.classes().empty()) follow_devices();
   if (helps_all) wake_for_devices(nullptr);
   device_claims.check();
 }
 
 void scheduler_state::wake_for_devices(const api::object* claim) {
-  queue.moved(how.plugins(), {scheduling::cluster_event::kind::devices_changed, nullptr, nullptr, claim},
-              self->clock().now());
+  retry_after({scheduling::cluster_event::kind::devices_changed, nullptr, nullptr, claim});
 }
 
 void scheduler_state::pod_gone(const api::object_key& key) {
@@ -163,7 +191,7 @@ void scheduler_state::pod_gone(const api::object_key& key) {
   auto pod = all.erase_pod(key);
   if (!pod) return;
   scheduling::cluster_event event{scheduling::cluster_event::kind::pod_removed, nullptr, all.find(pod->node_name)};
-  queue.moved(how.plugins(), event, self->clock().now());
+  retry_after(event);
 }
 
 void scheduler_state::nodes_changed(const informer::update& u) {
@@ -193,8 +221,7 @@ void scheduler_state::node_seen(const api::object_ptr& object) {
   all.put_node(object);
   auto* after = all.find(object->name());
   if (known && before.offers_the_same(*after)) return; // A heartbeat.
-  queue.moved(how.plugins(), {known ? kind::node_updated : kind::node_added, known ? &before : nullptr, after},
-              self->clock().now());
+  retry_after({known ? kind::node_updated : kind::node_added, known ? &before : nullptr, after});
 }
 
 void scheduler_state::namespaces_changed(const informer::update& u) {

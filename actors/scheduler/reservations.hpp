@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "policies/scheduler/algorithm.hpp"
+#include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include "policies/scheduler/plugins/volume_binding.hpp"
 #include <map>
 
@@ -31,6 +32,8 @@ public:
   virtual void release(const scheduling::pod_ptr& pod, const std::string& node, std::string why) = 0;
   /// Retries the pods that use the claim or, if it is null, all that wait for devices.
   virtual void wake_for_devices(const api::object* claim) = 0;
+  /// Records an Event with the message, and finishes when the pod has waited too long for its devices.
+  virtual task<> await_binding_timeout(scheduling::pod_ptr pod, std::string message) = 0;
   [[nodiscard]] virtual bool can_write() const = 0;
   virtual task<write_reply> write(apiserver::call_ptr call) = 0;
   /// Runs a task that writes, and then resumes scheduling, which pauses while too many writes are in flight.
@@ -73,6 +76,7 @@ public:
 
   void reserve(const scheduling::pod_ptr& pod, const std::string& node);
   void check();
+  void claims_seen(std::int64_t revision) { claims_revision_ = revision; }
   /// `freed` means that the allocations that were assumed for the pod may not have been written.
   void forget(const api::object_key& pod, bool freed);
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
@@ -80,12 +84,18 @@ public:
 private:
   struct entry : reservation {
     std::vector<api::object_key> allocating = {}; ///< The claims whose allocations are assumed.
+    std::vector<api::object_key> claims = {};     ///< All claims of the pod.
+    bool has_timer = false;
   };
   using entry_ptr = std::shared_ptr<entry>;
 
-  task<> reserve_claim(entry_ptr mine, api::object_ptr claim, std::optional<api::json::object> allocation);
-  /// Returns the written claim, or null if the reservation has ended.
-  task<api::object_ptr> write_claim(const entry_ptr& mine, apiserver::call_ptr call);
+  task<> reserve_claim(entry_ptr mine, scheduling::device_choice choice);
+  task<> write_pod_status(entry_ptr mine, apiserver::call_ptr call);
+  /// Returns the written object, or null if the reservation has ended.
+  task<api::object_ptr> write_object(const entry_ptr& mine, apiserver::call_ptr call);
+  /// Returns true if a binding condition is pending, and then starts the timeout.
+  bool waits_for_binding(const entry_ptr& mine);
+  task<> time_out(std::weak_ptr<entry> weak, task<> timeout);
   void fail(const reservation& failed, std::string_view reason);
 
   pod_binder& binder_;
@@ -93,6 +103,11 @@ private:
   volume_reservations& volumes_;
   const environment_ptr& env_;
   std::map<api::object_key, entry_ptr> waiting_;
+  std::int64_t claims_revision_ = 0; ///< The informer has shown all writes of claims up to this revision.
 };
+
+/// The writes that release the claims that keep an unschedulable pod from being scheduled.
+[[nodiscard]] std::vector<apiserver::call_ptr>
+claim_releases(const scheduling::pod_info& pod, const scheduling::cluster& all, const scheduling::diagnosis& why);
 
 } // namespace troupe::actors::scheduler

@@ -21,7 +21,7 @@ struct scheduler_config {
   std::size_t writes_max = 128; ///< calls that wait for the API server; no pod is tried while there are so many
   std::size_t batch_max = 16;   ///< pods tried in one turn
   caf::timespan call_timeout = std::chrono::seconds(5);
-  caf::timespan claims_timeout = std::chrono::minutes(10); ///< for the volumes of a pod whose node is chosen
+  caf::timespan claims_timeout = std::chrono::minutes(10); ///< For a placed pod's volumes or binding conditions.
   policies::scheduling::queue_config queue;
   policies::scheduling::algorithm_config search;
 };
@@ -40,6 +40,11 @@ struct scheduler_state : pod_binder {
   void namespaces_changed(const informer::update& u);
   void storage_changed(const informer::update& u);
   void follow_devices();
+  task<> detect_missing_taint_rules();
+  /// Whether the first lists of all device types that the pod depends on have arrived.
+  [[nodiscard]] bool knows_devices_for(const scheduling::pod_info& pod) const;
+  /// Retries the unschedulable pods that the event may help.
+  void retry_after(scheduling::cluster_event event);
   void devices_changed(const informer::update& u);
   void wake_for_devices(const api::object* claim) override;
   void pod_came(const std::string& node);
@@ -60,6 +65,7 @@ struct scheduler_state : pod_binder {
   task<> bind(scheduling::pod_ptr pod, std::string node);
   void release(const scheduling::pod_ptr& pod, const std::string& node, std::string why) override;
   [[nodiscard]] bool can_write() const override { return bool(api); }
+  task<> await_binding_timeout(scheduling::pod_ptr pod, std::string message) override;
   task<write_reply> write(apiserver::call_ptr call) override;
   task<> run_writes(task<> work) override;
   /// Sends a write on behalf of an unschedulable pod. If it fails, records an Event and retries the pod.
@@ -85,7 +91,7 @@ struct scheduler_state : pod_binder {
   volume_reservations volume_claims{*this, all};
   device_reservations device_claims{*this, all, volume_claims, env};
   std::set<std::string> storage_known, devices_known;         ///< types whose first lists are in
-  bool follows_devices = false;                               ///< from the first pod with resource claims on
+  bool follows_devices = false;                               ///< Set by the first DeviceClass or pod with claims.
   std::size_t writes = 0;
   scheduler_meter meter;
   bool pods_known = false, nodes_known = false, budgets_known = false; ///< nothing is placed before all are

@@ -25,6 +25,7 @@ constexpr std::string_view scheduler_types[] = {leases,
                                                 "csistoragecapacities.storage.k8s.io",
                                                 "resourceclaims.resource.k8s.io",
                                                 "resourceslices.resource.k8s.io",
+                                                "devicetaintrules.resource.k8s.io",
                                                 "deviceclasses.resource.k8s.io"};
 constexpr std::string_view cloud_types[] = {leases, "services", "nodes", endpoint_slices, "servedports.troupe.dev"};
 constexpr std::string_view dns_types[] = {"services", endpoint_slices, "namespaces", "nodes"};

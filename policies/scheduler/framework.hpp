@@ -74,6 +74,7 @@ struct cluster_event {
   const node_info* before = nullptr;    ///< of an update: the node as it was, without pods
   const node_info* after = nullptr;     ///< the node as it is, with its pods; null where the node is not there
   const api::object* storage = nullptr; ///< the claim, volume or class that changed; null: one that concerns all
+  const dra::inventory* devices = nullptr; ///< Tells which extended resources DRA provides.
 };
 
 /// Members that a plugin does not have are null.

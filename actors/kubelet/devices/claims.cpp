@@ -214,7 +214,8 @@ shared<kubelet::device_grant> claims_state::grant(const api::object& pod, const 
       return each.second.name == entry.claim && each.second.pods.contains(std::string(pod.uid()));
     });
     if (found == held.end() || !found->second.prepared) return {};
-    if (spec) names.merge(policies::dra::cdi_devices_of(spec.document(), entry.name, found->second));
+    if (spec)
+      names.merge(policies::dra::cdi_devices_of(policies::dra::requests_used_by(pod, spec, entry), found->second));
   }
   kubelet::device_grant out;
   out.cdi_devices.assign(names.begin(), names.end());

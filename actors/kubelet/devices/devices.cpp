@@ -5,6 +5,7 @@
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/asio/guard.hpp"
+#include "policies/api/devices/extended_claim.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/framework/events/causes.hpp"
@@ -256,6 +257,7 @@ task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> runn
       for (const auto limit : c.spec.resources().limits()) {
         const std::string resource(limit.first);
         if (!ledger.knows(resource) || limit.second.value() == 0) continue;
+        if (policies::dra::is_provided_by_claim(*pod, resource)) continue;
         if (const auto known = check_records(*this, who, resource, *running); !known)
           throw request_error(make_error(errc::runtime_failed, known.error()));
         const auto request = share(device_request{who, resource, static_cast<std::size_t>(limit.second.value())});

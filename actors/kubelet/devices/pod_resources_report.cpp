@@ -52,8 +52,7 @@ podresources::Pod report_pod(const api::object& pod, const policies::devices::le
     for (const auto* allocated : ledger.of(uid, each.name()))
       report_devices(*container.mutable_devices(), allocated->resource, allocated->devices, ledger);
     for (const auto& entry : policies::dra::claims_of(pod.body())) {
-      if (std::ranges::none_of(each.spec.resources().claims(), [&](auto use) { return use.name() == entry.name; }))
-        continue;
+      if (policies::dra::requests_used_by(pod, each.spec, entry).empty()) continue;
       for (const auto& [claim_uid, claim] : claims)
         if (claim.name == entry.claim && claim.pods.contains(uid)) *container.add_claims() = report_claim(claim);
     }

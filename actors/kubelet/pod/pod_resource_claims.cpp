@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/api/devices/claim.hpp"
 #include <algorithm>
 
 namespace troupe::actors::kubelet {
@@ -19,7 +20,7 @@ void tell_pods_of_node(const resource_claims_actor& to, const api::object_table&
 }
 
 bool pod_resource_claims::has_claims() const {
-  return context_.config().resource_claims && !context_.view().spec().resource_claims().empty();
+  return context_.config().resource_claims && policies::dra::has_claims(*context_.pod);
 }
 
 task<> pod_resource_claims::prepare() {

@@ -58,7 +58,8 @@ task<device_grant> devices_of(pod_context& context, std::string container) {
   const auto timeout = config.runtime_timeout;
   const auto spec = context.spec_of(container);
   const bool from_plugins = config.devices && wants_devices(spec);
-  const bool from_claims = config.resource_claims && !spec.resources().claims().empty();
+  const bool from_claims = config.resource_claims && (!spec.resources().claims().empty() ||
+                                                      context.view().status().extended_resource_claim_status());
   device_grant all;
   if (from_plugins) {
     const std::string uid(context.pod->uid());

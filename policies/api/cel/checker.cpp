@@ -185,7 +185,8 @@ private:
     for (auto& child : n.children)
       arguments.push_back(visit(*child));
     const auto candidates = overloads_of(n.name);
-    if (candidates.empty()) return undeclared(n);
+    // Like `cel.bind`, `includes` exists only in device selectors.
+    if (candidates.empty() || (n.name == "includes" && !how_.bindings)) return undeclared(n);
     type_ptr found;
     for (const auto& candidate : candidates) {
       if (candidate.has_receiver != n.has_receiver || candidate.types.size() != arguments.size() + 1) continue;

@@ -48,6 +48,14 @@ std::optional<value> view_device_value(context& run, const boost::json::value& d
   const auto& only = *members->begin();
   if (only.key() == "version" && only.value().is_string())
     return converted_by(run, "semver", only.value().get_string());
+  if (only.key() == "versions" && only.value().is_array()) {
+    std::vector<value> versions;
+    for (const auto& each : only.value().get_array()) {
+      versions.push_back(each.is_string() ? converted_by(run, "semver", each.get_string()) : no_overload());
+      if (versions.back().failed()) return versions.back();
+    }
+    return run.list(versions);
+  }
   return view(run, only.value(), nullptr);
 }
 

@@ -53,6 +53,11 @@ value place_in_list(const call& c, bool last) {
   return int_value(-1);
 }
 
+/// A scalar is treated as a list with one element.
+value includes_value(const call& c) {
+  return bool_value(c[0].kind == kind::list ? list_contains(c.run, c[0], c[1]) : equal(c.run, c[0], c[1]));
+}
+
 value slice_of_list(const call& c) {
   const auto begin = c[1].integer, end = c[2].integer;
   const auto refused = [&](std::string_view why) {
@@ -134,6 +139,7 @@ constexpr declaration list_table[] = {
      pricing::traversal},
     {"list<A>::indexOf(A) -> int", [](const call& c) { return place_in_list(c, false); }, pricing::traversal},
     {"list<A>::lastIndexOf(A) -> int", [](const call& c) { return place_in_list(c, true); }, pricing::traversal},
+    {"dyn::includes(dyn) -> bool", includes_value, pricing::traversal},
     {"list<A>::slice(int, int) -> list<A>", slice_of_list, pricing::new_list},
     {"list<list<A>>::flatten() -> list<A>", flattened_list, pricing::flatten},
     {"list<dyn>::flatten(int) -> list<dyn>", flattened_list, pricing::flatten},

@@ -12,17 +12,19 @@ namespace json = api::json;
 
 inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"},
     templates_type{"resource.k8s.io", "resourceclaimtemplates"}, slices_type{"resource.k8s.io", "resourceslices"},
-    classes_type{"resource.k8s.io", "deviceclasses"};
+    classes_type{"resource.k8s.io", "deviceclasses"}, taint_rules_type{"resource.k8s.io", "devicetaintrules"};
 
 /// On claims that the scheduler has allocated.
 inline constexpr std::string_view finalizer = "resource.kubernetes.io/delete-protection";
 inline constexpr std::size_t users_max = 256, results_max = 32;
 
-/// An entry of a pod's `spec.resourceClaims`. The views live as long as the pod.
+/// An entry of a pod's `spec.resourceClaims`, or the claim for its extended resources. The views live as long as the
+/// pod.
 struct pod_claim {
   std::string_view name;          ///< by which containers refer to it
   std::string_view from_template; ///< empty: the pod names a claim
   std::string_view claim;         ///< empty: not made yet
+  bool extended = false;          ///< The scheduler created the claim for extended resources. `name` is empty.
 };
 /// Without those of which the status says that no claim is needed.
 [[nodiscard]] std::vector<pod_claim> claims_of(corev1::pod pod);
@@ -36,5 +38,13 @@ users_of(resourcev1::resource_claim claim) noexcept;
 [[nodiscard]] bool is_reserved_for(resourcev1::resource_claim claim, std::string_view uid) noexcept;
 /// The pod as an entry of `status.reservedFor`.
 [[nodiscard]] json::object user_reference(const api::object& pod);
+
+/// The requests of the claim that a container uses. An empty name stands for all of them.
+[[nodiscard]] std::vector<std::string_view> requests_used_by(corev1::pod pod, corev1::container container,
+                                                             const pod_claim& entry);
+
+/// These return a binding condition that is not true yet and a failure condition that is true, or an empty string.
+[[nodiscard]] std::string_view pending_binding_condition(resourcev1::resource_claim claim);
+[[nodiscard]] std::string_view failed_binding_condition(resourcev1::resource_claim claim);
 
 } // namespace troupe::policies::dra

@@ -57,11 +57,9 @@ tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_cla
   return out;
 }
 
-std::set<std::string> cdi_devices_of(corev1::container container, std::string_view entry, const held_claim& held) {
+std::set<std::string> cdi_devices_of(const std::vector<std::string_view>& requests, const held_claim& held) {
   std::set<std::string> out;
-  for (const auto use : container.resources().claims()) {
-    if (use.name() != entry) continue;
-    auto wanted = use.request();
+  for (const auto wanted : requests) {
     for (auto& each : held.devices) {
       bool meant = wanted.empty() || each.requests.empty();
       // Containers name a request, whichever of its alternatives was met.

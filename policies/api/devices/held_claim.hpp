@@ -26,8 +26,8 @@ struct held_claim {
 [[nodiscard]] tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_claim& entry,
                                                          const api::object& claim);
 
-/// The names of the CDI devices that a container gets of the claim that the pod calls `entry`.
-[[nodiscard]] std::set<std::string> cdi_devices_of(corev1::container container, std::string_view entry,
+/// The names of the CDI devices for the result of `requests_used_by`.
+[[nodiscard]] std::set<std::string> cdi_devices_of(const std::vector<std::string_view>& requests,
                                                    const held_claim& held);
 
 } // namespace troupe::policies::dra

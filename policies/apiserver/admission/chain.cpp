@@ -72,6 +72,7 @@ std::span<const plugin> chain() {
       {"PodResize", find_resized_node, {}, check_pod_resize, {nodes}},
       {"PersistentVolumeClaimResize", {}, {}, check_claim_growth, {storage_classes}},
       {"DRAAdminAccess", {}, {}, check_device_access, {namespaces}},
+      {"DRAExtendedResource", {}, {}, {}, {}, find_device_quota_inputs},
   };
   return all;
 }

@@ -98,6 +98,8 @@ outcome check_pod_status(const request& req, std::string_view node) {
     return refuse(req, fmt::format("node \"{}\" cannot update labels through pod status", node));
   if (!same_at(*req.object, *req.old, {"status", "resourceClaimStatuses"}))
     return refuse(req, fmt::format("node \"{}\" cannot update resource claim statues", node));
+  if (!same_at(*req.object, *req.old, {"status", "extendedResourceClaimStatus"}))
+    return refuse(req, fmt::format("node \"{}\" cannot update extended resource claim status", node));
   return {};
 }
 

@@ -25,6 +25,7 @@ void find_namespace(const request& req, references& out);
 void find_service_account(const request& req, references& out);
 void find_restricted(const request& req, references& out);
 void find_token_takers(const request& req, const lookup& view, references& out);
+void find_device_quota_inputs(const request& req, const lookup& view, references& out);
 void find_node(const request& req, references& out);
 void find_resized_node(const request& req, references& out);
 void find_priority_class(const request& req, references& out);

@@ -17,12 +17,6 @@ template <class Wanted> bool any_member(const json::value& value, Wanted wanted)
          std::any_of(object->begin(), object->end(), [&](auto& m) { return wanted(std::string_view(m.key())); });
 }
 
-bool filled(const json::value& value) {
-  auto* list = value.if_array();
-  return list ? !list->empty() : !text_of(value).empty();
-}
-bool is_true(const json::value& value) { return value.is_bool() && value.get_bool(); }
-bool evicts(const json::value& value) { return text_of(value) == "NoExecute"; }
 bool sctp(const json::value& value) { return text_of(value) == "SCTP"; }
 
 /// A volume has a name and one source.
@@ -49,18 +43,6 @@ constexpr missing table[] = {
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},
-    {"DeviceClass", "spec.extendedResourceName", filled, "is ignored; pods that request the resource wait",
-     "allocates devices of the class", ""},
-    {"ResourceClaim", "spec.devices.requests[].exactly.capacity", nullptr, "the claim is not allocated; its pods wait",
-     "allocates a part of a device", ""},
-    {"ResourceSlice", "spec.devices[].consumesCounters", filled, "the device is not allocated",
-     "allocates partitions that do not overlap", ""},
-    {"ResourceSlice", "spec.devices[].allowMultipleAllocations", is_true, "the device is not allocated",
-     "shares it among claims", ""},
-    {"ResourceSlice", "spec.devices[].bindingConditions", filled, "the device is not allocated",
-     "binds the pod when they are true", ""},
-    {"ResourceSlice", "spec.devices[].taints[].effect", evicts, "blocks new claims; pods that use the device stay",
-     "also evicts those pods", "`NoExecute`"},
 };
 
 } // namespace

@@ -1,6 +1,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/apiserver/admission/amounts.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
+#include "policies/apiserver/interface/device_quota.hpp"
 #include "policies/apiserver/interface/resource_quota.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
 #include "policies/framework/events/causes.hpp"
@@ -19,8 +20,6 @@ constexpr std::array<std::string_view, 7> named_counts{
 /// If a quota limits one of these, each container must specify it. That does not apply to any other resource.
 constexpr std::array<std::string_view, 6> container_amounts{"cpu",             "memory",     "requests.cpu",
                                                             "requests.memory", "limits.cpu", "limits.memory"};
-
-constexpr std::string_view devices_suffix = ".deviceclass.resource.k8s.io/devices";
 
 const api::quantity& one() {
   static const auto unit = api::quantity::from_units(1);
@@ -199,8 +198,11 @@ bool covered(const request& req) {
 }
 
 /// What a write adds to one quota. An update that moves an object into the quota's scope is charged in full.
-resource_amounts added_usage(const request& req, const api::object& quota) {
+resource_amounts added_usage(const request& req, const api::object& quota, const lookup& view) {
   auto delta = usage_of(req.resource, *req.object, req.now);
+  if (is_resource_claim(req.resource))
+    add_extended_usage(delta, *req.object, std::bind_front(&lookup::find, &view), req.now,
+                       req.by.name == "system:kube-scheduler");
   if (req.what != operation::update || !req.old || !in_scopes(quota.body(), req.resource, *req.old)) return delta;
   for (auto& [name, amount] : usage_of(req.resource, *req.old, req.now)) {
     auto& left = delta[name];
@@ -237,7 +239,9 @@ resource_amounts usage_of(const api::group_resource& type, const json::object& b
 bool counts_for(const api::group_resource& type, std::string_view quota_name) {
   constexpr std::string_view count = "count/";
   if (quota_name.starts_with(count)) return quota_name.substr(count.size()) == type.text();
-  if (is_resource_claim(type)) return quota_name.ends_with(devices_suffix);
+  if (is_resource_claim(type))
+    return quota_name.ends_with(devices_suffix) ||
+           (quota_name.starts_with("requests.") && quota_name.find('/') != std::string_view::npos);
   if (!type.group.empty()) return false;
   if (quota_name == type.resource)
     return std::find(named_counts.begin(), named_counts.end(), quota_name) != named_counts.end();
@@ -274,7 +278,7 @@ api::result<std::vector<quota_charge>> charge_quota(const request& req, const lo
             req, fmt::format("failed quota: {}: {} {}", quota->name(), causes::quota_needs_requests.text, missing));
     resource_amounts requested, next, exceeded_request, exceeded_used, exceeded_hard;
     std::string unknown;
-    for (auto& [name, amount] : added_usage(req, *quota)) {
+    for (auto& [name, amount] : added_usage(req, *quota, view)) {
       auto limit = hard.find(name);
       if (limit == hard.end()) continue;
       if (!used.contains(name)) unknown += (unknown.empty() ? "" : ",") + name;

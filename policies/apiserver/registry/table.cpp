@@ -70,6 +70,7 @@ static const entry table[] = {
     {"rbac.authorization.k8s.io", "Role", TROUPE_KIND(role_kind)},
     {"rbac.authorization.k8s.io", "RoleBinding", TROUPE_KIND(role_binding_kind)},
     {"resource.k8s.io", "DeviceClass", TROUPE_KIND(device_class_kind)},
+    {"resource.k8s.io", "DeviceTaintRule", TROUPE_KIND(device_taint_rule_kind)},
     {"resource.k8s.io", "ResourceClaim", TROUPE_KIND(resource_claim_kind)},
     {"resource.k8s.io", "ResourceClaimTemplate", TROUPE_KIND(resource_claim_template_kind)},
     {"resource.k8s.io", "ResourceSlice", TROUPE_KIND(resource_slice_kind)},

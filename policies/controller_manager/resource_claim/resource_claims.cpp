@@ -1,5 +1,6 @@
 #include "policies/controller_manager/resource_claim/resource_claims.hpp"
 #include "policies/api/devices/claim.hpp"
+#include "policies/api/devices/extended_claim.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/editors/resource_v1.hpp"
 #include "policies/api/pod.hpp"
@@ -142,7 +143,8 @@ plan plan_resource_claim(const resource_claims_view& view, const api::object_key
     auto body = editable(*claim);
     remove_finalizer(body, dra::finalizer);
     out.then(update(dra::claims_type, std::move(body)));
-  } else if (unused && !claim->deleting() && owner.kind() == "Pod" && claim->annotations().contains(entry_annotation)) {
+  } else if (unused && !claim->deleting() && owner.kind() == "Pod" &&
+             (claim->annotations().contains(entry_annotation) || dra::is_extended_claim(*claim))) {
     // That of a pod that is gone is the garbage collector's.
     if (is_done_with_claim(view.pods, key.ns, owner.name(), owner.uid(), ask) && ask.empty())
       out.then(remove(dra::claims_type, *claim));

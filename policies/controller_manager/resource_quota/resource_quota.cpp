@@ -1,6 +1,8 @@
 #include "policies/controller_manager/resource_quota/resource_quota.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/apiserver/interface/device_quota.hpp"
 #include "policies/apiserver/interface/resource_quota.hpp"
 #include <algorithm>
 
@@ -22,6 +24,11 @@ bool needed(const json::object& hard, const api::group_resource& type) {
 admission::resource_amounts count(const api::object& quota, const resource_quota_view& view, api::time_point now) {
   auto& hard = hard_of(quota);
   admission::resource_amounts used;
+  const auto find = [&](const api::group_resource& type, const api::object_key& key) {
+    if (type == dra::classes_type) return view.device_classes.find(key);
+    const auto found = std::ranges::find(view.types, type, &namespaced_type::type);
+    return found != view.types.end() && found->objects ? found->objects->find(key) : api::object_ptr();
+  };
   for (auto& content : view.types) {
     if (!content.objects || !needed(hard, content.type)) continue;
     for (auto& limit : hard)
@@ -29,7 +36,9 @@ admission::resource_amounts count(const api::object& quota, const resource_quota
     for (auto& object : content.objects->in_namespace(quota.ns())) {
       // Types with partial objects are only counted.
       if (!admission::in_scopes(quota.body(), content.type, object->resident_fields())) continue;
-      for (auto& [name, amount] : admission::usage_of(content.type, object->resident_fields(), now))
+      auto usage = admission::usage_of(content.type, object->resident_fields(), now);
+      if (content.type == dra::claims_type) admission::add_extended_usage(usage, object->body(), find, now);
+      for (auto& [name, amount] : usage)
         if (auto sum = used.find(name); sum != used.end()) sum->second += amount;
     }
   }

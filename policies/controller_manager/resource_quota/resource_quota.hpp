@@ -10,6 +10,7 @@ struct resource_quota_view {
   const api::object_table& quotas;
   /// Every type whose objects a quota may count. Tables that are not needed by a quota are not looked at.
   const std::vector<namespaced_type>& types;
+  api::object_table device_classes{};
 };
 
 /// Whether the change of an object may have made something free that a quota counts: a removal, a pod that has ended, a

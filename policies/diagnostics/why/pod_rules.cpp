@@ -229,6 +229,12 @@ void check_scheduling(findings& out) {
                                            entry.from_template));
     waits_for_claim = true;
   }
+  for (const resourcev1::resource_claim claim : out.subject.children)
+    if (const auto pending = dra::pending_binding_condition(claim); !pending.empty()) {
+      out.add("BindingConditionsPending",
+              fmt::format("the DRA driver has not reported {} for its ResourceClaim {}", pending, claim.name()));
+      waits_for_claim = true;
+    }
   const auto scheduler = or_default(pod.spec().scheduler_name(), "default-scheduler");
   if (waits_for_claim)
     out.add_warning();

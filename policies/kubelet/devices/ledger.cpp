@@ -1,4 +1,5 @@
 #include "policies/kubelet/devices/ledger.hpp"
+#include "policies/api/devices/extended_claim.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -139,6 +140,7 @@ bool ledger::has(std::string_view pod, std::string_view container, std::string_v
 }
 
 bool ledger::accounts_for(const api::object& pod, std::string_view resource) const {
+  if (dra::is_provided_by_claim(pod, resource)) return true;
   for (const auto& container : node::containers_of(pod))
     for (auto [name, limit] : container.spec.resources().limits())
       if (name == resource && limit.value() > 0 && !has(pod.uid(), container.name(), resource)) return false;

@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/api/conditions.hpp"
+#include "policies/api/devices/extended_claim.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/kubelet/pod/preemption.hpp"
@@ -12,10 +13,17 @@ namespace troupe::policies::node {
 
 namespace {
 
+/// Devices from a ResourceClaim do not count against the node's allocatable resources.
+scheduling::resource_amounts without_claimed(scheduling::resource_amounts requests, corev1::pod pod) {
+  std::erase_if(requests.scalars, [&](const auto& each) { return dra::is_provided_by_claim(pod, each.first); });
+  return requests;
+}
+
 scheduling::resource_amounts held_amounts(const api::object_ptr& pod) {
   const bool resizing = api::is_condition_true(corev1::pod(*pod).status().conditions(), "PodResizePending");
   const auto current = resizing ? with_given_resources(pod) : pod;
-  return scheduling::pod_requests(corev1::pod(*current).spec(), scheduling::missing_requests::count_as_zero);
+  return without_claimed(
+      scheduling::pod_requests(corev1::pod(*current).spec(), scheduling::missing_requests::count_as_zero), *pod);
 }
 
 std::vector<resource_shortage> find_shortages(const scheduling::resource_amounts& requests, corev1::node node,
@@ -84,7 +92,8 @@ std::int64_t held_amount(const api::object_ptr& pod, std::string_view resource) 
 placement_decision check_placement(const api::object_ptr& pod, const api::object_ptr& node,
                                    const node_occupants& others, const device_amounts& devices) {
   const auto info = scheduling::make_pod_info(pod);
-  auto shortages = find_shortages(info->requests, *node, others.staying, devices);
+  const auto requests = without_claimed(info->requests, *pod);
+  auto shortages = find_shortages(requests, *node, others.staying, devices);
   if (!shortages.empty() && !is_critical(*pod)) return {out_of(shortages.front())};
   if (auto failure = failed_predicate(*info, node, others.staying)) return {std::move(failure)};
   if (!shortages.empty()) {
@@ -96,7 +105,7 @@ placement_decision check_placement(const api::object_ptr& pod, const api::object
   if (others.terminating.empty()) return {};
   auto all = others.staying;
   all.insert(all.end(), others.terminating.begin(), others.terminating.end());
-  shortages = find_shortages(info->requests, *node, all, devices);
+  shortages = find_shortages(requests, *node, all, devices);
   const auto obstacle = shortages.empty() ? failed_predicate(*info, node, all) : out_of(shortages.front());
   return {obstacle, obstacle.has_value()};
 }

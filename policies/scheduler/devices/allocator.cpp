@@ -1,6 +1,8 @@
 #include "policies/scheduler/devices/allocator.hpp"
+#include "policies/scheduler/devices/budget.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <span>
 
 /// A depth-first search: request after request, of each its alternatives in order, of each the sets of devices in the
 /// order of the inventory. It goes back when a later request finds nothing.
@@ -9,29 +11,48 @@ namespace troupe::policies::dra {
 namespace {
 
 constexpr std::int64_t alternatives_max = 8;
+/// The work for a candidate, and for each of its capacities and counters. It bounds their memory to about 40 MB.
+constexpr std::size_t entry_work = 4;
 /// Of all claims of a pod together; it bounds the depth of the search.
 constexpr std::size_t pod_requests_max = 256, pod_devices_max = 1024;
 
-/// `name` includes a domain.
-resourcev1::device_attribute attribute_of(const device& d, std::string_view name) {
+/// The values of an attribute as a set. A scalar is a set of one value.
+struct attribute_values {
+  std::string_view type; ///< "int" for both `int` and `ints`
+  std::span<const json::value> values;
+
+  [[nodiscard]] bool contains(std::string_view of_type, const json::value& value) const {
+    return type == of_type && std::ranges::find(values, value) != values.end();
+  }
+};
+
+/// `name` includes a domain. The result is empty if the device lacks the attribute.
+attribute_values attribute_of(const device& d, std::string_view name) {
   const auto attributes = d.spec.attributes();
-  if (const auto found = attributes[name]) return found;
-  const auto slash = name.find('/');
-  if (name.substr(0, slash) != d.slice.driver()) return {};
-  return attributes[name.substr(slash + 1)];
+  const auto found = attributes[attributes.contains(name) ? name : short_name(name, d.slice.driver())];
+  for (const auto& member : found.document()) {
+    if (member.value().is_null()) continue;
+    const std::string_view type = member.key();
+    const auto* list = member.value().if_array();
+    if (!list) return {type, {&member.value(), 1}};
+    return {type.substr(0, type.size() - 1), {list->data(), list->size()}};
+  }
+  return {};
 }
 
 class device_search {
 public:
   device_search(const std::vector<wanted_devices>& claims, const inventory& all, const target_node& node,
                 std::uint64_t work_max, std::uint64_t& spent)
-      : claims_(claims), all_(all), node_(node), spent_(spent), limit_(spent + work_max), given_(claims.size()) {
+      : claims_(claims), budget_(all), node_(node), spent_(spent), limit_(spent + work_max), given_(claims.size()) {
     for (auto* p : all.pools_for(node.name))
       for (auto& d : p->devices) {
         if (!reaches(d)) continue;
         if (p->usable) devices_.push_back(&d);
         unsettled_ |= !p->usable;
       }
+    // Devices that are ready at once come first.
+    std::ranges::stable_partition(devices_, [](auto* d) { return d->spec.binding_conditions().empty(); });
     for (std::size_t i = 0; i < claims.size(); ++i)
       for (auto& ways : claims[i].requests)
         steps_.push_back({i, &ways, nullptr});
@@ -62,7 +83,7 @@ private:
     const alternative* chosen;
   };
   struct offer {
-    std::vector<const device*> free;
+    std::vector<candidate> free;
     std::string lack; ///< why they do not suffice, whatever other requests take; empty: they may
   };
 
@@ -91,6 +112,18 @@ private:
     return true;
   }
 
+  /// Returns nothing if the device does not match the request's capacity.
+  std::optional<amounts> capacity_for(const step& s, const device& d) {
+    const auto requests = s.chosen->spec.capacity().requests();
+    if (requests.empty() && !d.is_shareable()) return amounts();
+    spent_ += entry_work * (requests.size() + d.spec.capacity().size());
+    const auto twice = ambiguous_capacity(requests, d.slice.driver());
+    if (twice.empty()) return consumed_capacity(requests, d.spec, d.slice.driver());
+    stopped_ =
+        allocation_failure{about(s, fmt::format("capacity {} is requested with and without its domain", twice)), true};
+    return std::nullopt;
+  }
+
   const offer& offer_for(const step& s) {
     auto& wanted = *s.chosen;
     auto [at, fresh] = offers_.try_emplace(&wanted);
@@ -98,12 +131,14 @@ private:
     if (!fresh) return out;
     std::string_view kept; // Why a device that matches is not to be had.
     for (auto* d : devices_) {
-      if (!is_selected(s, *d)) continue;
-      auto why = !wanted.admin && all_.is_taken(*d) ? "is in use" : obstacle(wanted, *d);
-      if (why.empty())
-        out.free.push_back(d);
+      if (!goes_on()) break;
+      auto consumed = is_selected(s, *d) ? capacity_for(s, *d) : std::nullopt;
+      if (!consumed) continue;
+      spent_ += entry_work * (1 + d->counters.size());
+      if (auto priced = budget_.price(wanted, *d, std::move(*consumed)))
+        out.free.push_back(std::move(*priced));
       else
-        kept = why;
+        kept = priced.error();
     }
     if (wanted.all ? !out.free.empty() && kept.empty() && !unsettled_ : out.free.size() >= wanted.count) return out;
     auto type = wanted.device_class->name();
@@ -121,17 +156,25 @@ private:
       const auto same = rule.match_attribute().value_or("");
       const auto name = same.empty() ? rule.distinct_attribute().value_or("") : same;
       const auto own = attribute_of(d, name);
-      if (!own) return false;
-      spent_ += given_[s.claim].size();
-      for (auto& other : given_[s.claim])
-        if (other.to->is_named_in(requests) &&
-            (attribute_of(*other.what, name).document() == own.document()) == same.empty())
-          return false;
+      // A match needs one value that all other devices have. Distinct devices have no value in common.
+      const auto satisfies = [&](const json::value& value) {
+        return std::ranges::all_of(given_[s.claim], [&](const given_device& other) {
+          ++spent_;
+          if (!other.to->is_named_in(requests)) return true;
+          const auto theirs = attribute_of(*other.what, name);
+          spent_ += theirs.values.size() / 8;
+          return theirs.contains(own.type, value) != same.empty();
+        });
+      };
+      const bool holds =
+          same.empty() ? std::ranges::all_of(own.values, satisfies) : std::ranges::any_of(own.values, satisfies);
+      if (own.values.empty() || !holds) return false;
     }
     return true;
   }
 
   bool may_take(const step& s, const device& d) {
+    if (d.is_shareable()) return keeps_constraints(s, d);
     spent_ += taken_ / 16;
     for (std::size_t i = 0; i <= s.claim; ++i)
       for (auto& other : given_[i])
@@ -140,15 +183,18 @@ private:
   }
 
   /// Takes `left` more of the devices from `from` on, and meets the requests behind it.
-  bool take(std::size_t index, const std::vector<const device*>& free, std::size_t from, std::size_t left) {
+  bool take(std::size_t index, const std::vector<candidate>& free, std::size_t from, std::size_t left) {
     if (left == 0) return meet(index + 1);
     auto& s = steps_[index];
     for (auto i = from; i + left <= free.size() && goes_on(); ++i) {
-      if (!may_take(s, *free[i])) continue;
-      given_[s.claim].push_back({s.chosen, free[i]});
+      const auto& next = free[i];
+      spent_ += (next.capacity.size() + next.counters.size()) / 4;
+      if (!may_take(s, *next.what) || !budget_.take(next)) continue;
+      given_[s.claim].push_back({s.chosen, next.what, &next.consumed});
       ++taken_;
       if (take(index, free, i + 1, left - 1)) return true;
       --taken_;
+      budget_.give_back(next);
       given_[s.claim].pop_back();
     }
     return false;
@@ -175,7 +221,7 @@ private:
   }
 
   const std::vector<wanted_devices>& claims_;
-  const inventory& all_;
+  device_budget budget_;
   const target_node& node_;
   std::uint64_t& spent_;
   std::uint64_t limit_;

@@ -19,7 +19,7 @@ struct allocations {
 
 struct allocation_failure {
   std::string message;
-  bool selector_error = false; ///< A CEL selector could not be evaluated.
+  bool selector_error = false; ///< A CEL selector or a capacity request could not be evaluated.
 };
 
 /// Free devices that the node reaches for all of the claims at once, or why there are none, in words that do not name

@@ -1,7 +1,10 @@
 #include "policies/scheduler/devices/request.hpp"
+#include "policies/api/devices/taints.hpp"
 #include "policies/api/editors/resource_v1.hpp"
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
+#include <random>
 
 namespace troupe::policies::dra {
 
@@ -12,7 +15,6 @@ std::string read_alternative(alternative& out, const api::object_table& classes)
   const auto spec = out.spec;
   out.device_class = classes.find({"", std::string(spec.device_class_name())});
   if (!out.device_class) return fmt::format("device class {} does not exist", spec.device_class_name());
-  if (!spec.capacity().requests().empty()) return "requests for a part of a device's capacity are not supported";
   out.all = spec.allocation_mode() == "All";
   out.admin = spec.admin_access().value_or(false);
   out.count = static_cast<std::size_t>(std::max<std::int64_t>(spec.count(), 1));
@@ -25,13 +27,23 @@ std::string read_alternative(alternative& out, const api::object_table& classes)
   return {};
 }
 
-bool is_tolerated(resourcev1::device_taint taint, api::list_view<resourcev1::device_toleration> tolerations) {
-  if (taint.effect() != "NoSchedule" && taint.effect() != "NoExecute") return true;
-  return std::ranges::any_of(tolerations, [&](auto each) {
-    return (each.effect().empty() || each.effect() == taint.effect()) &&
-           (each.key().empty() || each.key() == taint.key()) &&
-           (each.operator_() == "Exists" || each.value() == taint.value());
-  });
+/// A UUID that differs for each share. It is derived from the inputs, so that allocation stays a pure function.
+std::string share_id_for(const api::object& claim, const given_device& given) {
+  const auto input =
+      fmt::format("{} {} {} {} {}", claim.uid(), claim.key().text(), claim.revision(), given.to->name, given.what->id);
+  std::array<std::uint32_t, 6> bits{};
+  std::seed_seq(input.begin(), input.end()).generate(bits.begin(), bits.end());
+  return fmt::format("{:08x}-{:04x}-4{:03x}-8{:03x}-{:04x}{:08x}", bits[0], bits[1] >> 16U, bits[2] >> 20U,
+                     bits[3] >> 20U, bits[4] >> 16U, bits[5]);
+}
+
+void add_share(resourcev1::device_request_allocation_result_editor result, const api::object& claim,
+               const given_device& given) {
+  result.set_share_id(share_id_for(claim, given));
+  for (const auto capacity : given.what->spec.capacity()) {
+    const std::string name(short_name(capacity.first, given.what->slice.driver()));
+    result.set_in_consumed_capacity(capacity.first, given.consumed->at(name));
+  }
 }
 
 /// Returns an empty term if all nodes can reach the devices. The selector of a slice has exactly one term.
@@ -95,25 +107,29 @@ tl::expected<wanted_devices, std::string> read_requests(const api::object_ptr& c
   return out;
 }
 
-std::string_view obstacle(const alternative& wanted, const device& d) {
-  if (!d.spec.consumes_counters().empty()) return "is a partition, which is not supported";
-  if (d.spec.allow_multiple_allocations().value_or(false)) return "allows multiple allocations, which is not supported";
-  if (!d.spec.binding_conditions().empty()) return "has binding conditions, which are not supported";
-  for (const auto taint : d.spec.taints())
-    if (!is_tolerated(taint, wanted.spec.tolerations())) return "has a taint that is not tolerated";
-  return {};
+bool tolerates_all(const alternative& wanted, const std::vector<resourcev1::device_taint>& taints) {
+  return std::ranges::all_of(taints, [&](auto taint) {
+    return (taint.effect() != "NoSchedule" && taint.effect() != "NoExecute") ||
+           std::ranges::any_of(wanted.spec.tolerations(), [&](auto each) { return tolerates(each, taint); });
+  });
 }
 
 json::object allocation_for(const api::object& claim, const std::vector<const alternative*>& chosen,
                             const std::vector<given_device>& devices, std::string_view node) {
   json::object out;
   const resourcev1::allocation_result_editor allocation(out);
-  for (auto& [to, what] : devices) {
+  for (const auto& given : devices) {
+    const auto* to = given.to;
+    const auto* what = given.what;
     const auto result = allocation.devices().add_to_results();
     result.set_request(to->name).set_driver(what->slice.driver());
     result.set_pool(what->slice.pool().name()).set_device(what->spec.name());
     if (to->admin) result.set_admin_access(true);
     if (const auto tolerations = to->spec.tolerations(); !tolerations.empty()) result.set_tolerations(tolerations);
+    if (what->is_shareable()) add_share(result, claim, given);
+    if (what->spec.binding_conditions().empty()) continue;
+    result.set_binding_conditions(what->spec.binding_conditions());
+    result.set_binding_failure_conditions(what->spec.binding_failure_conditions());
   }
   add_configuration(allocation.devices(), claim, chosen);
   if (const auto term = common_term(devices, node); !term.empty())

@@ -29,12 +29,13 @@ struct wanted_devices {
 [[nodiscard]] tl::expected<wanted_devices, std::string> read_requests(const api::object_ptr& claim,
                                                                       const api::object_table& classes);
 
-/// What keeps a device that is free and matches from the request, as "is tainted"; empty if nothing does.
-[[nodiscard]] std::string_view obstacle(const alternative& wanted, const device& d);
+/// Whether the request tolerates all taints that block allocation.
+[[nodiscard]] bool tolerates_all(const alternative& wanted, const std::vector<resourcev1::device_taint>& taints);
 
 struct given_device {
   const alternative* to;
   const device* what;
+  const amounts* consumed; ///< The capacity that it takes of a shareable device.
 };
 
 /// `status.allocation` of a claim that gets these devices for a pod on the node. `chosen`: one for each request.

@@ -1,15 +1,28 @@
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
+#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/node_features.hpp"
 #include "policies/scheduler/devices/allocator.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::scheduling {
 
+/// The claims to allocate on the nodes that need DRA for the same extended resources.
+struct node_claims {
+  std::string refused;
+  std::vector<dra::wanted_devices> open;
+  dra::extended_claim extended; ///< The claim is null if the node needs none.
+};
+
 /// The claims of a pod in one attempt.
 struct devices_view {
   std::string refused; ///< for all nodes
   std::vector<api::object_ptr> allocated;
   std::vector<dra::wanted_devices> open;
+  api::object_ptr pod;
+  dra::classes_by_resource extended_classes;
+  api::object_ptr existing_extended; ///< From an earlier attempt. It is also in `allocated` or `open`.
+  mutable std::map<dra::classes_by_resource, node_claims> variants;
   mutable std::map<const api::json::object*, std::vector<node_term>> terms; ///< of node selectors, read once
   mutable std::map<std::string, std::int64_t> preferences;                  ///< by node
   mutable std::uint64_t spent = 0;
@@ -19,7 +32,7 @@ namespace {
 
 constexpr std::string_view claim_elsewhere = "resourceclaim not available on the node";
 /// When the searches of one attempt have had so much, each further node gets only what an easy case needs.
-constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 5'000;
+constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 10'000;
 
 bool selects_node(const devices_view& view, corev1::node_selector selector, const node_info& node) {
   auto [at, fresh] = view.terms.try_emplace(&selector.document());
@@ -44,6 +57,7 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
     out.allocated.push_back(claim);
     if (all.is_contested(*claim))
       return fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim);
+    if (auto why = all.binding_failure(*claim); !why.empty()) return why;
     bool full = dra::users_of(*claim).size() >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
     return full ? "resourceclaim in use" : "";
   }
@@ -55,12 +69,46 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
   return {};
 }
 
+dra::classes_by_resource extended_classes_of(const pod_info& pod, const dra::inventory& all) {
+  dra::classes_by_resource out;
+  for (const auto& [resource, count] : pod.requests.scalars)
+    if (const auto name = all.class_for(resource); count > 0 && !name.empty()) out.emplace(resource, name);
+  return out;
+}
+
 devices_view view_devices(const pod_info& pod, const cluster& all) {
   devices_view out;
   std::set<std::string_view> seen;
-  for (auto& entry : dra::claims_of(*pod.object))
+  out.pod = pod.object;
+  out.extended_classes = extended_classes_of(pod, all.devices);
+  out.existing_extended = extended_claim_of(pod, all.devices);
+  auto entries = dra::claims_of(*pod.object);
+  std::erase_if(entries, [](const auto& entry) { return entry.extended; }); // The pod's status may be outdated.
+  if (out.existing_extended) entries.push_back({{}, {}, out.existing_extended->name(), true});
+  for (const auto& entry : entries)
     if (out.refused.empty() && seen.insert(entry.claim).second)
       out.refused = add_device_claim(out, pod, entry, all.devices);
+  return out;
+}
+
+const node_claims& claims_on(const devices_view& view, const cluster& all, const node_info& node) {
+  auto classes = view.extended_classes;
+  std::erase_if(classes, [&](const auto& each) { return node.allocatable().scalar(each.first) > 0; });
+  const auto [at, is_new] = view.variants.try_emplace(classes);
+  auto& out = at->second;
+  if (!is_new) return out;
+  out.open = view.open;
+  if (!classes.empty()) out.extended = dra::make_extended_claim(*view.pod, classes);
+  if (view.existing_extended) {
+    if (classes.empty() || !api::semantically_equal(out.extended.claim->spec(), view.existing_extended->spec()))
+      out.refused = claim_elsewhere;
+    out.extended.claim = view.existing_extended;
+  } else if (out.extended.claim) {
+    if (auto wanted = dra::read_requests(out.extended.claim, all.devices.classes()))
+      out.open.push_back(std::move(*wanted));
+    else
+      out.refused = wanted.error();
+  }
   return out;
 }
 
@@ -75,10 +123,15 @@ tl::expected<dra::allocations, status> allocate_on(const devices_view& view, con
   if (!view.refused.empty()) return tl::unexpected(status(rejected, view.refused));
   for (auto& claim : view.allocated)
     if (!is_available_on(view, *claim, node)) return tl::unexpected(status(rejected, std::string(claim_elsewhere)));
-  if (view.open.empty()) return dra::allocations{};
+  const auto& claims = claims_on(view, all, node);
+  if (!claims.refused.empty()) return tl::unexpected(status(rejected, claims.refused));
+  // An older kubelet would start the containers without their devices.
+  if (claims.extended.claim && !api::node_supports(*node.object(), "DRAExtendedResource"))
+    return tl::unexpected(status(rejected, "node(s) must be upgraded to provide extended resources through DRA"));
+  if (claims.open.empty()) return dra::allocations{};
   dra::target_node target{node.name(), [&](auto selector) { return selects_node(view, selector, node); }};
   auto work = view.spent < attempt_work_max ? dra::search_work_max : easy_search_work;
-  auto found = dra::allocate(view.open, all.devices, target, work, view.spent);
+  auto found = dra::allocate(claims.open, all.devices, target, work, view.spent);
   if (found) return std::move(*found);
   // A faulty selector must not go unnoticed just because it works for the devices of another node.
   return tl::unexpected(status(found.error().selector_error ? code::error : rejected,
@@ -95,7 +148,7 @@ status filter_devices(const cycle& c, const node_info& node) {
 
 bool may_bring_devices(const pod_info& pod, const cluster_event& e) {
   if (e.what != cluster_event::kind::devices_changed) return e.what != cluster_event::kind::pod_removed;
-  if (!e.storage) return true;
+  if (!e.storage || metav1::owner_reference(e.storage->controller_owner()).uid() == pod.uid) return true;
   auto own = dra::claims_of(*pod.object);
   return e.storage->ns() == pod.key.ns &&
          std::ranges::any_of(own, [&](auto& entry) { return entry.claim == e.storage->name(); });
@@ -103,23 +156,43 @@ bool may_bring_devices(const pod_info& pod, const cluster_event& e) {
 
 } // namespace
 
-std::optional<std::vector<device_choice>> choose_devices(const pod_info& pod, const cluster& all,
-                                                         const node_info& node) {
+bool uses_devices(const pod_info& pod, const dra::inventory& all) {
+  if (dra::has_claims(*pod.object)) return true;
+  return !pod.requests.scalars.empty() && (!extended_classes_of(pod, all).empty() || extended_claim_of(pod, all));
+}
+
+api::object_ptr extended_claim_of(const pod_info& pod, const dra::inventory& all) {
+  if (pod.requests.scalars.empty()) return nullptr;
+  for (const auto& claim : all.claims().controlled_by(pod.key.ns, pod.uid))
+    if (dra::is_extended_claim(*claim)) return claim;
+  return nullptr;
+}
+
+std::optional<device_plan> choose_devices(const pod_info& pod, const cluster& all, const node_info& node) {
   auto view = view_devices(pod, all);
   auto found = allocate_on(view, all, node);
   if (!found) return std::nullopt;
-  std::vector<device_choice> out;
+  const auto& claims = claims_on(view, all, node);
+  const auto& extended = claims.extended;
+  device_plan out;
   for (auto& claim : view.allocated)
-    out.push_back({claim, std::nullopt});
-  for (std::size_t i = 0; i < view.open.size(); ++i)
-    out.push_back({view.open[i].claim, std::move(found->of_claims[i])});
+    out.claims.push_back({claim, std::nullopt});
+  for (std::size_t i = 0; i < claims.open.size(); ++i) {
+    const auto& claim = claims.open[i].claim;
+    out.claims.push_back({claim, std::move(found->of_claims[i]), claim == extended.claim && !view.existing_extended});
+  }
+  if (extended.claim)
+    out.extended_status.emplace(
+        api::json::object{{"requestMappings", extended.mappings}, {"resourceClaimName", extended.claim->name()}});
+  else if (!view.extended_classes.empty() || corev1::pod(*pod.object).status().extended_resource_claim_status())
+    out.extended_status.emplace(nullptr);
   return out;
 }
 
 std::string devices_missing(const pod_info& pod, const cluster& all, const node_info& node) {
   auto view = view_devices(pod, all);
   if (!view.refused.empty()) return view.refused;
-  bool kept = view.open.empty() && std::ranges::all_of(view.allocated, [&](auto& claim) {
+  bool kept = claims_on(view, all, node).open.empty() && std::ranges::all_of(view.allocated, [&](auto& claim) {
                 return dra::is_reserved_for(*claim, pod.uid) && is_available_on(view, *claim, node);
               });
   return kept ? "" : "a claim got deallocated elsewhere in the meantime";
@@ -127,15 +200,18 @@ std::string devices_missing(const pod_info& pod, const cluster& all, const node_
 
 std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const cluster& all, const diagnosis& why) {
   std::vector<api::object_ptr> out;
-  if (!dra::has_claims(*pod.object)) return out;
+  if (!uses_devices(pod, all.devices)) return out;
   auto view = view_devices(pod, all);
   for (auto& claim : view.allocated) {
-    if (dra::users_of(*claim).size() > (dra::is_reserved_for(*claim, pod.uid) ? 1U : 0U)) continue;
+    const bool reserved = dra::is_reserved_for(*claim, pod.uid);
+    const bool failed = !all.devices.binding_failure(*claim).empty();
+    // All pods that wait for a failed device release the claim, and the last one deallocates it.
+    if (dra::users_of(*claim).size() > (reserved ? 1U : 0U) && !(failed && reserved)) continue;
     bool hinders = std::ranges::any_of(why.rejected, [&](auto& each) {
       auto& reasons = each.second.reasons();
       return !reasons.empty() && reasons.front() == claim_elsewhere && !is_available_on(view, *claim, *each.first);
     });
-    if (hinders || all.devices.is_contested(*claim)) out.push_back(claim);
+    if (hinders || failed || claim == view.existing_extended || all.devices.is_contested(*claim)) out.push_back(claim);
   }
   return out;
 }
@@ -144,7 +220,7 @@ plugin dynamic_resources::make() {
   plugin p;
   p.name = "DynamicResources";
   p.pre_filter = [](cycle& c) {
-    if (!dra::has_claims(*c.pod.object)) return status(code::skip);
+    if (!uses_devices(c.pod, c.all.devices)) return status(code::skip);
     auto& refused = devices_in(c).refused;
     return refused.empty() ? status() : status(code::unschedulable_and_unresolvable, refused);
   };

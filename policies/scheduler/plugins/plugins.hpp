@@ -48,8 +48,9 @@ struct shortage {
   std::string reason;        ///< "Insufficient cpu", "Too many pods"
   bool unresolvable = false; ///< the empty node would not do either
 };
-[[nodiscard]] std::vector<shortage> shortages(const pod_info& pod, const node_info& node);
-[[nodiscard]] bool fits(const pod_info& pod, const node_info& node);
+[[nodiscard]] std::vector<shortage> shortages(const pod_info& pod, const node_info& node,
+                                              const dra::inventory* devices);
+[[nodiscard]] bool fits(const pod_info& pod, const node_info& node, const dra::inventory* devices);
 /// 0 to `score_max`.
 [[nodiscard]] std::int64_t least_allocated(const pod_info& pod, const node_info& node);
 } // namespace resources_fit

@@ -1,13 +1,19 @@
 #include "policies/framework/events/causes.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/scheduler/cluster.hpp"
 #include "policies/scheduler/plugins/plugins.hpp"
+#include <algorithm>
 
 namespace troupe::policies::scheduling::resources_fit {
 
 namespace {
 
+bool has_device_class(const dra::inventory* devices, std::string_view resource) {
+  return devices && !devices->class_for(resource).empty();
+}
+
 /// Calls `found(name, unresolvable)` for each resource that is short.
-template <class F> void each_shortage(const pod_info& pod, const node_info& node, F found) {
+template <class F> void each_shortage(const pod_info& pod, const node_info& node, const dra::inventory* devices, F found) {
   if (active(mutations::bug::overcommitted_node)) return;
   auto& has = node.allocatable();
   auto& used = node.requested();
@@ -20,7 +26,8 @@ template <class F> void each_shortage(const pod_info& pod, const node_info& node
   check("memory", wants.memory, has.memory, used.memory);
   check("ephemeral-storage", wants.ephemeral_storage, has.ephemeral_storage, used.ephemeral_storage);
   for (auto& [name, want] : wants.scalars)
-    if (want > 0) check(name, want, has.scalar(name), used.scalar(name));
+    // DynamicResources checks a resource that has a DeviceClass, unless the node itself offers it.
+    if (want > 0 && (has.scalar(name) > 0 || !has_device_class(devices, name))) check(name, want, has.scalar(name), used.scalar(name));
 }
 
 std::int64_t left_over(std::int64_t total, std::int64_t used) {
@@ -29,18 +36,18 @@ std::int64_t left_over(std::int64_t total, std::int64_t used) {
 
 } // namespace
 
-std::vector<shortage> shortages(const pod_info& pod, const node_info& node) {
+std::vector<shortage> shortages(const pod_info& pod, const node_info& node, const dra::inventory* devices) {
   std::vector<shortage> out;
-  each_shortage(pod, node, [&](std::string_view name, bool unresolvable) {
+  each_shortage(pod, node, devices, [&](std::string_view name, bool unresolvable) {
     out.push_back(
         {name == "pods" ? causes::too_many_pods.text : causes::insufficient.text + std::string(name), unresolvable});
   });
   return out;
 }
 
-bool fits(const pod_info& pod, const node_info& node) {
+bool fits(const pod_info& pod, const node_info& node, const dra::inventory* devices) {
   bool ok = true;
-  each_shortage(pod, node, [&](std::string_view, bool) { ok = false; });
+  each_shortage(pod, node, devices, [&](std::string_view, bool) { ok = false; });
   return ok;
 }
 
@@ -62,17 +69,22 @@ plugin make() {
   plugin p;
   p.name = "NodeResourcesFit";
   p.filter = [](const cycle& c, const node_info& node) {
-    if (fits(c.pod, node)) return status();
+    if (fits(c.pod, node, &c.all.devices)) return status();
     auto what = code::unschedulable;
     std::vector<std::string> reasons;
-    for (auto& s : shortages(c.pod, node)) {
+    for (auto& s : shortages(c.pod, node, &c.all.devices)) {
       if (s.unresolvable) what = code::unschedulable_and_unresolvable;
       reasons.push_back(std::move(s.reason));
     }
     return status(what, std::move(reasons));
   };
   p.score = [](const cycle& c, const node_info& node) { return least_allocated(c.pod, node); };
-  p.hint = [](const pod_info& pod, const cluster_event& e) { return e.after && fits(pod, *e.after); };
+  p.hint = [](const pod_info& pod, const cluster_event& e) {
+    if (e.what != cluster_event::kind::devices_changed) return e.after && fits(pod, *e.after, e.devices);
+    return !e.storage && std::ranges::any_of(pod.requests.scalars,
+                                             [&](const auto& each) { return has_device_class(e.devices, each.first); });
+  };
+  p.needs_devices = true;
   return p;
 }
 

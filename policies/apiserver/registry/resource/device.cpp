@@ -53,6 +53,13 @@ void check_attribute_name(report& out, const field_path& at, std::string_view na
     check_identifier(out, at, name.substr(slash + 1));
 }
 
+void check_device_taint(report& out, const field_path& at, const json::object& taint) {
+  auto key = api::string_at(taint, {"key"});
+  out.invalid(at / "key", key, is_qualified_name(key));
+  check_name_unless_empty(out, at, taint, "value", is_label_value);
+  check_one_of(out, at / "effect", api::string_at(taint, {"effect"}), {"NoExecute", "NoSchedule", "None"});
+}
+
 void check_binding_conditions(report& out, const field_path& at, const json::object& device) {
   constexpr std::string_view names[] = {"bindingConditions", "bindingFailureConditions"};
   std::set<std::string_view> seen[2];
@@ -71,6 +78,13 @@ void check_binding_conditions(report& out, const field_path& at, const json::obj
     if (seen[which].empty() && !seen[1 - which].empty())
       out.invalid(at / names[which], device.if_contains(names[which]),
                   std::string(names[which]) + " are required to use " + std::string(names[1 - which]));
+}
+
+void check_capacity_amounts(report& out, const field_path& at, api::resource_list amounts) {
+  constexpr std::size_t amounts_max = 32;
+  if (amounts.size() > amounts_max) return out.too_many(at, amounts.size(), amounts_max);
+  for (const auto [name, amount] : amounts)
+    if (amount.negative()) out.invalid(at.key(name), amount.text(), "must be greater than or equal to 0");
 }
 
 void check_driver_data(report& out, const field_path& at, const json::value* data) {

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/view.hpp"
 #include "policies/apiserver/validation/report.hpp"
 
 /// What the rules of devices and those of claims for devices share.
@@ -15,6 +16,9 @@ void check_driver_name(report& out, const field_path& at, std::string_view name)
 void check_pool_name(report& out, const field_path& at, std::string_view name);
 /// The name of an attribute or a capacity: a C identifier, which may follow a domain and a slash.
 void check_attribute_name(report& out, const field_path& at, std::string_view name);
+void check_device_taint(report& out, const field_path& at, const json::object& taint);
+/// The capacity that a claim requests or consumes.
+void check_capacity_amounts(report& out, const field_path& at, api::resource_list amounts);
 /// `bindingConditions` and `bindingFailureConditions` of a device.
 void check_binding_conditions(report& out, const field_path& at, const json::object& device);
 /// `capacity` of a device. Only a device that claims can share may have a request policy.

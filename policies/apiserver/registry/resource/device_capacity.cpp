@@ -47,12 +47,17 @@ void check_range(report& out, const field_path& at, const json::object& range, c
   if (bounded && most > whole) complain("max", most, "max is larger than capacity value", whole);
   if (bounded && standard > most) complain("max", standard, "default is more than max", most);
   if (absent(range, "step") || step.value() <= 0) return;
-  if (least.value() + step.value() > whole.value())
-    out.invalid(
-        at / "step", step.text(),
-        fmt::format("one step {} is larger than capacity value: {}", least.value() + step.value(), whole.text()));
+  auto first_step = least;
+  first_step += step;
+  if (first_step > whole)
+    out.invalid(at / "step", step.text(),
+                fmt::format("one step {} is larger than capacity value: {}", first_step.text(), whole.text()));
+  const auto is_whole = [](const api::quantity& value) { return value == api::quantity::from_units(value.value()); };
+  const bool in_milli = !is_whole(least) || !is_whole(most) || !is_whole(step);
   auto check_step = [&](const api::quantity& value) {
-    if ((value.value() - least.value()) % step.value() != 0)
+    auto distance = value;
+    distance -= least;
+    if ((in_milli ? distance.milli() % step.milli() : distance.value() % step.value()) != 0)
       out.invalid(at / "step", value.text(),
                   fmt::format("value is not a multiple of a given step ({}) from ({})", step.text(), least.text()));
   };

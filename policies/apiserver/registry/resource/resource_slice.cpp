@@ -103,13 +103,6 @@ std::size_t count_values(const json::object* attributes) {
   return count;
 }
 
-void check_taint(report& out, const field_path& at, const json::object& taint) {
-  auto key = api::string_at(taint, {"key"});
-  out.invalid(at / "key", key, is_qualified_name(key));
-  check_name_unless_empty(out, at, taint, "value", is_label_value);
-  check_one_of(out, at / "effect", api::string_at(taint, {"effect"}), {"NoExecute", "NoSchedule", "None"});
-}
-
 void check_counters(report& out, const field_path& at, const json::object& holder) {
   auto* counters = api::object_at(holder, {"counters"});
   if (!counters || counters->empty()) return out.required(at);
@@ -199,7 +192,7 @@ void check_device(report& out, const field_path& at, const json::object& device,
     }
   if (auto* taints = api::array_at(device, {"taints"}); fits(out, taints_at, taints, taints_max))
     for (const auto& [taint_at, taint] : objects_in(taints_at, taints))
-      check_taint(out, taint_at, taint);
+      check_device_taint(out, taint_at, taint);
   auto* consumes = api::array_at(device, {"consumesCounters"});
   if (fits(out, consumes_at, consumes, consumptions_max)) {
     for (const auto& [where, one] : objects_in(consumes_at, consumes)) {

@@ -22,7 +22,8 @@ TEST(held_claims, give_a_container_the_devices_of_its_requests_also_after_a_rest
   auto held = held_claim::read(before.document());
   EXPECT_EQ(held.document(), before.document());
   auto of = [&](const std::string& use) {
-    return cdi_devices_of(written("{'resources':{'claims':[" + use + "]}}"), "e", held);
+    return cdi_devices_of(requests_used_by({}, written("{'resources':{'claims':[" + use + "]}}"), {"e", "", "c"}),
+                          held);
   };
   EXPECT_EQ(of("{'name':'e'}"), (names{"x", "y", "z"}));
   EXPECT_EQ(of("{'name':'e','request':'r'}"), (names{"x", "z"}));

@@ -1,7 +1,10 @@
 #include "policies/api/list_index.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
+#include <map>
+#include <set>
 
 namespace troupe::policies::validation {
 
@@ -84,6 +87,30 @@ void check_claim_statuses(report& out, const json::object& body) {
   }
 }
 
+void check_extended_claim_status(report& out, corev1::pod pod) {
+  constexpr field_path at("status.extendedResourceClaimStatus");
+  const auto status = pod.status().extended_resource_claim_status();
+  if (!status) return;
+  check_required_name(out, at / "resourceClaimName", status.resource_claim_name(), is_dns_subdomain);
+  if (status.request_mappings().empty())
+    out.required(at / "requestMappings", "at least one request mapping is required");
+  std::map<std::string_view, api::resource_list> requests;
+  for (const auto list : {pod.spec().init_containers(), pod.spec().containers()})
+    for (const auto container : list)
+      requests.emplace(container.name(), container.resources().requests());
+  std::set<std::tuple<std::string_view, std::string_view, std::string_view>> seen;
+  for (const auto& [where, entry] : objects_in(at, status.document(), "requestMappings")) {
+    const corev1::container_extended_resource_request mapping = entry;
+    const auto container = mapping.container_name(), resource = mapping.resource_name(), name = mapping.request_name();
+    if (const auto found = requests.find(container); found == requests.end())
+      out.invalid(where / "containerName", container, "must match the name of a container or init container");
+    else if (!found->second.contains(resource))
+      out.invalid(where / "resourceName", resource, "must match a resource that the container requests");
+    out.invalid(where / "requestName", name, is_dns_label(name));
+    if (!seen.emplace(container, resource, name).second) out.duplicate(where / "requestName", name);
+  }
+}
+
 } // namespace
 
 void check_pod_status(report& out, const json::object& body, const json::object& old) {
@@ -110,6 +137,7 @@ void check_pod_status(report& out, const json::object& body, const json::object&
   // Earlier releases stored these without validation, so only new values are checked.
   check_condition_types(out, body, old);
   if (!same_at(body, old, {"status", "resourceClaimStatuses"})) check_claim_statuses(out, body);
+  if (!same_at(body, old, {"status", "extendedResourceClaimStatus"})) check_extended_claim_status(out, body);
   check_addresses(out, body, "podIPs");
   check_addresses(out, body, "hostIPs");
 }

@@ -38,6 +38,8 @@ void check_wanted_devices(report& out, const field_path& at, const json::object&
     out.not_supported(at / "allocationMode", mode, {"All", "ExactCount"});
   for (const auto& [one_at, one] : objects_in(at, request, "tolerations"))
     check_device_toleration(out, one_at, one);
+  const auto capacity_at = at / "capacity";
+  check_capacity_amounts(out, capacity_at / "requests", api::object_at(request, {"capacity", "requests"}));
 }
 
 void check_request(report& out, const field_path& at, const json::object& request) {

@@ -33,6 +33,7 @@ void check_allocation(report& out, const field_path& at, const json::object& all
       check_pool_name(out, where / "pool", api::string_at(one, {"pool"}));
       check_device_label(out, where / "device", api::string_at(one, {"device"}));
       check_binding_conditions(out, where, one);
+      check_capacity_amounts(out, where / "consumedCapacity", api::object_at(one, {"consumedCapacity"}));
     }
   if (auto* list = api::array_at(allocation, {"devices", "config"}); fits(out, config_at, list, configs_max))
     for (const auto& [where, one] : objects_in(config_at, list)) {
