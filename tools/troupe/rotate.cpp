@@ -139,7 +139,10 @@ void delete_old_trust_bundles(api_client& cluster, const std::string& authority)
   for (const auto& bundle : objects_at(unwrap(cluster.get(path)), "items"))
     if (api::string_at(bundle, {"spec", "signerName"}) == "kubernetes.io/kube-apiserver-serving" &&
         api::string_at(bundle, {"spec", "trustBundle"}) != authority)
-      unwrap(cluster.remove(fmt::format("{}/{}", path, api::string_at(bundle, {"metadata", "name"}))));
+      // The controller manager may delete it first.
+      if (auto done = cluster.remove(fmt::format("{}/{}", path, api::string_at(bundle, {"metadata", "name"})));
+          !done && done.error().code != 404)
+        unwrap(std::move(done));
 }
 
 /// Whether clients must load both CAs before this step, because the old CA cannot sign its successor.

@@ -14,6 +14,7 @@ namespace troupe::policies::node {
 /// every selected certificate once, in a stable order. Fails if all of `files` would exceed `bytes_max`.
 [[nodiscard]] or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume,
                                                const api::object_table& bundles,
-                                               std::size_t bytes_max = volume_content_max);
+                                               std::size_t bytes_max = volume_content_max,
+                                               std::string_view pod_uid = {});
 
 } // namespace troupe::policies::node

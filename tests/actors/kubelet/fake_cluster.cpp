@@ -83,7 +83,8 @@ apiserver::reply fake_cluster::answer(const apiserver::call& c) {
     r.code = 201;
   } else if (c.what == apiserver::verb::list && c.query.contains("fieldSelector")) {
     for (const auto& [key, object] : objects)
-      if (key.starts_with(c.resource + "/") && c.query.at("fieldSelector").ends_with(fmt::format("={}", object->name())))
+      if (key.starts_with(c.resource + "/") &&
+          c.query.at("fieldSelector").ends_with(fmt::format("={}", object->name())))
         r.items.emplace_back(object);
   } else if (found == objects.end()) {
     r.code = 404;

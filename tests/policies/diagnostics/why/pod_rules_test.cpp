@@ -29,6 +29,15 @@ TEST(pod_rules, recent_restarts_of_a_ready_pod_are_a_problem) {
   EXPECT_THAT(api.cause("pod/oom"), testing::HasSubstr("OOMKilled"));
 }
 
+TEST(pod_rules, an_expired_pod_certificate_is_a_problem_until_it_is_refreshed) {
+  fake_api api;
+  api.add("Pod", "p", restarted(1, "11:00"));
+  api.add("Event", "a", R"("type": "Warning", )" + probe_event("CertificateExpired", "expired", "11:55"));
+  EXPECT_EQ(api.cause("pod/p"), "pod/p CertificateExpired: expired");
+  api.add("Event", "b", R"("type": "Normal", )" + probe_event("CertificateRefreshed", "current", "11:56"));
+  EXPECT_EQ(api.cause("pod/p"), "none");
+}
+
 TEST(pod_rules, an_exit_names_the_setting_that_caused_it) {
   constexpr auto spec = R"("spec": {"containers": [{"name": "app", "resources": {"limits": {"memory": "32Mi"}},
     "volumeMounts": [{"name": "config", "mountPath": "/app"}]}]}, )";

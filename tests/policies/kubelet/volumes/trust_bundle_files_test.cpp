@@ -60,6 +60,23 @@ TEST(trust_bundle_files, a_path_with_a_dot_yields_one_file) {
   EXPECT_EQ(files.at("p").bytes, trust::second_ca);
 }
 
+TEST(trust_bundle_files, saved_bundles_give_the_same_file_in_an_order_that_depends_on_the_pod) {
+  const auto pod = make_pod(R"({"volumes":[{"projected":{"sources":[{"clusterTrustBundle":
+      {"path":"p","signerName":"a.io/ca","labelSelector":{"matchLabels":{"state":"old"}}}}]}}]})");
+  const auto volume = *corev1::pod(*pod).spec().volumes().begin();
+  const auto saved = saved_bundles(bundles_to_save(*pod, sample_bundles())).value();
+  EXPECT_EQ(saved.size(), 1U);
+  std::map<std::string, int> orders;
+  for (int uid = 0; uid < 20; ++uid) {
+    volume_files live, restored;
+    ASSERT_TRUE(fill_trust_bundles(live, volume, sample_bundles(), 4096, std::to_string(uid)));
+    ASSERT_TRUE(fill_trust_bundles(restored, volume, saved, 4096, std::to_string(uid)));
+    EXPECT_EQ(live, restored);
+    ++orders[live.at("p").bytes];
+  }
+  EXPECT_EQ(orders.size(), 2U);
+}
+
 TEST(trust_bundle_files, other_projections_need_no_bundles) {
   EXPECT_FALSE(uses_trust_bundles(*make_pod(R"({"volumes":[{"projected":{"sources":[{"secret":{}}]}}]})")));
 }
