@@ -1,6 +1,7 @@
 """Dynamic resource allocation with a driver of its own. With TROUPE_NIGHTLY=1 also restarts and a driver that dies."""
 
 import contextlib
+import json
 import os
 import pathlib
 import subprocess
@@ -133,6 +134,127 @@ def test_pods_share_a_claim(k: Kubectl) -> None:
         k.run("delete", "pod", "two")
         expect_equal(things.calls()[-1], "unprepare shared")
         k.run("delete", "resourceclaims", "--all")
+
+
+@contextlib.contextmanager
+def published(k: Kubectl, *parts: Object) -> Iterator[None]:
+    """A pool with one slice for each part, and a class of its devices. Both are named after the namespace."""
+    name = k.namespace
+    common = {"driver": f"{name}.io", "nodeName": k.names("nodes")[0], "pool": {"name": name, "resourceSliceCount": len(parts)}}
+    objects = [resource("DeviceClass", name, {"selectors": [{"cel": {"expression": f'device.driver == "{name}.io"'}}]})]
+    objects += [resource("ResourceSlice", f"{name}-{i}", common | part) for i, part in enumerate(parts)]
+    k.apply(*objects)
+    try:
+        yield
+    finally:
+        k.run("delete", f"deviceclass/{name}", *(f"resourceslice/{name}-{i}" for i in range(len(parts))))
+
+
+def resource(kind: str, name: str, spec: Object) -> Object:
+    return {"apiVersion": API, "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def request(k: Kubectl, name: str, expression: str = "true", **more: Any) -> None:
+    k.apply(claim(name, wanting(expression, deviceClassName=k.namespace, **more)), user(name, resourceClaimName=name))
+
+
+def allocated(k: Kubectl, name: str) -> Object:
+    """Waits until the pod is bound, and returns the device of its claim."""
+    wait_for(f"the node of {name}", lambda: k.json("get", "pod", name)["spec"].get("nodeName"))
+    return dict(k.json("get", "resourceclaim", name)["status"]["allocation"]["devices"]["results"][0])
+
+
+def test_extended_resources_and_their_quota(k: Kubectl) -> None:
+    explicit, implicit = "example.com/dra-thing", "deviceclass.resource.kubernetes.io/things"
+    offer(k)
+    k.run("patch", "deviceclass", "things", "-p", json.dumps({"spec": {"extendedResourceName": explicit}}))
+    k.run("create", "quota", "devices", f"--hard=requests.{explicit}=2")
+
+    def used() -> Any:
+        return k.json("get", "quota", "devices")["status"].get("used", {}).get(f"requests.{explicit}")
+
+    wait_for("the quota's status", used)
+    with driver(k) as things:
+        wait_for("its registration", things.calls)
+        script = f"echo claim=$CLAIM; {IDLE}"
+        for name, wanted in (("implicit", implicit), ("explicit", explicit)):
+            k.apply(pod(name, containers=[container(script, resources={"limits": {wanted: "1"}}), container(script, "plain")]))
+        k.ready("implicit", "explicit")
+        for name in ("implicit", "explicit"):
+            status = k.json("get", "pod", name)["status"]["extendedResourceClaimStatus"]
+            expect_equal(said(k, name), f"claim={status['resourceClaimName']}")
+        expect_equal(wait_for("the log", lambda: k.run("logs", "explicit", "-c", "plain")).strip(), "claim=")
+        expect_equal(used(), "2")
+        expect_in("exceeded quota", k.fails("create", "-f", "-", stdin=claim("third", wanting())))
+        k.run("delete", "pods", "--all")
+        wait_for("the release of the quota", lambda: used() == "0" and not k.names("resourceclaims"))
+        expect_equal(sum(call.startswith("unprepare") for call in things.calls()), 2)
+
+
+def test_partitions_and_shares(k: Kubectl) -> None:
+    def partition(name: str, cores: list[int], **more: Any) -> Object:
+        counters = [{"counterSet": "gpu", "counters": {"cores": {"value": str(len(cores))}}}]
+        return {"name": name, "attributes": {"cores": {"ints": cores}}, "consumesCounters": counters, **more}
+
+    policy = {"default": "200m", "validRange": {"min": "200m", "step": "200m"}}
+    half = partition("half", [0], allowMultipleAllocations=True, capacity={"time": {"value": "1", "requestPolicy": policy}})
+    shared = {"sharedCounters": [{"name": "gpu", "counters": {"cores": {"value": "2"}}}]}
+    with published(k, shared, {"devices": [partition("whole", [0, 1]), half]}):
+        for name in ("one", "two"):
+            request(k, name, capacity={"requests": {"time": "300m"}})
+            expect_equal(allocated(k, name)["consumedCapacity"], {"time": "400m"})
+        request(k, "three", capacity={"requests": {"time": "300m"}})
+        waits_for(k, "three", "has too little capacity left")
+        request(k, "whole", f'device.attributes["{k.namespace}.io"].cores.includes(1)')
+        waits_for(k, "whole", "needs shared counters that are not available")
+        k.run("delete", "pod", "three", "one", "two")
+        expect_equal(allocated(k, "whole")["device"], "whole")
+
+
+def test_device_taints_evict_pods(k: Kubectl) -> None:
+    name = k.namespace
+
+    def rule(effect: str, **selector: Any) -> Object:
+        spec = {"deviceSelector": {"pool": name, **selector}, "taint": {"key": "repair", "effect": effect}}
+        return resource("DeviceTaintRule", name, spec)
+
+    def reports(text: str) -> None:
+        wait_for(text, lambda: text in json.dumps(k.json("get", "devicetaintrule", name).get("status")))
+
+    expect_in("spec.deviceSelector.pool: Forbidden", k.fails("create", "-f", "-", stdin=rule("None", all=True)))
+    with published(k, {"devices": [{"name": "a"}, {"name": "b"}]}):
+        request(k, "tolerant", tolerations=[{"key": "repair", "operator": "Exists"}])
+        expect_equal(allocated(k, "tolerant")["device"], "a")
+        request(k, "evicted")
+        allocated(k, "evicted")
+        k.apply(rule("None"))
+        reports("2 published devices selected.")
+        k.apply(rule("NoExecute"))
+        reports("Completed")
+        wait_for("the eviction", lambda: k.names("pods") == ["tolerant"])
+        request(k, "later")
+        waits_for(k, "later", "has a taint that is not tolerated")
+        k.run("delete", "devicetaintrule", name)
+        expect_equal(allocated(k, "later")["device"], "b")
+        taint = [{"op": "add", "path": "/spec/devices/0/taints", "value": [{"key": "hot", "effect": "NoExecute"}]}]
+        k.run("patch", "resourceslice", f"{name}-0", "--type=json", "-p", json.dumps(taint))
+        wait_for("the eviction by the driver's taint", lambda: k.names("pods") == ["later"])
+
+
+def test_binding_conditions(k: Kubectl) -> None:
+    def report(condition: str) -> None:
+        waits_for(k, "remote", "has not reported Attached")
+        expect_equal(k.json("get", "pod", "remote")["spec"].get("nodeName"), None)
+        conditions = [{"type": condition, "status": "True", "reason": "Test", "lastTransitionTime": "2026-01-01T00:00:00Z"}]
+        status = {"devices": [{"driver": f"{k.namespace}.io", "pool": k.namespace, "device": "a", "conditions": conditions}]}
+        k.run("patch", "resourceclaim", "remote", "--subresource=status", "--type=merge", "-p", json.dumps({"status": status}))
+
+    with published(k, {"devices": [{"name": "a", "bindingConditions": ["Attached"], "bindingFailureConditions": ["Failed"]}]}):
+        request(k, "remote")
+        report("Failed")
+        wait_for("the deallocation", lambda: "devices" not in k.json("get", "resourceclaim", "remote").get("status", {}))
+        report("Attached")
+        expect_equal(allocated(k, "remote")["device"], "a")
 
 
 def test_what_is_refused(k: Kubectl) -> None:

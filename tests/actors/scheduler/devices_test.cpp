@@ -13,6 +13,7 @@ apiserver::apiserver_actor::behavior_type echoing_api(stateful<fake_api_state, a
   return {[=](call_atom, const shared<apiserver::call>& c) {
     log->calls.push_back(*c);
     apiserver::reply r;
+    if (c->resource == "devicetaintrules") r.code = 403;
     if (c->resource == "resourceclaims")
       r.object = (*claims)[c->name] = api::object::make(c->object->body(), c->object->revision() + 1);
     return share(std::move(r));
@@ -32,6 +33,7 @@ struct scheduler_devices_test : scheduler_test {
     server = sys.spawn(echoing_api, &log, &claims);
     start_empty();
     tell("nodes", {{{}, node("n1")}});
+    if (serves_taint_rules) show("devicetaintrules", object(R"({"metadata":{"name":"unused"}})"));
     show("deviceclasses", object(R"({"metadata":{"name":"any"}})"));
     show("resourceslices", object(R"({"metadata":{"name":"s"},"spec":{"driver":"d","nodeName":"n1",
       "pool":{"name":"p","resourceSliceCount":1},"devices":[{"name":"x"},{"name":"y"}]}})"));
@@ -48,6 +50,7 @@ struct scheduler_devices_test : scheduler_test {
     return results.empty() ? "" : std::string(api::string_at(results.front(), {"device"}));
   }
   std::map<std::string, api::object_ptr> claims; ///< as they were written
+  bool serves_taint_rules = true;
 };
 
 TEST_F(scheduler_devices_test, pods_in_flight_get_different_devices_and_are_bound_when_their_claims_show) {
@@ -73,6 +76,33 @@ TEST_F(scheduler_devices_test, a_device_that_an_earlier_leader_gave_away_meanwhi
   EXPECT_EQ(bindings(), strings{});
   show("resourceclaims", claims["a"]);
   EXPECT_EQ(bindings(), strings{"a->n1"});
+}
+
+TEST_F(scheduler_devices_test, a_device_that_does_not_become_ready_is_released_after_the_timeout) {
+  show("resourceslices", object(R"({"metadata":{"name":"s"},"spec":{"driver":"d","nodeName":"n1",
+    "pool":{"name":"p","resourceSliceCount":1},"devices":[{"name":"x","bindingConditions":["Attached"]}]}})"));
+  add_user("a");
+  show("resourceclaims", claims["a"]);
+  pass(std::chrono::minutes(9));
+  EXPECT_EQ(messages("BindingConditionsPending").size(), 1U);
+  EXPECT_EQ(device_of("a"), "x");
+  pass(std::chrono::minutes(1));
+  pass(std::chrono::seconds(2));
+  EXPECT_NE(messages("FailedScheduling").at(0).find("device binding timeout"), std::string::npos);
+  EXPECT_EQ(device_of("a"), "");
+  EXPECT_EQ(bindings(), strings{});
+}
+
+struct scheduler_with_old_api_test : scheduler_devices_test {
+  scheduler_with_old_api_test() { serves_taint_rules = false; }
+};
+
+TEST_F(scheduler_with_old_api_test, allocates_once_it_knows_that_there_are_no_taint_rules) {
+  add_user("a");
+  EXPECT_TRUE(claims.empty());
+  pass(std::chrono::seconds(2));
+  pass(std::chrono::seconds(10));
+  EXPECT_EQ(device_of("a"), "x");
 }
 
 } // namespace

@@ -70,5 +70,19 @@ TEST_F(allocator_test, a_hopeless_search_ends) {
   EXPECT_LT(spent, search_work_max + 1000);
 }
 
+TEST_F(allocator_test, list_attributes_are_sets) {
+  offer(slice("s", "{'name':'a','attributes':{'bus':{'ints':[1,2]}}},{'name':'b','attributes':{'bus':{'ints':[2,3]}}},"
+                   "{'name':'c','attributes':{'bus':{'ints':[3,1]}}},{'name':'d','attributes':{'bus':{'int':3}}}"));
+  EXPECT_EQ(given({claim_for(exactly("r", ",'count':3"), ",'constraints':[{'matchAttribute':'d.io/bus'}]")}),
+            "r=b r=c r=d");
+  EXPECT_EQ(given({claim_for(exactly("r", ",'count':2"), ",'constraints':[{'distinctAttribute':'d.io/bus'}]")}),
+            "r=a r=d");
+  EXPECT_EQ(given({claim_for(exactly("r", ",'count':3" + selecting("device.attributes[`d.io`].bus.includes(3)")))}),
+            "r=b r=c r=d");
+  offer(slice("s", "{'name':'a','attributes':{'v':{'versions':['1.0.0','2.1.0']}}}"));
+  EXPECT_EQ(given({claim_for(exactly("r", selecting("device.attributes[`d.io`].v.includes(semver(`2.1.0`))")))}),
+            "r=a");
+}
+
 } // namespace
 } // namespace troupe::policies::dra

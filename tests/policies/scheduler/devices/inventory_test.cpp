@@ -35,5 +35,33 @@ TEST_F(inventory_test, a_device_is_taken_while_a_claim_has_it_or_is_about_to) {
   EXPECT_EQ(given({claim_for(exactly("r"))}), "r=a");
 }
 
+TEST_F(inventory_test, a_rule_taints_the_devices_that_it_selects) {
+  offer(slice("s", "{'name':'a'},{'name':'b'}"));
+  const auto with_rule = [&](const std::string& more) {
+    all.change(taint_rules_type, nullptr,
+               stored("{'metadata':{'name':'t'},'spec':{'taint':{'key':'k','effect':'NoSchedule'}" + more + "}}"));
+    return given({claim_for(exactly("r"))});
+  };
+  EXPECT_EQ(with_rule(""), "r=a");
+  EXPECT_EQ(with_rule(",'deviceSelector':{'device':'a'}"), "r=b");
+  EXPECT_EQ(with_rule(",'deviceSelector':{'device':'a','pool':'q'}"), "r=a");
+  EXPECT_THAT(with_rule(",'deviceSelector':{'all':true}"), testing::HasSubstr("taint"));
+  all.clear(taint_rules_type);
+  EXPECT_EQ(given({claim_for(exactly("r"))}), "r=a");
+}
+
+TEST_F(inventory_test, the_newest_class_provides_an_extended_resource) {
+  for (const auto* metadata : {"'name':'a','creationTimestamp':'2025", "'name':'b','creationTimestamp':'2026",
+                               "'name':'c','creationTimestamp':'2026"})
+    all.change(classes_type, nullptr,
+               stored(std::string("{'spec':{'extendedResourceName':'d.io/gpu'},'metadata':{")
+                          .append(metadata)
+                          .append("-01-01T00:00:00Z'}}")));
+  EXPECT_EQ(all.class_for("d.io/gpu"), "b");
+  EXPECT_EQ(all.class_for("deviceclass.resource.kubernetes.io/a"), "a");
+  EXPECT_EQ(all.class_for("deviceclass.resource.kubernetes.io/z"), "");
+  EXPECT_EQ(all.class_for("d.io/other"), "");
+}
+
 } // namespace
 } // namespace troupe::policies::dra

@@ -8,13 +8,10 @@ using request_test = with_devices;
 TEST_F(request_test, what_no_node_can_give_is_told_at_once) {
   EXPECT_EQ(given({claim_for("{'name':'r','exactly':{'deviceClassName':'gone'}}")}),
             "claim c, request r: device class gone does not exist");
-  EXPECT_THAT(given({claim_for(exactly("r", ",'capacity':{'requests':{'memory':'1'}}"))}),
-              testing::EndsWith("are not supported"));
 }
 
-TEST_F(request_test, devices_with_taints_or_unsupported_features_are_passed_over) {
-  offer(slice("s", "{'name':'part','consumesCounters':[{}]},{'name':'shared','allowMultipleAllocations':true},"
-                   "{'name':'late','bindingConditions':['up']},"
+TEST_F(request_test, devices_with_taints_or_binding_conditions_are_passed_over) {
+  offer(slice("s", "{'name':'late','bindingConditions':['up']},"
                    "{'name':'tainted','taints':[{'key':'k','value':'v','effect':'NoSchedule'}]},"
                    "{'name':'noted','taints':[{'key':'k','effect':'None'}]}"));
   EXPECT_EQ(given({claim_for(exactly("r"))}), "r=noted");

@@ -57,5 +57,29 @@ TEST_F(dynamic_resources_test, an_allocation_that_keeps_its_only_pod_from_all_no
   EXPECT_TRUE(claims_to_deallocate(*user, all, why).empty());
 }
 
+TEST_F(dynamic_resources_test, an_extended_resource_comes_from_the_node_or_else_from_a_claim) {
+  user = pod("p", R"({"containers":[{"name":"c","resources":{"requests":{"d.io/gpu":"1"}}}]})");
+  offer("a1", R"([{"name":"x"}])");
+  EXPECT_EQ(place(user), "0/3 nodes are available: 3 Insufficient d.io/gpu.");
+  put(dra::classes_type, R"({"metadata":{"name":"any"},"spec":{"extendedResourceName":"d.io/gpu"}})");
+  EXPECT_EQ(place(user), "a1");
+  const auto first = choose_devices(*user, all, *all.find("a1")).value().claims.at(0);
+  EXPECT_TRUE(first.is_new);
+
+  all.put_node(node_object({.name = "b1", .allocatable = R"({"pods":"1","d.io/gpu":"1"})"}));
+  const auto with_plugin = choose_devices(*user, all, *all.find("b1")).value();
+  EXPECT_TRUE(with_plugin.claims.empty());
+  EXPECT_TRUE(with_plugin.extended_status.value().is_null());
+
+  all.devices.change(dra::claims_type, nullptr, first.claim); // An interrupted attempt left its claim behind.
+  EXPECT_FALSE(choose_devices(*user, all, *all.find("a1")).value().claims.at(0).is_new);
+  EXPECT_FALSE(choose_devices(*user, all, *all.find("b1")));
+
+  auto old = node_object({.name = "a1"})->body();
+  api::set_at(old, {"status", "nodeInfo", "kubeletVersion"}, "v1.36.0+troupe-0.1.0");
+  all.put_node(api::object::make(std::move(old)));
+  EXPECT_NE(place(user).find("1 node(s) must be upgraded"), std::string::npos) << place(user);
+}
+
 } // namespace
 } // namespace troupe::policies::scheduling
