@@ -98,13 +98,13 @@ def add_row(rows: list[Table], row: Table) -> None:
 
 
 def compare_kinds(release: Release, types: dict[str, Table], rows: list[Table]) -> Iterator[Change]:
-    """Omits the alpha and beta versions of kinds that are served in another version."""
+    """Omits the alpha and beta versions of kinds that are served in another version, and the obsolete group extensions."""
     served = {table["kind"]: name for name, table in types.items() if "kind" in table}
-    kinds = {kind.rpartition("/")[2] for kind in served}
+    kinds = {tuple(name.split(".")[::2]) for name in served.values()}
     for row in rows:
         if not release.has(served[f"{row['group']}/{row['version']}/{row['kind']}"]):
             yield Change("removed", "resource", resource_name(row), action=KEPT)
     for name in release.resource_types():
-        _, version, kind = name.split(".")
-        if name not in served.values() and (version[1:].isdigit() or kind not in kinds):
+        group, version, kind = name.split(".")
+        if name not in served.values() and group != "extensions" and (version[1:].isdigit() or (group, kind) not in kinds):
             yield Change("new", "resource", resource_name(new_row(release, name)), name, "not served")
