@@ -24,9 +24,11 @@ disabled_map find_disabled() {
   auto& types = registry::builtin();
   auto table = json::parse(disabled_table());
   for (auto& [name, fields] : table.get_object()) {
-    auto* type = types.type("io.k8s.api." + std::string(name));
-    for (auto& field : fields.get_array())
-      out[type].own.push_back(type->find(field.get_string()));
+    const auto suffix = std::string(".").append(name);
+    for (auto& type : types.types())
+      if (type.name.ends_with(suffix))
+        for (auto& field : fields.get_array())
+          out[&type].own.push_back(type.find(field.get_string()));
   }
   // Each round reaches one level up.
   for (std::size_t before = 0; before != out.size();) {

@@ -45,6 +45,7 @@ constexpr odd_name odd_names[] = {
     {"monitors", "CephMonitors", "RBDVolumeSource"},
     {"monitors", "CephMonitors", "RBDPersistentVolumeSource"},
     {"nfs", "NFS"},
+    {"oci", "OCI"},
     {"os", "OS"},
     {"pdName", "PDName"},
     {"pool", "RBDPool", "RBDVolumeSource"},
@@ -124,7 +125,8 @@ json::object shown_struct(const json::object& from, const type_info& type) {
     }
     const bool always = type.short_name == "PodSpec" && field->name == "securityContext";
     // The one number that is a pointer only for clients.
-    const bool pointer = field->pointer && type.short_name != "ServiceAccountTokenProjection" && !always;
+    const bool is_plain = type.short_name == "ServiceAccountTokenProjection" && field->name == "expirationSeconds";
+    const bool pointer = field->pointer && !is_plain && !always;
     auto& shown_value = out[go_name(type, field->name)] = shown(value, field->value, pointer);
     if (!always) continue;
     json::object context;

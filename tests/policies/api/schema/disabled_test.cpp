@@ -21,19 +21,19 @@ TEST(disabled, drops_fields_at_any_depth) {
   EXPECT_EQ(dropped(pod, R"({"spec":{"schedulingGroup":{"podGroupName":"a"},"hostname":"h"}})"),
             R"({"spec":{"hostname":"h"}})");
   constexpr std::string_view template_of =
-      R"({"spec":{"template":{"spec":{"containers":[{"name":"c","lifecycle":{"stopSignal":"SIGUSR1","preStop":{}}}]}}}})";
+      R"({"spec":{"template":{"spec":{"containers":[{"name":"c","securityContext":{"cgroupOptions":{},"runAsUser":1}}]}}}})";
   EXPECT_EQ(dropped(deployment, template_of),
-            R"({"spec":{"template":{"spec":{"containers":[{"name":"c","lifecycle":{"preStop":{}}}]}}}})");
+            R"({"spec":{"template":{"spec":{"containers":[{"name":"c","securityContext":{"runAsUser":1}}]}}}})");
 }
 
 TEST(disabled, keeps_what_the_stored_object_uses) {
-  constexpr std::string_view with = R"({"spec":{"volumes":[{"projected":{"sources":[{"podCertificate":{}}]}}]}})";
+  constexpr std::string_view with = R"({"spec":{"volumes":[{"emptyDir":{"mode":448}}]}})";
   EXPECT_EQ(dropped(pod, with, with), with);
-  EXPECT_EQ(dropped(pod, with, R"({"spec":{}})"), R"({"spec":{"volumes":[{"projected":{"sources":[{}]}}]}})");
+  EXPECT_EQ(dropped(pod, with, R"({"spec":{}})"), R"({"spec":{"volumes":[{"emptyDir":{}}]}})");
 }
 
 TEST(disabled, leaves_other_kinds_and_odd_values_alone) {
-  EXPECT_EQ(dropped({"", "v1", "ConfigMap"}, R"({"data":{"stopSignal":"x"}})"), R"({"data":{"stopSignal":"x"}})");
+  EXPECT_EQ(dropped({"", "v1", "ConfigMap"}, R"({"data":{"podNetwork":"x"}})"), R"({"data":{"podNetwork":"x"}})");
   EXPECT_EQ(dropped({"example.com", "v1", "Other"}, R"({"spec":{}})"), R"({"spec":{}})");
   EXPECT_EQ(dropped(pod, R"({"spec":null,"status":[]})"), R"({"spec":null,"status":[]})");
 }

@@ -16,7 +16,7 @@ TEST(internal_form, has_names_of_go_and_what_is_not_set) {
   EXPECT_EQ(form("core.v1.ResourceRequirements", R"({"limits":{"cpu":"1"}})"),
             R"({"Limits":{"cpu":"1"},"Requests":null,"Claims":null})");
   EXPECT_EQ(form("core.v1.HTTPGetAction", R"({"port":80})"),
-            R"({"Path":"","Port":80,"Host":"","Scheme":"","HTTPHeaders":null})");
+            R"({"Path":"","Port":80,"Host":"","Scheme":"","HTTPHeaders":null,"Protocol":null})");
   EXPECT_EQ(
       form("core.v1.PodAffinityTerm", R"({"labelSelector":{"matchLabels":{"a":"b"}},"topologyKey":"k"})"),
       R"({"LabelSelector":{"matchLabels":{"a":"b"}},"Namespaces":null,"TopologyKey":"k","NamespaceSelector":null,)"

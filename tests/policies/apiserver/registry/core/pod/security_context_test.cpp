@@ -36,7 +36,8 @@ TEST(security_context, of_pods_and_containers) {
        {"a named profile that is not local",
         container(R"({"seccompProfile":{"type":"Unconfined","localhostProfile":"a"}})"),
         {R"(spec.containers[0].securityContext.seccompProfile.localhostProfile: Invalid value: )"
-         R"({"Type":"Unconfined","LocalhostProfile":"a"}: can only be set when seccomp type is Localhost)"}},
+         R"({"Type":"Unconfined","LocalhostProfile":"a","OCI":null}: )"
+         "can only be set when seccomp type is Localhost"}},
        {"a user of Windows without a name",
         container(R"({"windowsOptions":{"runAsUserName":"","gmsaCredentialSpecName":"a"}})"),
         {"spec.containers[0].securityContext.windowsOptions.runAsUserName: Invalid value: \"\": runAsUserName cannot "
