@@ -149,6 +149,7 @@ api::result<http_call> read_request(http_exchange& x, user who) {
   auto form = policies::routing::negotiate(accept, !review);
   if (!form && c.what != verb::connect) return api::failure(form.error());
   if (form) out.how.form = *form;
+  if (c.what == verb::list || c.what == verb::remove_collection) out.how.shard_selector = query(c, "shardSelector");
   if (out.how.form.what == policies::routing::representation::shape::table) {
     const auto include = policies::printing::parse_include_object(query(c, "includeObject"));
     if (!include) return api::failure(include.error());

@@ -182,3 +182,31 @@ def test_custom_resources_are_converted_in_batches(outer: Kubectl) -> None:
             [(each["type"], each["object"]["spec"]["port"]) for each in events], [("ADDED", "1")] * 5 + [("DELETED", "1")]
         )
         expect(max(len(each.body["request"]["objects"]) for each in server.seen) <= 4, "each review is small")
+
+
+def test_shard_selectors_divide_lists_watches_and_deletions(outer: Kubectl) -> None:
+    def shard_of(secret: Document) -> int:
+        fnv = 0xCBF29CE484222325
+        for byte in secret["metadata"]["uid"].encode():
+            fnv = (fnv ^ byte) * 0x100000001B3 % 2**64
+        return fnv >> 63
+
+    with own_cluster(outer) as (cluster, k, _):
+        client = Client(cluster.kubeconfig, k)
+        revision = client.json(SECRETS)["metadata"]["resourceVersion"]
+        secrets = client.create_secrets(40, 10_000)
+        for shard in (0, 1):
+            selector = f"shardRange(object.metadata.uid, '{shard << 63:#018x}', '{shard + 1 << 63:#018x}')"
+            path = f"{SECRETS}?shardSelector={urllib.parse.quote(selector)}"
+            expected = [each["metadata"] for each in secrets if shard_of(each) == shard]
+            first = client.json(f"{path}&limit=1")
+            rest = client.json(f"{path}&continue={first['metadata']['continue']}")
+            expect_equal([each["metadata"] for each in first["items"] + rest["items"]], expected)
+            expect_equal(rest["metadata"]["shardInfo"], {"selector": selector})
+            expect_equal(field(content(client.open(path, PROTOBUF)), 2, 1, 5, 1), selector.encode())
+            for start in ("", revision):
+                with client.open(f"{path}&watch=1&resourceVersion={start}") as watch:
+                    expect_equal([json.loads(watch.readline())["object"]["metadata"] for _ in expected], expected)
+        client.json(path, method="DELETE")
+        expect_equal([shard_of(each) for each in client.json(SECRETS)["items"]], [0] * (len(secrets) - len(expected)))
+        expect_in("invalid shard selector", content(client.open(f"{SECRETS}?shardSelector=true", status=400)).decode())

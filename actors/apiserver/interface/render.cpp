@@ -16,10 +16,11 @@ std::shared_ptr<const std::string> bytes(std::string text) {
   return std::make_shared<const std::string>(std::move(text));
 }
 
-api::json::object list_metadata(const reply& r) {
+api::json::object list_metadata(const reply& r, const rendering& how) {
   api::json::object out{{"resourceVersion", std::to_string(r.revision)}};
   if (!r.continue_token.empty()) out["continue"] = r.continue_token;
   if (r.remaining > 0) out["remainingItemCount"] = r.remaining;
+  if (!how.shard_selector.empty()) out["shardInfo"].emplace_object()["selector"] = how.shard_selector;
   return out;
 }
 
@@ -60,7 +61,7 @@ std::string partial_metadata(const api::object& object, const representation& fo
 
 policies::routing::list_encoder encoder_of(const reply& r, const policies::schema::descriptor& type,
                                            const rendering& how, api::time_point now) {
-  return {type, how.form, list_metadata(r), table_request_of(type, how, now)};
+  return {type, how.form, list_metadata(r, how), table_request_of(type, how, now)};
 }
 
 std::shared_ptr<const std::string> render(const reply& r, const policies::schema::descriptor* type, bool is_list,

@@ -23,6 +23,7 @@ struct rendering {
   policies::printing::include_object include_object{}; ///< For a Table.
   bool pretty = false;
   bool columns = true; ///< A watch sends the column definitions of a Table only with its first event.
+  std::string shard_selector{}; ///< A list repeats it in `metadata.shardInfo`.
 };
 
 /// Encodes a reply whose objects are complete and converted. `type` may be null for a Status.

@@ -31,6 +31,7 @@ constexpr parameter list_parameters[] = {
     {"resourceVersion", "string", "Resource version to read at, or to start a watch from."},
     {"resourceVersionMatch", "string", "How resourceVersion applies to a list."},
     {"sendInitialEvents", "boolean", "Begin a watch with events for the existing objects."},
+    {"shardSelector", "string", "Hash ranges of the UID or namespace that filter the objects."},
     {"timeoutSeconds", "integer", "Timeout for the request, in seconds."},
     {"watch", "boolean", "Stream changes."},
 };

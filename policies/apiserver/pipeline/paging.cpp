@@ -132,6 +132,11 @@ api::result<list_filter> list_filter::parse(const schema::descriptor& type, cons
     if (auto known = type.check(*fields); !known) return api::failure(known.error());
     out.fields_ = std::move(*fields);
   }
+  if (auto text = value_of(query, "shardSelector"); !text.empty()) {
+    auto shards = shard_selector::parse(text);
+    if (!shards) return api::failure(shards.error());
+    out.shards_ = std::move(*shards);
+  }
   return out;
 }
 
@@ -142,7 +147,7 @@ std::string_view list_filter::name() const noexcept {
 }
 
 bool list_filter::matches(const schema::descriptor& type, const api::object& object) const {
-  return (labels_.selects_everything() || labels_.matches(object.labels())) &&
+  return shards_.matches(object) && (labels_.selects_everything() || labels_.matches(object.labels())) &&
          (fields_.selects_everything() || type.matches(object.resident_fields(), fields_));
 }
 

@@ -4,6 +4,7 @@
 #include "policies/api/selector.hpp"
 #include "policies/api/status.hpp"
 #include "policies/apiserver/interface/query.hpp"
+#include "policies/apiserver/pipeline/shard_selector.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -47,7 +48,7 @@ struct list_scope {
 /// `limit`, 0 for none.
 [[nodiscard]] std::int64_t limit_of(const query_map& query) noexcept;
 
-/// `labelSelector` and `fieldSelector` of a list or watch.
+/// `labelSelector`, `fieldSelector` and `shardSelector` of a list or watch.
 class list_filter {
 public:
   [[nodiscard]] static api::result<list_filter> parse(const schema::descriptor& type, const query_map& query);
@@ -55,7 +56,7 @@ public:
   /// Whether `matches` gives the same result for a stored object, which may be partial, as for its served form.
   [[nodiscard]] bool can_match_stored(const schema::descriptor& type, const api::object& stored) const;
   [[nodiscard]] bool selects_everything() const noexcept {
-    return labels_.selects_everything() && fields_.selects_everything();
+    return labels_.selects_everything() && fields_.selects_everything() && shards_.selects_everything();
   }
   /// The one name that the fields select ("metadata.name=x"), or empty.
   [[nodiscard]] std::string_view name() const noexcept;
@@ -63,6 +64,7 @@ public:
 private:
   api::label_selector labels_;
   api::field_selector fields_;
+  shard_selector shards_;
 };
 
 } // namespace troupe::policies::pipeline
