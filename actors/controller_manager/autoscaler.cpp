@@ -38,6 +38,12 @@ std::optional<apiserver::resource_path> place_of_target(const policies::schema::
   return std::nullopt;
 }
 
+/// An installed Metrics Server takes precedence. API servers of earlier releases serve only v1beta1 themselves.
+apiserver::resource_path pod_metrics_path(const policies::schema::registry& types) {
+  const bool only_v1 = types.remote("metrics.k8s.io", "v1") && !types.remote("metrics.k8s.io", "v1beta1");
+  return {"metrics.k8s.io", only_v1 ? "v1" : "v1beta1", "pods"};
+}
+
 /// A list of a namespace by labels.
 apiserver::call_ptr selected(const apiserver::resource_path& at, const std::string& ns, const std::string& selector) {
   auto out = *apiserver::list(who(), at, ns);
@@ -122,8 +128,16 @@ autoscaler_state::entry* autoscaler_state::find(const object_handle& autoscaler)
 
 task<> autoscaler_state::sync(object_handle autoscaler) {
   const auto plan = co_await scale_target(autoscaler);
-  if (plan) co_await write_status(autoscaler, plan.value());
-  if (auto* current = find(autoscaler)) current->busy = false;
+  if (plan) {
+    for (const auto& event : plan->events)
+      events::record(recorder, who(), std::string(autoscaler_component), {}, *event.about, event.warning, event.reason,
+                     event.message);
+    co_await write_status(autoscaler, plan.value());
+  }
+  auto* current = find(autoscaler);
+  if (!current) co_return;
+  current->busy = false;
+  if (current->object->generation() != autoscaler->generation()) begin(autoscaler->key());
 }
 
 task<std::optional<controllers::autoscaler_plan>> autoscaler_state::scale_target(const object_handle& autoscaler) {
@@ -153,6 +167,14 @@ task<std::optional<controllers::autoscaler_plan>> autoscaler_state::scale_target
   auto plan = controllers::plan_autoscaler(autoscaler, seen.scale->body(), target, rivals_of(autoscaler->ns(), seen),
                                            current->memory, config.rules, look_time());
   if (!plan.replicas) co_return plan;
+  if (plan.replicas == 0) {
+    // Without the ScaledToZero condition, the next leader would never scale the target up again.
+    const auto error = co_await write_status(autoscaler, plan);
+    if (!error.empty()) {
+      controllers::scale_not_changed(plan, autoscaler, error, env->now());
+      co_return plan;
+    }
+  }
 
   const auto scaled = co_await call_api(scale_patch(place.value(), *seen.scale, plan.replicas.value()));
   current = find(autoscaler);
@@ -192,7 +214,7 @@ task<bool> autoscaler_state::read_metrics(const object_handle& autoscaler, obser
     answer = response.map([](auto& reply) { return reply->object.pointer(); });
   }
 
-  const auto list_usage = selected({"metrics.k8s.io", "v1beta1", "pods"}, ns, selector);
+  const auto list_usage = selected(pod_metrics_path(*env->types()), ns, selector);
   const auto usage = co_await call_api(list_usage);
   if (usage)
     seen.usage = std::vector<api::object_ptr>((*usage)->items.begin(), (*usage)->items.end());
@@ -214,18 +236,24 @@ std::vector<std::string> autoscaler_state::rivals_of(std::string_view ns, const 
   return out;
 }
 
-task<> autoscaler_state::write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan) {
-  for (auto& event : plan.events)
-    events::record(recorder, who(), std::string(autoscaler_component), {}, *event.about, event.warning, event.reason,
-                   event.message);
-  const auto* current = find(autoscaler);
-  if (!current || controllers::same_status(current->object->status(), plan.status)) co_return;
+task<std::string> autoscaler_state::write_status(const object_handle& autoscaler,
+                                                 const controllers::autoscaler_plan& plan) {
+  auto* current = find(autoscaler);
+  if (!current) co_return std::string("the autoscaler was deleted");
+  if (controllers::same_status(current->object->status(), plan.status)) co_return std::string();
   auto body = controllers::editable(*current->object);
   autoscalingv2::horizontal_pod_autoscaler_editor(body).set_status(plan.status);
   // A conflict means that another client has changed the spec, which the next sync reads.
   const auto update = apiserver::update(who(), {"autoscaling", "v2", autoscalers.resource}, std::move(body), "status");
   const auto written = co_await call_api(update);
-  if (!written) log_autoscaler_failure("status_not_written", autoscaler->key(), written.error());
+  if (!written) {
+    log_autoscaler_failure("status_not_written", autoscaler->key(), written.error());
+    co_return written.error();
+  }
+  // The next write may come before the informer shows this one.
+  current = find(autoscaler);
+  if (current && current->object->revision() < (*written)->object->revision()) current->object = (*written)->object;
+  co_return std::string();
 }
 
 namespace {

@@ -42,7 +42,8 @@ struct autoscaler_state {
   task<std::optional<controllers::autoscaler_plan>> scale_target(const object_handle& autoscaler);
   /// Reads the target's pods and metrics. Returns false if the sync must end.
   task<bool> read_metrics(const object_handle& autoscaler, observation& seen);
-  task<> write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan);
+  /// Returns the error, or an empty string.
+  task<std::string> write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan);
   [[nodiscard]] std::vector<std::string> rivals_of(std::string_view ns, const observation& seen) const;
   [[nodiscard]] entry* find(const object_handle& autoscaler);
   [[nodiscard]] controllers::look_time look_time() const;

@@ -77,6 +77,14 @@ def test_the_resource_as_a_table(k: Kubectl) -> None:
     expect_equal(table(k.run("get", "pods.metrics.k8s.io", "busy"))[0], ["NAME", "CPU", "MEMORY", "WINDOW"])
 
 
+def test_both_versions(k: Kubectl) -> None:
+    for version in ("v1", "v1beta1"):
+        usage = k.json("get", f"pods.{version}.metrics.k8s.io", "busy")
+        expect_equal(
+            (usage["apiVersion"], sorted(usage["containers"][0]["usage"])), (f"metrics.k8s.io/{version}", ["cpu", "memory"])
+        )
+
+
 def test_pages_through_the_proxy(k: Kubectl) -> None:
     node = k.json("get", "pod", "busy")["spec"]["nodeName"]
     at = f"/api/v1/nodes/{node}/proxy"

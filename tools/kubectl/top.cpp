@@ -30,7 +30,9 @@ std::vector<item> sorted_metrics(session& s, const std::string& plural) {
   if (!contains({"", "cpu", "memory"}, order)) fail("--sort-by accepts only cpu or memory");
   if (s.flags.operands.size() > 1) s.misuse("at most one NAME is allowed");
   if (!s.flags.operands.empty() && s.flags.given("selector")) fail("only one of NAME or selector can be provided");
-  const auto type = s.type_of("metrics.k8s.io/v1beta1", plural == "pods" ? "PodMetrics" : "NodeMetrics");
+  const auto* kind = plural == "pods" ? "PodMetrics" : "NodeMetrics";
+  auto type = s.type_of("metrics.k8s.io/v1", kind);
+  if (!type) type = s.type_of("metrics.k8s.io/v1beta1", kind);
   if (!type) fail("Metrics API not available");
   std::vector<item> out(1, item{*type, s.scope(), join(s.flags.operands, "")});
   if (out[0].name.empty())

@@ -29,6 +29,7 @@ object_handle measured_object(const operation& op, const api::object& o, const m
   }
   if (!found || found->empty()) return {};
   auto body = *found;
+  body["apiVersion"] = op.type->gvk.api_version(); // Kubelets report v1beta1, which has the same fields as v1.
   if (!o.labels().empty()) api::set_at(body, {"metadata", "labels"}, o.labels());
   return api::object::make(std::move(body));
 }

@@ -52,6 +52,8 @@ struct registry::tables {
     for (auto& d : descriptors) {
       if (d.custom) hash = schema::fingerprint(d.custom->identity(), hash);
       if (find_remote(d.gvk.group, d.gvk.version)) d.served = false;
+      // Clients prefer v1, so they would bypass a Metrics Server that registers only v1beta1.
+      if (d.gvk.group == "metrics.k8s.io" && find_remote(d.gvk.group, "v1beta1")) d.served = false;
       by_plural.emplace(key(d.gvk.group, d.gvk.version, d.resource.resource), &d);
       by_kind.emplace(key(d.gvk.group, d.gvk.version, d.gvk.kind), &d);
       if (d.storage_version) by_storage.emplace(d.resource, &d);

@@ -1,4 +1,5 @@
 #include "policies/controller_manager/autoscaler/horizontal_autoscaler.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/editors/autoscaling_v2.hpp"
 #include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/quantity.hpp"
@@ -14,6 +15,7 @@ using autoscaler_view = autoscalingv2::horizontal_pod_autoscaler;
 using status_editor = autoscalingv2::horizontal_pod_autoscaler_status_editor;
 
 constexpr std::string_view able = "AbleToScale", scaling_active = "ScalingActive", limited = "ScalingLimited";
+constexpr std::string_view scaled_to_zero = "ScaledToZero";
 
 /// Unlike other controllers, this one also writes a condition if only its message has changed.
 void set_autoscaler_condition(json::object& status, std::string_view type, bool is, std::string_view reason,
@@ -27,7 +29,13 @@ void set_autoscaler_condition(json::object& status, std::string_view type, bool 
   condition.set_type(type);
   if (condition.view().status() != text) condition.set_last_transition_time(now);
   condition.set_status(text).set_reason(reason).set_message(message);
+  if (const auto generation = editor.view().observed_generation()) condition.set_observed_generation(*generation);
   editor.set_conditions(all);
+}
+
+void clear_scaled_to_zero(json::object& status, api::time_point now) {
+  set_autoscaler_condition(status, scaled_to_zero, false, "NotScaledToZero",
+                           "the HPA controller did not scale the workload to zero", now);
 }
 
 event note(const api::object_ptr& about, bool warning, std::string_view reason, std::string message) {
@@ -38,6 +46,8 @@ event note(const api::object_ptr& about, bool warning, std::string_view reason, 
 autoscaler_plan begin_plan(const api::object_ptr& autoscaler) {
   autoscaler_plan out;
   out.status = json::object(autoscaler->status(), json::storage_ptr());
+  // An autoscaler from an earlier release has no generation until its spec changes.
+  if (autoscaler->generation() > 0) status_editor(out.status).set_observed_generation(autoscaler->generation());
   return out;
 }
 
@@ -184,7 +194,10 @@ autoscaler_plan plan_autoscaler(const api::object_ptr& autoscaler, const json::o
   const auto fewest = spec.min_replicas().value_or(1), most = spec.max_replicas();
   if (memory.recommendations.empty()) memory.recommendations.push_back({when.steady, current});
   status_editor(out.status).clear_current_metrics();
-  if (current == 0 && fewest != 0) {
+  // A user who scales the target to zero pauses the autoscaler. The condition distinguishes that from an idle target.
+  const bool was_idle = api::is_condition_true(autoscaler_view(*autoscaler).status().conditions(), scaled_to_zero);
+  if (current > 0 && was_idle) clear_scaled_to_zero(out.status, now);
+  if (current == 0 && !was_idle) {
     set_autoscaler_condition(out.status, scaling_active, false, "ScalingDisabled",
                              "scaling is disabled since the replica count of the target is zero", now);
     set_replicas(out.status, current, current);
@@ -207,6 +220,9 @@ autoscaler_plan plan_autoscaler(const api::object_ptr& autoscaler, const json::o
   auto allowed = limit_replicas(spec, memory, current, wanted, config, when.steady);
   set_autoscaler_condition(out.status, able, true, allowed.able_reason, allowed.able_message, now);
   set_autoscaler_condition(out.status, limited, allowed.limited, allowed.limit_reason, allowed.limit_message, now);
+  if (allowed.replicas == 0)
+    set_autoscaler_condition(out.status, scaled_to_zero, true, scaled_to_zero,
+                             "the HPA controller scaled the workload to zero", now);
   if (allowed.replicas != current) out.replicas = allowed.replicas;
   set_replicas(out.status, current, allowed.replicas);
   return out;
@@ -220,6 +236,7 @@ void scale_changed(autoscaler_plan& plan, const api::object_ptr& autoscaler, aut
                            when.now);
   plan.events.push_back(
       note(autoscaler, false, "SuccessfulRescale", fmt::format("New size: {}; reason: {}", replicas, plan.reason)));
+  if (replicas > 0) clear_scaled_to_zero(plan.status, when.now);
   memory.scaled(autoscaler->spec(), plan.current, replicas, when.steady);
   status_editor(plan.status).set_last_scale_time(when.now);
 }

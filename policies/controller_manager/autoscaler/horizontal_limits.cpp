@@ -82,7 +82,8 @@ std::int64_t rate_limit(const scaling_rules& rules, const autoscaler_memory& mem
     out = !out ? allowed : highest ? std::max(*out, allowed) : std::min(*out, allowed);
   }
   if (!out) return current;
-  return up ? std::max(*out, current) : std::min(*out, current);
+  // A percentage of zero replicas would never start the first pod.
+  return up ? std::max<std::int64_t>({*out, current, 1}) : std::min(*out, current);
 }
 
 /// Without behavior: down only to the highest recommendation of the last minutes, up to twice as many at a time.

@@ -177,7 +177,7 @@ void check_rules(report& out, const field_path& at, const json::object& rules) {
 void check_autoscaler(report& out, const json::object& body) {
   auto& spec = spec_of(body);
   auto least = api::int_at(spec, {"minReplicas"}, 1), most = api::int_at(spec, {"maxReplicas"});
-  if (least < 1) out.invalid(spec_at / "minReplicas", least, "must be greater than or equal to 1");
+  check_not_negative(out, spec_at, spec, "minReplicas");
   if (most == 0) out.required(spec_at / "maxReplicas", "must be set and greater than 0");
   if (most < 0) out.invalid(spec_at / "maxReplicas", most, "must be greater than or equal to 1");
   if (most < least) out.invalid(spec_at / "maxReplicas", most, "must be greater than or equal to `minReplicas`");
@@ -189,6 +189,9 @@ void check_autoscaler(report& out, const json::object& body) {
   auto behavior = spec_at / "behavior";
   for (const auto& [at, metric] : objects_in(spec_at, spec, "metrics"))
     check_metric(out, at, metric);
+  const auto needs_no_pods = [](auto metric) { return metric.type() == "Object" || metric.type() == "External"; };
+  if (least == 0 && std::ranges::none_of(autoscalingv2::horizontal_pod_autoscaler_spec(spec).metrics(), needs_no_pods))
+    out.forbidden(spec_at / "metrics", "must specify at least one Object or External metric to support scaling to zero replicas");
   for (auto direction : {"scaleUp", "scaleDown"})
     if (auto* rules = api::object_at(spec, {"behavior", direction})) check_rules(out, behavior / direction, *rules);
 }

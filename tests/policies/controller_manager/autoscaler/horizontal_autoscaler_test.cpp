@@ -170,5 +170,46 @@ TEST(horizontal_autoscaler, tells_of_a_scale_that_it_could_not_change) {
   EXPECT_TRUE(s.memory.added.empty());
 }
 
+/// An autoscaler for a queue, which keeps its status from one sync to the next.
+struct queue_scene : scene {
+  json::object body = document(
+      "{'metadata':{'name':'web','namespace':'d','generation':4},'spec':{'minReplicas':0,'maxReplicas':9,'metrics':["
+      "{'type':'External','external':{'metric':{'name':'q'},'target':{'type':'AverageValue','averageValue':'10'}}}],"
+      "'behavior':{'scaleDown':{'stabilizationWindowSeconds':0}}}}");
+
+  autoscaler_plan sync(std::int64_t replicas, int length) {
+    hpa = api::object::make(body);
+    answers.assign(1, object(fmt::format("{{'items':[{{'value':'{}'}}]}}", length)));
+    api::set_at(scale, {"status", "replicas"}, replicas);
+    auto out = look(replicas);
+    body["status"] = out.status;
+    return out;
+  }
+};
+
+TEST(horizontal_autoscaler, scales_to_zero_and_back) {
+  queue_scene s;
+  const auto down = s.sync(2, 0);
+  EXPECT_EQ(down.replicas, 0);
+  EXPECT_EQ(condition_reason(down.status, "ScaledToZero"), "ScaledToZero") << "before the scale is written";
+  EXPECT_EQ(api::int_at(down.status, {"observedGeneration"}), 4);
+  EXPECT_EQ(api::int_at(*condition(down.status, "ScalingActive"), {"observedGeneration"}), 4);
+  EXPECT_FALSE(s.sync(0, 0).replicas);
+  s.memory = {};
+  EXPECT_EQ(s.sync(0, 25).replicas, 3);
+  EXPECT_EQ(condition_reason(s.sync(3, 30).status, "ScaledToZero"), "NotScaledToZero");
+  EXPECT_FALSE(s.sync(0, 30).replicas) << "a user has paused the workload";
+}
+
+TEST(horizontal_autoscaler, leaves_zero_with_a_percent_policy_or_a_new_minimum) {
+  queue_scene s;
+  api::set_at(s.body, {"spec", "behavior", "scaleUp"},
+              document("{'policies':[{'type':'Percent','value':100,'periodSeconds':15}]}"));
+  ASSERT_EQ(s.sync(1, 0).replicas, 0);
+  EXPECT_EQ(s.sync(0, 50).replicas, 1);
+  api::set_at(s.body, {"spec", "minReplicas"}, 2);
+  EXPECT_EQ(s.sync(0, 0).replicas, 2);
+}
+
 } // namespace
 } // namespace troupe::policies::controllers
