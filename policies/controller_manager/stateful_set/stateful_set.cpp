@@ -4,6 +4,7 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/common/template_match.hpp"
+#include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
@@ -36,8 +37,8 @@ public:
   }
 
   plan run(const std::vector<api::object_ptr>& own_revisions) {
-    // Scaling comes before updates, and pods that are wanted before those that are not.
-    if (!set_->deleting() && keep_wanted() == progress::goes_on && drop_unwanted() == progress::goes_on) roll();
+    // Scaling comes before rolling updates, and pods that are wanted before those that are not.
+    if (!set_->deleting() && recreate() == progress::goes_on && keep_wanted() == progress::goes_on && drop_unwanted() == progress::goes_on) roll();
     write_status();
     std::set<std::string, std::less<>> in_use{revisions_.current, revisions_.update};
     for (auto& pod : owned_) in_use.emplace(revision_of_pod(*pod));
@@ -51,6 +52,29 @@ private:
   enum class progress { waits, goes_on };
 
   [[nodiscard]] appsv1::stateful_set_spec spec() const { return set_->spec(); }
+
+  [[nodiscard]] bool updates_by_rolling() const {
+    return spec().update_strategy().type() != "OnDelete" && spec().update_strategy().type() != "Recreate";
+  }
+
+  /// With the Recreate strategy, no pod is created while a pod of another revision exists.
+  progress recreate() {
+    auto result = progress::goes_on;
+    if (spec().update_strategy().type() != "Recreate") return result;
+    batch claim_changes, removals;
+    for (const auto& [ordinal, pod] : pods_) {
+      if (revision_of_pod(*pod) == revisions_.update) continue;
+      result = progress::waits;
+      if (pod->deleting()) continue;
+      // The retention policy applies to a pod that the same change also scales away.
+      append(claim_changes, claim_owners({set_, ordinal, pod}));
+      removals.push_back(removal(*pod, "deletes all pods of old revisions"));
+      if (removals.size() + claim_changes.size() >= deletions_per_plan(pods_.size())) break;
+    }
+    out_.then(std::move(claim_changes));
+    for (auto& b : slow_start(std::move(removals))) out_.then(std::move(b));
+    return result;
+  }
 
   /// A pod to make, after the claims that it needs.
   struct creation {
@@ -99,14 +123,14 @@ private:
   }
 
   /// Below the partition pods keep the current revision, whatever happens to them; without one, those that the rollout
-  /// has not reached.
+  /// has not reached. That needs ordered pods, because a parallel rollout replaces unavailable pods first.
   json::object new_pod(std::int64_t ordinal) const {
     const auto strategy = spec().update_strategy();
     const auto rolling = strategy.rolling_update();
-    auto old = rolling ? rolling.partition().value_or(0) : std::ranges::count_if(owned_, [&](auto& pod) {
+    auto old = rolling || !ordered_ ? rolling.partition().value_or(0) : std::ranges::count_if(owned_, [&](auto& pod) {
       return !pod->deleting() && revision_of_pod(*pod) == revisions_.current;
     });
-    if (strategy.type() != "OnDelete" && ordinal < range_.first + old)
+    if (updates_by_rolling() && ordinal < range_.first + old)
       return stateful_pod(*set_, revisions_.current_template, revisions_.current, ordinal);
     return stateful_pod(*set_, spec().template_(), revisions_.update, ordinal);
   }
@@ -181,19 +205,27 @@ private:
     return progress::goes_on;
   }
 
-  /// Replaces the last pod that has not the update revision, when all after it work.
+  /// Replaces outdated pods from the highest ordinal down, within `maxUnavailable`. Unavailable pods come first:
+  /// replacing them costs no availability, and they would otherwise block the update that repairs them.
   void roll() {
-    const auto strategy = spec().update_strategy();
-    if (strategy.type() == "OnDelete") return;
-    auto least = range_.first + strategy.rolling_update().partition().value_or(0);
-    for (auto i = range_.first + range_.count - 1; i >= least; --i) {
-      auto found = pods_.find(i);
-      if (found == pods_.end() || api::is_terminal(*found->second)) return;
-      auto& pod = *found->second;
-      if (revision_of_pod(pod) != revisions_.update && !pod.deleting())
-        return out_.then(removal(pod, "replaces a pod of an old revision"));
-      if (!is_healthy(pod)) return;
+    if (!updates_by_rolling()) return;
+    const auto rolling = spec().update_strategy().rolling_update();
+    const auto partition = std::min(rolling.partition().value_or(0), range_.count);
+    auto budget = std::max<std::int64_t>(1, number_or_share(rolling.max_unavailable(), range_.count - partition, rounding::down));
+    std::vector<const api::object*> outdated;
+    for (auto i = range_.first + range_.count - 1; i >= range_.first + partition && budget > 0; --i) {
+      const auto found = pods_.find(i);
+      const auto* pod = found == pods_.end() ? nullptr : found->second.get();
+      if (pod && revision_of_pod(*pod) != revisions_.update && !pod->deleting() && !api::is_terminal(*pod))
+        outdated.push_back(pod);
+      else if (!pod || !is_healthy(*pod))
+        --budget;
     }
+    std::ranges::stable_partition(outdated, [&](const auto* pod) { return !is_settled(*pod); });
+    outdated.resize(std::min({outdated.size(), static_cast<std::size_t>(budget), deletions_per_plan(pods_.size())}));
+    batch removals;
+    for (const auto* pod : outdated) removals.push_back(removal(*pod, "replaces a pod of an old revision"));
+    out_.then(std::move(removals));
   }
 
   [[nodiscard]] bool is_settled(const api::object& pod) const {
@@ -226,7 +258,10 @@ private:
   void write_status() {
     auto status = stateful_status(*set_, revisions_, owned_, now_);
     if (same_status(status, set_->status())) return;
+    const auto recreates = [](const json::object& of) { return condition_reason(of, "Progressing") == "RecreateInProgress"; };
+    const bool starts_recreate = recreates(status) && !recreates(set_->status());
     auto s = update_status(stateful_sets_type, *set_, std::move(status));
+    if (starts_recreate) s.on_success = event{set_, false, "RecreateStarted", "Deleting all pods for Recreate update"};
     if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
     out_.then(std::move(s));
   }

@@ -4,6 +4,8 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
 
 namespace troupe::policies::controllers {
 
@@ -30,9 +32,8 @@ json::object stateful_status(const api::object& set, const revision_choice& revi
   }
   auto current_revision = revisions.current;
   auto wanted = spec.replicas().value_or(1);
-  const auto strategy = spec.update_strategy().type();
-  bool rolling = strategy.empty() || strategy == "RollingUpdate";
-  if (rolling && updated == wanted && ready == wanted && replicas == wanted) {
+  const bool complete = updated == wanted && ready == wanted && replicas == wanted;
+  if (complete) {
     current = updated;
     current_revision = revisions.update;
   }
@@ -47,6 +48,15 @@ json::object stateful_status(const api::object& set, const revision_choice& revi
       .set_update_revision(revisions.update)
       .set_collision_count(revisions.collisions)
       .set_available_replicas(available);
+  const bool has_recreated = condition_reason(status, "Progressing").starts_with("Recreate");
+  const auto is_outdated = [&](const auto& pod) { return revision_of_pod(*pod) != revisions.update; };
+  if (spec.update_strategy().type() != "Recreate") {
+    if (has_recreated) remove_condition(status, "Progressing");
+  } else if (current_revision != revisions.update || std::ranges::any_of(pods, is_outdated)) {
+    set_condition(status, {"Progressing", "True", "RecreateInProgress", "The pods are being recreated"}, now);
+  } else if (complete && has_recreated) {
+    set_condition(status, {"Progressing", "True", "RecreateComplete", "All pods are recreated and ready"}, now);
+  }
   return status;
 }
 

@@ -44,7 +44,7 @@ void check_stateful_update(report& out, const json::object& spec) {
   auto type = api::string_at(spec, {"updateStrategy", "type"});
   auto* rolling = api::object_at(spec, {"updateStrategy", "rollingUpdate"});
   if (type.empty()) return out.required(at);
-  if (type == "OnDelete") {
+  if (type == "OnDelete" || type == "Recreate") {
     if (rolling)
       out.invalid_shown(
           rolling_at,
@@ -52,7 +52,7 @@ void check_stateful_update(report& out, const json::object& spec) {
           "only allowed for updateStrategy 'RollingUpdate'");
   } else if (type != "RollingUpdate") {
     out.invalid_shown(at, shown_as("apps.v1.StatefulSetUpdateStrategy", spec.if_contains("updateStrategy")),
-                      "must be 'RollingUpdate' or 'OnDelete'");
+                      "must be 'RollingUpdate', 'OnDelete', or 'Recreate'");
   } else if (rolling) {
     check_not_negative(out, rolling_at, *rolling, "partition");
     auto* unavailable = rolling->if_contains("maxUnavailable");

@@ -29,8 +29,8 @@ TEST(stateful_set_status, counts_pods_and_completes_rollouts) {
        "2 1 0 0 1 old"},
       {"complete", "RollingUpdate", {counted_pod("new", "ready"), counted_pod("new", "fresh")}, "2 2 1 2 2 new"},
       {"not ready", "RollingUpdate", {counted_pod("new", "ready"), counted_pod("new", "pending")}, "2 1 1 0 2 old"},
-      {"pods by hand complete nothing", "OnDelete", {counted_pod("new", "ready"), counted_pod("new", "ready")},
-       "2 2 2 0 2 old"},
+      {"complete after manual deletions", "OnDelete", {counted_pod("new", "ready"), counted_pod("new", "ready")},
+       "2 2 2 2 2 new"},
   };
   revision_choice between;
   between.current = "old";

@@ -407,6 +407,57 @@ TEST_F(stateful_set, a_negative_history_limit_keeps_all_revisions) {
   EXPECT_EQ(w.table(revisions_type).size(), 2u);
 }
 
+TEST_F(stateful_set, max_unavailable_is_a_share_of_the_pods_from_the_partition_on) {
+  for (std::string_view policy : {"OrderedReady", "Parallel"}) {
+    w = {};
+    make(6, fmt::format("'podManagementPolicy':'{}'", policy));
+    run_all();
+    edit("'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':1,'maxUnavailable':'50%'}}");
+    set_image("2");
+    EXPECT_EQ(run_all(), "-web-5 -web-4 +web-4 +web-5 -web-3 -web-2 +web-2 +web-3 -web-1 +web-1") << policy;
+  }
+}
+
+TEST_F(stateful_set, a_parallel_update_replaces_an_unavailable_pod_first) {
+  make(3, "'podManagementPolicy':'Parallel','updateStrategy':{'type':'RollingUpdate'}");
+  run_all();
+  set_phase("web-0", "Pending");
+  set_image("2");
+  settle();
+  EXPECT_EQ(pods(), "web-0=2 web-1=1 web-2=1");
+}
+
+TEST_F(stateful_set, recreate_never_runs_two_revisions) {
+  make(3, "'updateStrategy':{'type':'Recreate'}");
+  run_all();
+  EXPECT_EQ(condition_reason(status(), "Progressing"), "");
+  set_phase("web-0", "Pending");
+  mark_going("web-2");
+  set_image("2");
+  settle();
+  EXPECT_EQ(pods(), "web-2=1");
+  EXPECT_EQ(condition_reason(status(), "Progressing"), "RecreateInProgress");
+  w.table(all_pods).erase({"n", "web-2"});
+  EXPECT_EQ(run_all(), "+web-0 +web-1 +web-2");
+  EXPECT_EQ(pods(), "web-0=2 web-1=2 web-2=2");
+  EXPECT_EQ(condition_reason(status(), "Progressing"), "RecreateComplete");
+  EXPECT_EQ(std::ranges::count(w.events, "Normal RecreateStarted Deleting all pods for Recreate update"), 1);
+  edit("'updateStrategy':{'type':'OnDelete'}");
+  settle();
+  EXPECT_EQ(condition_reason(status(), "Progressing"), "");
+}
+
+TEST_F(stateful_set, recreate_applies_the_retention_policy_to_removed_replicas) {
+  make(2, "'updateStrategy':{'type':'Recreate'},'volumeClaimTemplates':[{'metadata':{'name':'data'},'spec':{}}],"
+          "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'Delete'}");
+  run_all();
+  edit("'replicas':1");
+  set_image("2");
+  EXPECT_EQ(run_all(), "-web-0 -web-1 +web-0");
+  EXPECT_FALSE(w.table(claims_type).find({"n", "data-web-0"})->controller_owner());
+  EXPECT_TRUE(w.table(claims_type).find({"n", "data-web-1"})->controller_owner());
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers
