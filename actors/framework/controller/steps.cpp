@@ -120,6 +120,7 @@ apiserver::call_ptr call_of(const policies::schema::registry& types, const contr
     case controllers::action::create: return apiserver::create(who, path, s.body);
     case controllers::action::update: return apiserver::update(who, path, s.body, s.subresource);
     case controllers::action::remove: return apiserver::remove(who, path, s.key, delete_options(s));
+    case controllers::action::confirm_current:
     case controllers::action::confirm_gone: return apiserver::get(who, path, s.key);
     default: break;
   }
@@ -159,6 +160,8 @@ std::string intent_of(const controllers::plan& p) {
 bool is_success(const controllers::step& s, const apiserver::reply& r) {
   if (s.what == controllers::action::confirm_gone)
     return r.ok() ? r.object && !s.uid.empty() && r.object->uid() != s.uid : r.code == 404;
+  if (s.what == controllers::action::confirm_current)
+    return r.ok() ? r.object && std::to_string(r.object->revision()) == s.resource_version : r.code == 404;
   if (s.what == controllers::action::confirm_empty) return r.ok() && r.items.empty();
   if (s.what == controllers::action::confirm_allowed)
     return r.ok() && r.object && api::bool_at(r.object->status(), {"allowed"});
@@ -263,9 +266,11 @@ void controller_state::step_done(const api::object_key& key, const controllers::
   }
   if (!is_success(s, r)) {
     if (!r.ok()) return step_failed(key, s, std::string(r.message()));
+    if (s.what == controllers::action::confirm_current)
+      return step_failed(key, s, "the cache of " + s.type.text() + " is outdated");
     return step_failed(key, s, review ? "access is not allowed" : s.type.text() + " still exist");
   }
-  if (review || s.what == controllers::action::confirm_gone) return;
+  if (review || s.what == controllers::action::confirm_gone || s.what == controllers::action::confirm_current) return;
   if (created && unconfirmed) unconfirmed->confirm(key, s.key.name);
   if (j.owner && has_changed(s, r)) loops.written(*j.owner, s, self->clock().now());
   std::string_view object_name = s.key.name;

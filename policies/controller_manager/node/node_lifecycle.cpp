@@ -85,7 +85,7 @@ void make_unknown(corev1::node node, json::object& status, api::time_point now) 
   }
 }
 
-batch mark_pods(const node_lifecycle_view& view, const api::object& node, api::time_point now, plan& out) {
+batch mark_pods(const node_lifecycle_view& view, const api::object& node, api::time_point now) {
   batch steps;
   for (auto& pod : view.pods) {
     if (corev1::pod(*pod).spec().node_name() != node.name() || !api::is_pod_ready(*pod)) continue;
@@ -97,7 +97,7 @@ batch mark_pods(const node_lifecycle_view& view, const api::object& node, api::t
         corev1::pod_condition_editor(each.as_object()).set_status("False").set_last_transition_time(now);
     status.set_conditions(conditions);
     steps.push_back(update(pods_type, std::move(body), "status"));
-    out.events.push_back({pod, true, "NodeNotReady", "Node is not ready"});
+    steps.back().on_success = event{pod, true, "NodeNotReady", "Node is not ready"};
   }
   return steps;
 }
@@ -170,9 +170,19 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
   else out.look_again_after(health.seen + grace - now);
   const auto& status = unknown ? *unknown : node->status();
   if (unknown && !same_status(status, node->status())) {
-    out.then(update_status(nodes_type, *node, status));
+    // An informer that is behind must not make a healthy node look unresponsive.
+    if (const auto lease = view.leases.find({"kube-node-lease", key.name})) {
+      step check;
+      check.what = action::confirm_current;
+      check.type = {"coordination.k8s.io", "leases"};
+      check.key = lease->key();
+      check.resource_version = std::to_string(lease->revision());
+      out.then(std::move(check));
+    }
+    auto write = update_status(nodes_type, *node, status);
     if (api::is_node_ready(*node))
-      out.events.push_back({node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)});
+      write.on_success = event{node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)};
+    out.then(std::move(write));
     out.reason = "the node is unresponsive";
   } else if (!end_expired_faults(node, now, out)) {
     // A node's taints are written in a turn of their own: the status has a newer version now.
@@ -185,7 +195,7 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
     }
   }
   if (const auto ready = ready_condition(status); ready && ready.status() != "True")
-    out.then(mark_pods(view, *node, now, out));
+    out.then(mark_pods(view, *node, now));
   return out;
 }
 

@@ -31,7 +31,8 @@ enum class action : std::uint8_t {
   remove_volume, ///< the same directory with all that is in it
   confirm_gone,  ///< asks whether an object of that uid is gone for sure: informers may know less than the store
   confirm_empty, ///< the same for all objects of the type
-  confirm_allowed ///< creates the SubjectAccessReview in `body`, and fails unless access is allowed
+  confirm_allowed, ///< creates the SubjectAccessReview in `body`, and fails unless access is allowed
+  confirm_current  ///< fails if the object exists with another version than `resource_version`
 };
 /// `propagationPolicy` of a removal; `unset` leaves it to the server.
 enum class propagation : std::uint8_t { unset, background, foreground, orphan };

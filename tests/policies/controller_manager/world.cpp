@@ -127,6 +127,10 @@ bool world::run(const step& s, std::string& error) {
     case action::make_volume:
     case action::remove_volume: ok = ask_node(s, error); break;
     case action::confirm_allowed: break;
+    case action::confirm_current:
+      if (const auto there = tables_[s.type].find(s.key)) ok = std::to_string(there->revision()) == s.resource_version;
+      if (!ok) error = "it has changed";
+      break;
     case action::confirm_empty:
       ok = tables_[s.type].empty();
       if (!ok) error = "it is there";
@@ -159,7 +163,7 @@ void world::run(const plan& p) {
 std::string steps_of(const plan& p) {
   constexpr std::string_view words[] = {"create",      "update",        "remove",      "remove all",
                                         "make volume", "remove volume", "confirm gone", "confirm empty",
-                                        "confirm allowed"};
+                                        "confirm allowed", "confirm current"};
   std::string out;
   for (auto& b : p.batches) {
     if (!out.empty()) out += "; ";

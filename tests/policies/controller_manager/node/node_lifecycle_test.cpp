@@ -178,6 +178,17 @@ TEST_F(node_lifecycle, a_node_that_never_reported_has_longer) {
   EXPECT_EQ(api::string_at(*c, {"message"}), "Kubelet never posted node status.");
 }
 
+TEST_F(node_lifecycle, an_outdated_lease_cache_does_not_fail_a_node) {
+  settle();
+  w.now += 50s;
+  const auto outdated = next();
+  ASSERT_FALSE(outdated.idle());
+  renew("2");
+  w.run(outdated);
+  EXPECT_EQ(ready(), "True");
+  EXPECT_TRUE(w.events.empty());
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers
