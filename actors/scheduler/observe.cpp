@@ -75,7 +75,9 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
     volume_claims.forget(key);
     device_claims.forget(key, true);
     all.withdraw(key);
-    all.put_pod(scheduling::make_bound_pod_info(object));
+    const auto bound = scheduling::make_bound_pod_info(object);
+    all.put_pod(bound);
+    resizes.observe(*bound);
     if (news) pod_came(std::string(spec.node_name()));
     return;
   }

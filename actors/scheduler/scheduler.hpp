@@ -6,6 +6,7 @@
 #include "actors/scheduler/interface.hpp"
 #include "actors/scheduler/meter.hpp"
 #include "actors/scheduler/reservations.hpp"
+#include "actors/scheduler/resizes.hpp"
 #include "policies/scheduler/pod_condition.hpp"
 #include "policies/scheduler/preemption.hpp"
 #include "policies/scheduler/scheduling_queue.hpp"
@@ -88,6 +89,7 @@ struct scheduler_state : pod_binder {
   policies::scheduling::scheduling_queue queue;
   /// Pods that are on their node in `all` although the informer has not shown it yet, with their uids.
   std::unordered_map<api::object_key, std::string> assumed;
+  deferred_resizes resizes{*this};
   volume_reservations volume_claims{*this, all};
   device_reservations device_claims{*this, all, volume_claims, env};
   std::set<std::string> storage_known, devices_known;         ///< types whose first lists are in

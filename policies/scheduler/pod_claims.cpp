@@ -67,7 +67,7 @@ bool claims_view::bound_volume::reaches(const node_info& node) const {
 }
 
 bool claims_view::waiting_claim::has_room(const node_info& node) const {
-  return !room || std::ranges::any_of(*room, [&](auto& nodes) { return nodes.matches(node.object()->labels()); });
+  return !room || std::ranges::any_of(*room, [&](auto& pool) { return pool.nodes.matches(node.object()->labels()); });
 }
 
 claims_view::bound_volume volume_with_nodes(const api::object_ptr& volume) {

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/selector.hpp"
+#include "policies/api/storage/storage_room.hpp"
 #include "policies/scheduler/framework.hpp"
 
 /// The claims of a pod as the scheduler's volume plugins see them.
@@ -19,7 +19,7 @@ struct claims_view {
     api::object_ptr claim;
     std::vector<bound_volume> candidates;
     /// Nodes where there is room to make one; empty: nobody knows, and all are tried.
-    std::optional<std::vector<api::label_selector>> room = {};
+    std::optional<std::vector<volumes::storage_pool>> room = {};
     [[nodiscard]] bool has_room(const node_info& node) const;
   };
   std::vector<waiting_claim> waiting; ///< the smallest first

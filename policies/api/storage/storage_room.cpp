@@ -15,15 +15,17 @@ bool has_room(storagev1::csi_storage_capacity capacity, api::quantity wanted) {
 
 } // namespace
 
-std::optional<std::vector<api::label_selector>> places_with_room(const api::object& claim, const api::object* driver,
-                                                                 const api::object_table& capacities) {
+std::optional<std::vector<storage_pool>> places_with_room(const api::object& claim, const api::object* driver,
+                                                          const api::object_table& capacities) {
   auto wanted = request_of(claim);
   if (!driver || !storagev1::csi_driver(*driver).spec().storage_capacity().value_or(false) || wanted.zero()) return {};
-  std::vector<api::label_selector> out;
+  std::vector<storage_pool> out;
   for (auto& each : capacities) {
     const storagev1::csi_storage_capacity capacity = *each;
     if (capacity.storage_class_name() != class_of(claim) || !has_room(capacity, wanted)) continue;
-    if (auto nodes = api::label_selector::from(capacity.node_topology())) out.push_back(std::move(*nodes));
+    const auto free = capacity.capacity().value_or(capacity.maximum_volume_size().value_or(wanted));
+    if (auto nodes = api::label_selector::from(capacity.node_topology()))
+      out.push_back({std::move(*nodes), free.value()});
   }
   return out;
 }

@@ -4,6 +4,7 @@
 #include "policies/framework/events/causes.hpp"
 #include "policies/scheduler/pod_claims.hpp"
 #include <algorithm>
+#include <map>
 #include <tl/expected.hpp>
 
 namespace troupe::policies::scheduling {
@@ -68,6 +69,41 @@ status filter_volumes(const cycle& c, const node_info& node) {
   return chosen ? status() : status(code::unschedulable_and_unresolvable, std::string(chosen.error()));
 }
 
+/// Returns 0 if the driver does not report its capacity.
+std::int64_t free_bytes_on(const node_info& node, const claims_view::waiting_claim& claim) {
+  std::int64_t most = 0;
+  if (!claim.room) return most;
+  for (const auto& pool : *claim.room)
+    if (pool.nodes.matches(node.object()->labels())) most = std::max(most, pool.free_bytes);
+  return most;
+}
+
+/// The share of the capacity that stays free, averaged over the storage classes. As in Kubernetes, volumes that must
+/// be provisioned count only if the pod gets no existing volume on this node.
+std::int64_t score_storage_capacity(const cycle& c, const node_info& node) {
+  const auto chosen = choose(c, node);
+  if (!chosen) return 0;
+  struct class_usage {
+    double requested = 0, capacity = 0;
+  };
+  std::map<std::string_view, class_usage> classes;
+  const bool binds_existing = std::ranges::any_of(*chosen, [](const auto& each) { return each.volume != nullptr; });
+  for (std::size_t i = 0; i < chosen->size(); ++i) {
+    const auto& [claim, volume] = (*chosen)[i];
+    if (binds_existing && !volume) continue;
+    const auto bytes = volume ? volumes::capacity_of(*volume).value() : free_bytes_on(node, claims_of(c).waiting[i]);
+    if (bytes <= 0) continue;
+    auto& usage = classes[volumes::class_of(*claim)];
+    usage.requested += static_cast<double>(volumes::request_of(*claim).value());
+    // New volumes of one class share the same free space.
+    usage.capacity = (volume ? usage.capacity : 0) + static_cast<double>(bytes);
+  }
+  std::int64_t sum = 0;
+  for (const auto& [name, usage] : classes)
+    sum += score_max - static_cast<std::int64_t>(std::min(usage.requested / usage.capacity, 1.0) * score_max);
+  return classes.empty() ? 0 : sum / std::ssize(classes);
+}
+
 } // namespace
 
 std::optional<std::vector<volume_choice>> choose_volumes(const cycle& c, const node_info& node) {
@@ -87,6 +123,10 @@ plugin volume_binding::make() {
   p.name = "VolumeBinding";
   p.pre_filter = [](cycle& c) { return c.pod.claims.empty() ? status(code::skip) : claims_of(c).refused; };
   p.filter = filter_volumes;
+  p.pre_score = [](cycle& c) {
+    return status(c.pod.claims.empty() || claims_of(c).waiting.empty() ? code::skip : code::success);
+  };
+  p.score = score_storage_capacity;
   p.needs_storage = true;
   p.hint = [](const pod_info& pod, const cluster_event& e) {
     if (e.what == cluster_event::kind::pod_removed) return false;

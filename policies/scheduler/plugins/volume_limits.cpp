@@ -25,10 +25,25 @@ void add_volumes(std::set<std::string>& to, const pod_info& pod, const storage_t
   }
 }
 
+/// Rejects a node that lacks a driver with `preventPodSchedulingIfMissing`. `csi_node` may be null.
+status require_drivers(const cycle& c, const api::object_ptr& csi_node) {
+  for (const auto& driver : c.all.storage.drivers) {
+    if (!storagev1::csi_driver(*driver).spec().prevent_pod_scheduling_if_missing().value_or(false)) continue;
+    const auto is_driver = [&](auto each) { return each.name() == driver->name(); };
+    if (csi_node && std::ranges::any_of(storagev1::csi_node_spec(csi_node->spec()).drivers(), is_driver)) continue;
+    std::set<std::string> needed;
+    add_volumes(needed, c.pod, c.all.storage, driver->name());
+    if (!needed.empty())
+      return status(code::unschedulable_and_unresolvable,
+                    std::string(driver->name()).append(" CSI driver is not installed on the node"));
+  }
+  return {};
+}
+
 status filter_full(const cycle& c, const node_info& node) {
   auto& tables = c.all.storage;
   auto known = tables.node_drivers.find({"", std::string(node.name())});
-  if (!known) return {};
+  if (auto installed = require_drivers(c, known); !installed.ok() || !known) return installed;
   for (const auto each : storagev1::csi_node_spec(known->spec()).drivers()) {
     const auto limit = each.allocatable().count().value_or(-1);
     if (limit < 0) continue;

@@ -95,7 +95,18 @@ void check_features(report& out, const json::object& body) {
   }
 }
 
+void check_preemption_policy(report& out, corev1::node node) {
+  constexpr std::size_t owners_max = 20;
+  constexpr field_path list("spec.podPreemptionPolicy.disableResizePreemption");
+  const auto owners = node.spec().pod_preemption_policy().disable_resize_preemption();
+  if (owners.size() > owners_max) return out.too_many(list, owners.size(), owners_max);
+  std::set<std::string_view> seen;
+  for (const auto& [at, owner] : strings_in(list, &owners.document()))
+    seen.insert(owner).second ? out.invalid(at, owner, is_qualified_name(owner)) : out.duplicate(at, owner);
+}
+
 void check_node(report& out, const json::object& body) {
+  check_preemption_policy(out, body);
   check_features(out, body);
   check_amounts(out, body);
   check_taints(out, api::array_at(body, {"spec", "taints"}));

@@ -20,8 +20,8 @@ struct storage_room_test : ::testing::Test {
     std::string out;
     auto places = places_with_room(*claim, driver.get(), all);
     for (std::string zone : {"a", "b", "c"})
-      if (!places ||
-          std::ranges::any_of(*places, [&](auto& nodes) { return nodes.matches(api::json::object{{"zone", zone}}); }))
+      if (!places || std::ranges::any_of(
+                         *places, [&](auto& pool) { return pool.nodes.matches(api::json::object{{"zone", zone}}); }))
         out += zone;
     return out;
   }

@@ -59,5 +59,21 @@ TEST_F(volume_binding_test, events_about_its_claims_help) {
   EXPECT_FALSE(about("d"));
 }
 
+TEST_F(volume_binding_test, the_score_is_the_share_of_capacity_that_stays_free) {
+  const auto object = [](std::string_view body) { return api::object::make(from_json(body).as_object()); };
+  add_class("roomy", "d", "WaitForFirstConsumer");
+  all.storage.drivers.put(object(R"({"metadata":{"name":"d"},"spec":{"storageCapacity":true}})"));
+  all.storage.claims.put(object(R"({"metadata":{"name":"c","namespace":"default"},
+    "spec":{"storageClassName":"roomy","resources":{"requests":{"storage":"1Gi"}}}})"));
+  all.storage.capacities.put(object(R"({"metadata":{"name":"all"},"storageClassName":"roomy","capacity":"2Gi",
+    "nodeTopology":{}})"));
+  all.storage.capacities.put(object(R"({"metadata":{"name":"big"},"storageClassName":"roomy","capacity":"4Gi",
+    "nodeTopology":{"matchLabels":{"host":"b1"}}})"));
+  const auto p = user("p", "c");
+  const cycle c{*p, all, {}, {}};
+  EXPECT_EQ(volume_binding::make().score(c, *all.find("a2")), 50);
+  EXPECT_EQ(volume_binding::make().score(c, *all.find("b1")), 75);
+}
+
 } // namespace
 } // namespace troupe::policies::scheduling

@@ -28,5 +28,17 @@ TEST_F(volume_limits_test, a_node_takes_as_many_volumes_as_its_driver_says) {
   EXPECT_NE(place(user("p", "two")).substr(0, 3), "0/3");
 }
 
+TEST_F(volume_limits_test, a_driver_can_require_its_registration) {
+  const auto object = [](std::string_view body) { return api::object::make(from_json(body).as_object()); };
+  add_class("strict", "d", "WaitForFirstConsumer");
+  add_claim("c", "strict");
+  add_claim("other", "local");
+  all.storage.drivers.put(object(R"({"metadata":{"name":"d"},"spec":{"preventPodSchedulingIfMissing":true}})"));
+  EXPECT_EQ(place(user("p", "c")), "0/3 nodes are available: 3 d CSI driver is not installed on the node.");
+  EXPECT_NE(place(user("q", "other")).substr(0, 3), "0/3");
+  all.storage.node_drivers.put(object(R"({"metadata":{"name":"b1"},"spec":{"drivers":[{"name":"d"}]}})"));
+  EXPECT_EQ(place(user("p", "c")), "b1");
+}
+
 } // namespace
 } // namespace troupe::policies::scheduling
