@@ -48,6 +48,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding policy_status(environment_ptr env);
 // Storage
 [[nodiscard]] binding claim_protection();
+[[nodiscard]] binding claim_usage();
 [[nodiscard]] binding volume_protection();
 [[nodiscard]] binding persistent_volumes(bool local_storage);
 [[nodiscard]] binding local_class(bool local_storage);

@@ -3,6 +3,7 @@
 #include "actors/controller_manager/garbage.hpp"
 #include "actors/controller_manager/helm.hpp"
 #include "actors/controller_manager/stock_nodes.hpp"
+#include "actors/controller_manager/storage_migrator.hpp"
 #include "actors/framework/controller/child.hpp"
 #include "actors/framework/settings/table.hpp"
 
@@ -91,6 +92,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
                     resource_claims})
     add(make);
   add(device_taint_eviction);
+  add(claim_usage);
   add(helm_charts);
   add([env] { return disruption(env); });
   add([env] { return policy_status(env); });
@@ -110,6 +112,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
     });
   out.push_back(supervisor::child_of("controller/horizontal-pod-autoscaler", horizontal_autoscaler, env, directory,
                                      host.options.get<autoscaler_settings>()));
+  out.push_back(storage_migrator_child(env, directory));
   return out;
 }
 

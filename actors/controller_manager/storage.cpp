@@ -9,6 +9,7 @@
 #include "policies/controller_manager/volume/local_class.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
+#include "policies/controller_manager/volume/unused_claims.hpp"
 #include "policies/controller_manager/volume/volume_attachment.hpp"
 #include "policies/controller_manager/volume/volume_move.hpp"
 
@@ -113,6 +114,22 @@ binding claim_protection() {
       .plan = [](const tables& view, const api::object_key& key,
                  api::time_point) { return controllers::plan_claim_protection(view.of(claims), view.of(pods), key); },
       .keys_of = claims};
+}
+
+binding claim_usage() {
+  const auto index = std::make_shared<controllers::unused_claims>();
+  return {.name = "pvc-usage",
+          .types = {volumes::claims_type, pods},
+          .keys =
+              [index](const api::group_resource& type, const informer::change& c, const tables&, const enqueue& add) {
+                if (type != pods) return own_key(c, add);
+                for (const auto& key : index->pod_changed(c.before, c.after))
+                  add(key);
+              },
+          .plan =
+              [index](const tables& view, const api::object_key& key, api::time_point now) {
+                return index->plan_condition(view.of(volumes::claims_type), view.of(pods), key, now);
+              }};
 }
 
 binding volume_protection() {

@@ -4,6 +4,7 @@
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "policies/apiserver/authorization/escalation.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/apiserver/pod_security/existing.hpp"
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/framework/settings_objects.hpp"
@@ -25,6 +26,11 @@ api::result<void> require_administrator(const operation& op, std::string_view na
                                         const policies::admission::permission& may) {
   if (may("*", {"*", "*"}, "", "")) return {};
   return api::failure(api::forbidden(op.type->storage, name, "only a cluster-admin can change the cluster's settings"));
+}
+
+/// Whether a storage version migration writes the object as it is.
+bool is_rewrite(const write& x) {
+  return x.outcome == pipeline::update_outcome::unchanged && pipeline::is_storage_migration(x.op->what->who.name, x.op->manager);
 }
 
 api::result<void> check_settings(const write& x, const server_context& server,
@@ -71,7 +77,7 @@ void write_pipeline::run(const write_ptr& x, stage from) {
     const auto outcome = pipeline::check(x->context, body, x->old());
     if (!outcome) return op.fail(outcome.error());
     x->outcome = *outcome;
-    if (writes_settings(op, x->current ? x->current->name() : std::string_view(x->context.name)))
+    if (writes_settings(op, x->current ? x->current->name() : std::string_view(x->context.name)) && !is_rewrite(*x))
       if (auto ok = check_settings(*x, env_.config(), permissions_of(op)); !ok) return op.fail(ok.error());
     if (auto ok = policies::admission::check_optional(env_.config().admission_plugins, *x->context.asked); !ok)
       return op.fail(ok.error());
@@ -82,7 +88,7 @@ void write_pipeline::run(const write_ptr& x, stage from) {
     if (from == stage::finish) addresses_.confirm(*x); // The write has waited for validating webhooks.
     if (!x->creatable) return op.fail(x->creatable.error());
     // An unchanged object is still written if that migrates it to the current storage version.
-    if (x->outcome == update_outcome::unchanged && !op.outdated)
+    if (x->outcome == update_outcome::unchanged && !op.outdated && !is_rewrite(*x))
       return op.finish(succeeded(served(*op.type, x->current)));
     if (!op.sub && x->outcome != update_outcome::remove) {
       if (type == policies::strategy::addresses_type) return resume_after(addresses_.reserve(*x), stage::quota);

@@ -81,6 +81,7 @@ static const entry table[] = {
     {"storage.k8s.io", "StorageClass", TROUPE_KIND(storage_class_kind)},
     {"storage.k8s.io", "VolumeAttachment", TROUPE_KIND(volume_attachment_kind)},
     {"storage.k8s.io", "VolumeAttributesClass", TROUPE_KIND(volume_attributes_class_kind)},
+    {"storagemigration.k8s.io", "StorageVersionMigration", TROUPE_KIND(storage_version_migration_kind)},
 };
 
 std::span<const entry> all() noexcept { return table; }
