@@ -60,6 +60,8 @@ json::array controller_manager() {
           rule({"sign"}, {"certificates.k8s.io"}, {"signers"},
                {"kubernetes.io/kube-apiserver-client", "kubernetes.io/kube-apiserver-client-kubelet",
                 "kubernetes.io/kubelet-serving", "kubernetes.io/legacy-unknown"}),
+          rule({"create"}, {"certificates.k8s.io"}, {"clustertrustbundles"}),
+          rule({"attest"}, {"certificates.k8s.io"}, {"signers"}, {"kubernetes.io/kube-apiserver-serving"}),
           rule({"approve"}, {"certificates.k8s.io"}, {"signers"},
                {"kubernetes.io/kube-apiserver-client-kubelet", "kubernetes.io/kubelet-serving"}),
           rule({"create"}, {"flowcontrol.apiserver.k8s.io"}, {"flowschemas", "prioritylevelconfigurations"}),
