@@ -126,7 +126,8 @@ binding resource_quota() {
           .plan =
               [](const tables& view, const api::object_key& key, api::time_point now) {
                 const auto content = content_of(view);
-                return controllers::plan_resource_quota({view.of(quota_type), content, view.of(device_classes)}, key, now);
+                return controllers::plan_resource_quota({view.of(quota_type), content, view.of(device_classes)}, key,
+                                                        now);
               },
           .more_types = countable_types,
           .keys_of = quota_type};

@@ -147,6 +147,7 @@ def published(k: Kubectl, *parts: Object) -> Iterator[None]:
     try:
         yield
     finally:
+        k.run("delete", "pods,resourceclaims", "--all")
         k.run("delete", f"deviceclass/{name}", *(f"resourceslice/{name}-{i}" for i in range(len(parts))))
 
 
@@ -189,6 +190,7 @@ def test_extended_resources_and_their_quota(k: Kubectl) -> None:
         k.run("delete", "pods", "--all")
         wait_for("the release of the quota", lambda: used() == "0" and not k.names("resourceclaims"))
         expect_equal(sum(call.startswith("unprepare") for call in things.calls()), 2)
+    k.run("delete", "quota", "devices")
 
 
 def test_partitions_and_shares(k: Kubectl) -> None:

@@ -13,7 +13,8 @@ bool has_device_class(const dra::inventory* devices, std::string_view resource) 
 }
 
 /// Calls `found(name, unresolvable)` for each resource that is short.
-template <class F> void each_shortage(const pod_info& pod, const node_info& node, const dra::inventory* devices, F found) {
+template <class F>
+void each_shortage(const pod_info& pod, const node_info& node, const dra::inventory* devices, F found) {
   if (active(mutations::bug::overcommitted_node)) return;
   auto& has = node.allocatable();
   auto& used = node.requested();
@@ -27,7 +28,8 @@ template <class F> void each_shortage(const pod_info& pod, const node_info& node
   check("ephemeral-storage", wants.ephemeral_storage, has.ephemeral_storage, used.ephemeral_storage);
   for (auto& [name, want] : wants.scalars)
     // DynamicResources checks a resource that has a DeviceClass, unless the node itself offers it.
-    if (want > 0 && (has.scalar(name) > 0 || !has_device_class(devices, name))) check(name, want, has.scalar(name), used.scalar(name));
+    if (want > 0 && (has.scalar(name) > 0 || !has_device_class(devices, name)))
+      check(name, want, has.scalar(name), used.scalar(name));
 }
 
 std::int64_t left_over(std::int64_t total, std::int64_t used) {
