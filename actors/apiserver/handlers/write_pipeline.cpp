@@ -30,7 +30,8 @@ api::result<void> require_administrator(const operation& op, std::string_view na
 
 /// Whether a storage version migration writes the object as it is.
 bool is_rewrite(const write& x) {
-  return x.outcome == pipeline::update_outcome::unchanged && pipeline::is_storage_migration(x.op->what->who.name, x.op->manager);
+  return x.outcome == pipeline::update_outcome::unchanged &&
+         pipeline::is_storage_migration(x.op->what->who.name, x.op->manager);
 }
 
 api::result<void> check_settings(const write& x, const server_context& server,

@@ -181,7 +181,8 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
     }
     auto write = update_status(nodes_type, *node, status);
     if (api::is_node_ready(*node))
-      write.on_success = event{node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)};
+      write.on_success =
+          event{node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)};
     out.then(std::move(write));
     out.reason = "the node is unresponsive";
   } else if (!end_expired_faults(node, now, out)) {

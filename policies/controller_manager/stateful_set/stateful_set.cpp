@@ -38,7 +38,9 @@ public:
 
   plan run(const std::vector<api::object_ptr>& own_revisions) {
     // Scaling comes before rolling updates, and pods that are wanted before those that are not.
-    if (!set_->deleting() && recreate() == progress::goes_on && keep_wanted() == progress::goes_on && drop_unwanted() == progress::goes_on) roll();
+    if (!set_->deleting() && recreate() == progress::goes_on && keep_wanted() == progress::goes_on &&
+        drop_unwanted() == progress::goes_on)
+      roll();
     write_status();
     std::set<std::string, std::less<>> in_use{revisions_.current, revisions_.update};
     for (auto& pod : owned_) in_use.emplace(revision_of_pod(*pod));
@@ -211,7 +213,8 @@ private:
     if (!updates_by_rolling()) return;
     const auto rolling = spec().update_strategy().rolling_update();
     const auto partition = std::min(rolling.partition().value_or(0), range_.count);
-    auto budget = std::max<std::int64_t>(1, number_or_share(rolling.max_unavailable(), range_.count - partition, rounding::down));
+    auto budget =
+        std::max<std::int64_t>(1, number_or_share(rolling.max_unavailable(), range_.count - partition, rounding::down));
     std::vector<const api::object*> outdated;
     for (auto i = range_.first + range_.count - 1; i >= range_.first + partition && budget > 0; --i) {
       const auto found = pods_.find(i);
@@ -258,7 +261,9 @@ private:
   void write_status() {
     auto status = stateful_status(*set_, revisions_, owned_, now_);
     if (same_status(status, set_->status())) return;
-    const auto recreates = [](const json::object& of) { return condition_reason(of, "Progressing") == "RecreateInProgress"; };
+    const auto recreates = [](const json::object& of) {
+      return condition_reason(of, "Progressing") == "RecreateInProgress";
+    };
     const bool starts_recreate = recreates(status) && !recreates(set_->status());
     auto s = update_status(stateful_sets_type, *set_, std::move(status));
     if (starts_recreate) s.on_success = event{set_, false, "RecreateStarted", "Deleting all pods for Recreate update"};

@@ -8,9 +8,10 @@ TEST(registry_test, names_and_weights_are_those_of_kubernetes) {
   std::string text;
   for (auto& p : default_plugins())
     if (p.score) text += std::string(p.name) + "=" + std::to_string(p.weight) + " ";
-  EXPECT_EQ(text,
-            "TaintToleration=3 NodeAffinity=2 NodeResourcesFit=1 VolumeBinding=1 PodTopologySpread=2 InterPodAffinity=2 "
-            "NodeResourcesBalancedAllocation=1 ImageLocality=1 DynamicResources=2 ");
+  EXPECT_EQ(
+      text,
+      "TaintToleration=3 NodeAffinity=2 NodeResourcesFit=1 VolumeBinding=1 PodTopologySpread=2 InterPodAffinity=2 "
+      "NodeResourcesBalancedAllocation=1 ImageLocality=1 DynamicResources=2 ");
 }
 
 TEST(registry_test, only_the_rejectors_are_asked_about_an_event) {

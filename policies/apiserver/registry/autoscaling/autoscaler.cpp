@@ -191,7 +191,8 @@ void check_autoscaler(report& out, const json::object& body) {
     check_metric(out, at, metric);
   const auto needs_no_pods = [](auto metric) { return metric.type() == "Object" || metric.type() == "External"; };
   if (least == 0 && std::ranges::none_of(autoscalingv2::horizontal_pod_autoscaler_spec(spec).metrics(), needs_no_pods))
-    out.forbidden(spec_at / "metrics", "must specify at least one Object or External metric to support scaling to zero replicas");
+    out.forbidden(spec_at / "metrics",
+                  "must specify at least one Object or External metric to support scaling to zero replicas");
   for (auto direction : {"scaleUp", "scaleDown"})
     if (auto* rules = api::object_at(spec, {"behavior", direction})) check_rules(out, behavior / direction, *rules);
 }
