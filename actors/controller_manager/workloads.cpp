@@ -1,4 +1,5 @@
 #include "actors/controller_manager/bindings.hpp"
+#include "actors/framework/base/time_zones.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
@@ -18,7 +19,6 @@
 #include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
-#include <filesystem>
 #include <set>
 
 namespace troupe::actors::controller {
@@ -87,17 +87,6 @@ binding replicated(std::string name, const api::group_resource& owners, std::str
           .plan = [=](const tables& view, const api::object_key& key,
                       api::time_point now) { return plan({view.of(owners), view.of(pods), tally.get()}, key, now); },
           .on_replace = [tally] { *tally = {}; }};
-}
-
-std::optional<absl::TimeZone> load_time_zone(const std::string& name) {
-  // UTC must work on hosts that have no time zone database.
-  if (name == "UTC") return absl::UTCTimeZone();
-  // Abseil also caches failures, so check first that the file exists: the database may be installed later.
-  const auto path = "/usr/share/zoneinfo/" + name;
-  std::error_code error;
-  if (name.find("..") != name.npos || !std::filesystem::is_regular_file(path, error)) return std::nullopt;
-  absl::TimeZone zone;
-  return absl::LoadTimeZone(path, &zone) ? std::optional(zone) : std::nullopt;
 }
 
 } // namespace

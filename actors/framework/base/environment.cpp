@@ -1,6 +1,8 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/guarded_clock.hpp"
 #include "actors/framework/base/process_number.hpp"
+#include "actors/framework/base/time_zones.hpp"
+#include "policies/api/cel/time_zones.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/detail/get_process_id.hpp>
@@ -27,6 +29,7 @@ environment::environment(config c)
       threads_(c.threads) {}
 
 std::shared_ptr<environment> environment::production() {
+  policies::cel::set_time_zone_loader(load_time_zone);
   std::random_device device;
   config c;
   c.seed = (std::uint64_t(device()) << 32) | device();

@@ -1,6 +1,8 @@
 #include "policies/api/cel/functions.hpp"
 #include "policies/api/cel/text.hpp"
 #include "policies/api/cel/time_text.hpp"
+#include "policies/api/cel/time_zones.hpp"
+#include <atomic>
 #include <chrono>
 
 namespace troupe::policies::cel {
@@ -19,9 +21,24 @@ value time_between(const call& c) {
   return add_numbers(duration_value(nanos), duration_value(std::int64_t(c[0].size) - std::int64_t(c[1].size)));
 }
 
-/// Seconds ahead of UTC, of "UTC" or "-08:00". Zones with names are in files, which this library does not read.
-std::optional<std::int64_t> zone_offset(std::string_view zone) {
+std::atomic<time_zone_loader> zone_loader{nullptr};
+
+std::optional<std::int64_t> named_zone_offset(const call& c) {
+  constexpr std::uint64_t file_lookup_work = 200;
+  constexpr std::size_t name_bytes_max = 255;
+  const auto load = zone_loader.load();
+  if (!load || c[1].text().size() > name_bytes_max) return std::nullopt;
+  c.run.work(file_lookup_work);
+  const auto zone = load(std::string(c[1].text()));
+  if (!zone) return std::nullopt;
+  return zone->At(absl::FromUnixSeconds(c[0].integer)).offset;
+}
+
+/// Returns the seconds by which a zone such as "Europe/Paris" or "-08:00" is ahead of UTC at the timestamp.
+std::optional<std::int64_t> zone_offset(const call& c) {
+  const auto zone = c[1].text();
   if (zone.empty() || zone == "UTC" || zone == "Etc/UTC" || zone == "GMT") return 0;
+  if (zone.find(':') == zone.npos) return named_zone_offset(c);
   const int sign = zone[0] == '-' ? -1 : 1;
   const auto parts = split(zone.substr(zone[0] == '-' || zone[0] == '+', 8), ':');
   const auto hours = parse_integer<std::uint8_t>(parts[0]), minutes = parse_integer<std::uint8_t>(parts.back());
@@ -30,7 +47,7 @@ std::optional<std::int64_t> zone_offset(std::string_view zone) {
 }
 
 value part_of_time(const call& c) {
-  const auto offset = c.count() == 2 ? zone_offset(c[1].text()) : 0;
+  const auto offset = c.count() == 2 ? zone_offset(c) : 0;
   if (!offset) return c.run.error("unknown time zone " + std::string(c[1].text()));
   const std::chrono::sys_seconds local{std::chrono::seconds(c[0].integer + *offset)};
   const auto midnight = std::chrono::floor<std::chrono::days>(local);
@@ -67,6 +84,8 @@ constexpr declaration time_table[] = {
 };
 
 } // namespace
+
+void set_time_zone_loader(time_zone_loader loader) { zone_loader = loader; }
 
 std::span<const declaration> time_functions() { return time_table; }
 
