@@ -3,6 +3,7 @@
 #include "policies/apiserver/interface/default_flows.hpp"
 #include "policies/apiserver/interface/type_check.hpp"
 #include "policies/controller_manager/api_config/flow_configuration.hpp"
+#include "policies/controller_manager/api_config/local_api_services.hpp"
 #include "policies/controller_manager/api_config/policy_status.hpp"
 #include "policies/controller_manager/api_config/role_aggregation.hpp"
 
@@ -34,6 +35,21 @@ binding flow_configuration() {
           .plan =
               [](const tables& view, const api::object_key&, api::time_point now) {
                 return controllers::plan_flow_configuration(view.of(schemas_type), view.of(levels_type), now);
+              }};
+}
+
+binding local_api_services() {
+  using controllers::api_services_type;
+  // Every cluster has a namespace, which triggers the first plan.
+  return {.name = "apiservice-registration",
+          .types = {api_services_type, definitions_type, {"", "namespaces"}},
+          .keys =
+              [](const api::group_resource& type, const informer::change& c, const tables&, const enqueue& add) {
+                if (!type.group.empty() || (c.after && c.after->name() == "default")) add({"", "local"});
+              },
+          .plan =
+              [](const tables& view, const api::object_key&, api::time_point) {
+                return controllers::plan_local_api_services(view.of(api_services_type), view.of(definitions_type));
               }};
 }
 

@@ -45,6 +45,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding definition_removal();
 // The API server
 [[nodiscard]] binding flow_configuration();
+[[nodiscard]] binding local_api_services();
 [[nodiscard]] binding policy_status(environment_ptr env);
 // Storage
 [[nodiscard]] binding claim_protection();

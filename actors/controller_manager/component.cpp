@@ -61,7 +61,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   };
   // The minimal controllers are those that are part of kube-apiserver in Kubernetes, and those that deletions wait for.
   for (auto make : {definition_names, definition_removal, service_addresses, flow_configuration, event_expiry,
-                    claim_protection, volume_protection})
+                    claim_protection, volume_protection, local_api_services})
     add(make);
   add([env, waits = host.minimal_controllers] {
     return waits ? with_grace_period(namespace_deletion(env)) : namespace_deletion(env);

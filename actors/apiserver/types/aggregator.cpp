@@ -49,7 +49,9 @@ void aggregator_state::changed(const informer::update& u) {
     problems.clear_all(bad_discovery);
     problems.clear_all(status_not_written);
   }
+  bool affects_routing = u.replace;
   for (auto& c : u.changes) {
+    if ((c.before && !is_local(*c.before)) || (c.after && !is_local(*c.after))) affects_routing = true;
     if (c.before && (!c.after || c.before->spec() != c.after->spec()))
       for (const auto* reason : {bad_discovery, status_not_written})
         problems.clear(reason, subject_of(c.before->name()));
@@ -61,7 +63,7 @@ void aggregator_state::changed(const informer::update& u) {
     auto before = std::exchange(all[service].known.service, c.after);
     if (!before || before->spec() != c.after->spec()) start_task(check(service));
   }
-  publish();
+  if (affects_routing) publish();
 }
 
 void aggregator_state::publish() {

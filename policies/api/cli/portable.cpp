@@ -81,7 +81,8 @@ bool stays_behind(view object) {
   const auto labels = object["metadata.labels"], annotations = object["metadata.annotations"];
   if (object["metadata.deletionTimestamp"] || object["metadata.ownerReferences"].item_with("controller", "true"))
     return true;
-  if (labels.member("kubernetes.io/bootstrapping") || labels.member("kube-aggregator.kubernetes.io/automanaged") ||
+  if (labels.member("kubernetes.io/bootstrapping") ||
+      (labels.member("kube-aggregator.kubernetes.io/automanaged") && !object["spec.service"]) ||
       annotations.member("apf.kubernetes.io/autoupdate-spec") == "true" ||
       k3s_owner(object, "gvk").starts_with("helm.cattle.io/"))
     return true;

@@ -65,6 +65,7 @@ json::array controller_manager() {
           rule({"approve"}, {"certificates.k8s.io"}, {"signers"},
                {"kubernetes.io/kube-apiserver-client-kubelet", "kubernetes.io/kubelet-serving"}),
           rule({"create"}, {"flowcontrol.apiserver.k8s.io"}, {"flowschemas", "prioritylevelconfigurations"}),
+          rule({"create"}, {"apiregistration.k8s.io"}, {"apiservices"}),
           // It fills aggregated roles, whatever they gather.
           rule({"escalate"}, {"rbac.authorization.k8s.io"}, {"clusterroles"})};
 }

@@ -1,5 +1,6 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
+#include "policies/framework/controller/condition.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::kinds {
@@ -28,6 +29,12 @@ constexpr column api_service_columns[] = {
 
 void set_api_service_defaults(json::object& body) {
   if (api::object_at(body, {"spec", "service"})) api::ensure_object(body, {"spec", "service"}).emplace("port", 443);
+}
+
+void create_api_service(json::object& body, const context& ctx) {
+  if (api::object_at(body, {"spec", "service"})) return;
+  controllers::set_condition(api::ensure_object(body, {"status"}),
+                             {"Available", "True", "Local", "Local APIServices are always available"}, ctx.now);
 }
 
 void check_api_service(report& out, const json::object& body) {
@@ -64,6 +71,7 @@ void check_api_service(report& out, const json::object& body) {
 kind api_service_kind() {
   return {.defaults = set_api_service_defaults,
           .valid = {.always = check_api_service, .name = is_path_segment, .finalizers = finalizer_rule::any_name},
+          .prepare = {.create = create_api_service},
           .columns = table_columns<api_service_columns>};
 }
 
