@@ -13,6 +13,9 @@ namespace {
 
 using policies::schema::remote_group;
 
+constexpr auto metadata_list_or_json =
+    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+
 /// The server believes these of who has the front proxy's certificate.
 void name_sender(net::http::headers& fields, const user& who) {
   fields.add("X-Remote-User", who.name);
@@ -59,11 +62,13 @@ using policies::routing::destination;
 } // namespace
 
 task<reply> remote_client::send_call(const destination& where, const call& c) {
-  outbound::call out{
-      where, {.target = target_of(c), .fields = {{"Accept", "application/json"}}, .timeout = std::chrono::seconds(10)}};
-  if (c.what == verb::remove || c.what == verb::remove_collection) {
-    out.request.method = "DELETE";
-    out.request.fields.add("Content-Type", "application/json");
+  outbound::call out{where, {.target = target_of(c), .timeout = std::chrono::seconds(10)}};
+  out.request.fields.add("Accept", c.what == verb::list && query(c, "includeObject") == "Metadata"
+                                       ? metadata_list_or_json
+                                       : "application/json");
+  if (c.what != verb::get && c.what != verb::list) {
+    out.request.method = c.what == verb::patch ? "PATCH" : "DELETE";
+    out.request.fields.add("Content-Type", c.what == verb::patch ? c.content_type : "application/json");
     out.request.body = std::make_shared<const std::string>(c.body);
   }
   name_sender(out.request.fields, c.who);
@@ -118,7 +123,7 @@ void remote_client::proxy(const remote_group& to, http_call c, const http_exchan
 
 task<> remote_client::forward(remote_group to, operation_ptr op) {
   const auto& c = *op->what;
-  if (c.what != verb::get && c.what != verb::list && c.what != verb::remove_collection)
+  if (c.what == verb::create || c.what == verb::update || c.what == verb::watch || c.what == verb::connect)
     co_return op->done(failed(method_refused()));
   if (!to.resources) co_return op->done(failed(remote_unavailable()));
   const auto where = policies::routing::destination_of(*to.service);

@@ -23,7 +23,7 @@ public:
   }
   /// Proxies an authorized HTTP request on behalf of its user.
   void proxy(const policies::schema::remote_group& to, http_call c, const http_exchange& x);
-  /// Forwards a component's get, list or deletecollection.
+  /// Forwards a component's get, list, patch, delete or deletecollection.
   task<> forward(policies::schema::remote_group to, operation_ptr op);
   /// Null while the outbound actor is not running.
   [[nodiscard]] const outbound::outbound_actor& handle() const { return outbound_; }

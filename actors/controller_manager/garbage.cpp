@@ -59,12 +59,28 @@ void garbage_state::types_changed(const policies::schema::registry& types) {
     }
   expected = std::move(now);
   std::erase_if(seen, [this](auto& type) { return !expected.contains(type); });
+  remote.set_types(types);
   pump();
+}
+
+remote_objects::callbacks garbage_state::remote_callbacks() {
+  return {.put = [this](const api::group_resource& type, const api::object_ptr& object) { put(type, object); },
+          .remove = [this](const api::object& object) { remove(object); },
+          .listed =
+              [this](bool recovered) {
+                if (recovered)
+                  for (const auto& each : failing) queue.add(each.first);
+                pump();
+              }};
 }
 
 void garbage_state::process_backlog() {
   backlog.process([this](const informer::update& u) { changed(u); });
   backlog.empty() ? pump() : self->send(self, load_atom::value);
+}
+
+void garbage_state::put(const api::group_resource& type, const api::object_ptr& object) {
+  for (auto& uid : graph.put(type, object)) queue.add(uid);
 }
 
 void garbage_state::remove(const api::object& object) {
@@ -80,8 +96,7 @@ void garbage_state::changed(const informer::update& u) {
     for (const auto& removal : informer::removals(graph.objects_of(u.type), u)) remove(*removal.before);
   for (auto& c : u.changes) {
     if (c.before && (!c.after || c.after->uid() != c.before->uid())) remove(*c.before);
-    if (c.after)
-      for (auto& uid : graph.put(u.type, c.after)) queue.add(uid);
+    if (c.after) put(u.type, c.after.pointer());
   }
   // The deletion of an unreadable object arrives as an empty update, and owners may be waiting for it.
   if (u.changes.empty())
@@ -144,13 +159,15 @@ task<bool> garbage_state::confirm_dependents(api::object_ptr owner, std::string&
   const std::string ns(owner->ns());
   const auto planned = dependent_uids(graph, owner->uid());
   const auto types = env->types();
+  std::set<std::string> current;
   try {
+    current = co_await remote.load_dependents(owner);
     co_await readable.confirm(*types, ns, config.call_timeout);
   } catch (const request_error& failure) {
     error = "cannot read all objects that may be its dependents: " + text_of(failure.cause());
     co_return false;
   }
-  const auto current = dependent_uids(graph, owner->uid());
+  current.merge(dependent_uids(graph, owner->uid()));
   co_return bool(api) && backlog.empty() && std::ranges::includes(planned, current);
 }
 
@@ -168,6 +185,16 @@ task<> garbage_state::verify(const std::string& uid, std::vector<controllers::ow
 }
 
 task<> garbage_state::look_up(controllers::owner_reference owner, const std::string& ns, std::string& error) {
+  const auto remote_type = remote.type_of(owner, ns);
+  if (remote_type) {
+    try {
+      const bool exists = co_await remote.load_owner(*remote_type, owner, ns);
+      if (!exists) absent.add(owner, ns);
+    } catch (const request_error& failure) {
+      error = user_text(failure.cause());
+    }
+    co_return;
+  }
   const auto place = place_of(*env->types(), owner, ns);
   if (!place) {
     // Such an owner may exist, so its dependents must stay.
@@ -186,6 +213,14 @@ task<> garbage_state::look_up(controllers::owner_reference owner, const std::str
 }
 
 task<> garbage_state::run_step(const controllers::step& step, std::string& error) {
+  if (remote.has_type(step.type)) {
+    try {
+      co_await remote.execute(env->types(), step);
+    } catch (const request_error& failure) {
+      error = user_text(failure.cause());
+    }
+    co_return;
+  }
   const auto request = call_of(*env->types(), step);
   const auto reply = co_await api_client().execute(request).or_error();
   if (!reply || !is_success(step, **reply)) error = reply ? failure_text(**reply) : text_of(reply.error());

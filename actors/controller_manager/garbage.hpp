@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/controller_manager/readable_check.hpp"
+#include "actors/controller_manager/remote_objects.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
@@ -15,8 +16,10 @@ struct garbage_state {
 
   void process_backlog();
   void changed(const informer::update& u);
+  void put(const api::group_resource& type, const api::object_ptr& object);
   void remove(const api::object& object);
   void types_changed(const policies::schema::registry& types);
+  [[nodiscard]] remote_objects::callbacks remote_callbacks();
   void pump();
   task<> work(std::string uid);
   // These tasks set `error` if a request fails.
@@ -40,6 +43,7 @@ struct garbage_state {
   informer::update_backlog backlog;
   controllers::owner_graph graph;
   controllers::absent_owners absent;
+  remote_objects remote{self->core(), problems, api, graph, remote_callbacks()};
   std::set<api::group_resource> seen, expected;
   policies::queueing::retry_queue<std::string> queue;
   std::size_t in_work = 0;

@@ -179,7 +179,7 @@ std::vector<std::string> owner_graph::put(const api::group_resource& type, api::
   std::string uid(object->uid());
   auto [at, added] = nodes_.try_emplace(uid);
   auto owners = read_owners(*object);
-  if (!added && !object->deleting() && owners == at->second.owners) {
+  if (!added && !object->deleting() && owners == at->second.owners && type == at->second.type) {
     at->second.object = std::move(object);
     return {};
   }
