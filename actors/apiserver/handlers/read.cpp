@@ -2,7 +2,9 @@
 #include "actors/framework/base/error.hpp"
 #include "policies/api/object_pool.hpp"
 #include "policies/api/partial_object.hpp"
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
+#include "policies/apiserver/strategy/context.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <algorithm>
 #include <charconv>
@@ -150,6 +152,22 @@ task<api::result<std::vector<object_handle>>> object_reader::convert(policies::s
                                                                      std::vector<object_handle> objects) {
   const auto source = source_of(to, 0);
   co_return co_await source.load(env_.core(), objects);
+}
+
+task<api::result<void>> object_reader::convert_missing(policies::managed_fields::conversion_cache& conversions) {
+  // An update continues after a timeout, and should finish before its client gives up.
+  constexpr std::chrono::seconds timeout{10};
+  const auto& missing = *conversions.missing();
+  // The CRD may have lost its webhook since the request began.
+  if (!policies::custom_resources::needs_webhook(*missing.to, missing.input->body()))
+    co_return conversions.provide(missing.input);
+  const policies::custom_resources::conversion_review review(missing.to, std::vector<api::object_ptr>(1, missing.input),
+                                                             policies::strategy::random_uuid(env_.random()), false);
+  auto request = outbound::review(review.destination(), review.request(), timeout);
+  const auto response = co_await remote_.send(std::move(request));
+  const auto converted = review.objects(response.success());
+  if (!converted) co_return api::failure(converted.error());
+  co_return conversions.provide(converted->front());
 }
 
 task<> object_reader::get(operation_ptr op) {

@@ -4,6 +4,7 @@
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/store_client.hpp"
+#include "policies/apiserver/managed_fields/conversion_cache.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
 #include <span>
 
@@ -26,6 +27,8 @@ public:
   /// Converts stored objects, or custom objects of any version, to the version of `to`. Null stays null.
   task<api::result<std::vector<object_handle>>> convert(policies::schema::descriptor_ptr to,
                                                         std::vector<object_handle> objects);
+  /// Requests the cache's missing conversion from the CRD's webhook.
+  task<api::result<void>> convert_missing(policies::managed_fields::conversion_cache& conversions);
 
 private:
   /// Adds the matching objects to the page, up to the limit. Returns whether another one matches.

@@ -1,5 +1,7 @@
 #include "actors/apiserver/handlers/update.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/pipeline/applied.hpp"
 #include "policies/apiserver/pipeline/patched.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
@@ -14,6 +16,8 @@ namespace {
 
 namespace strategy = policies::strategy;
 namespace validation = policies::validation;
+using policies::custom_resources::has_converted_managers;
+using policies::managed_fields::conversion_cache;
 using policies::mutations::bug;
 
 api::result<api::json::object> patched(const operation_ptr& op, const api::object& before) {
@@ -26,22 +30,21 @@ api::result<api::json::object> patched(const operation_ptr& op, const api::objec
   return std::move(done->body);
 }
 
-policies::pipeline::apply_request apply_request_of(const operation& op, api::time_point now) {
-  auto& c = *op.what;
-  return {{op.manager, op.sub ? op.sub->name : std::string(), now},
-          c.body,
-          query(c, "fieldValidation"),
-          policies::pipeline::flag(c.query, "force")};
+policies::managed_fields::author author_of(const operation& op, api::time_point now) {
+  return {op.manager, op.sub ? op.sub->name : std::string(), now};
+}
+
+api::result<policies::pipeline::patched> apply_once(const operation& op, const object_handle& current,
+                                                    api::time_point now, conversion_cache* conversions) {
+  const auto& c = *op.what;
+  const policies::pipeline::apply_request request{author_of(op, now), c.body, query(c, "fieldValidation"),
+                                                  policies::pipeline::flag(c.query, "force"), conversions};
+  if (op.sub && op.sub->name == "scale") return policies::pipeline::apply_scale(request, *op.type, *current);
+  return policies::pipeline::apply_configuration(request, *op.type, current ? &current->body() : nullptr);
 }
 
 api::result<api::json::object> scaled(const worker_env& env, const operation_ptr& op, const api::object& current) {
   const bool patches = op->what->what == verb::patch;
-  if (patches && policies::pipeline::is_server_side_apply(op->what->content_type)) {
-    auto done = policies::pipeline::apply_scale(apply_request_of(*op, env.now()), *op->type, current);
-    if (!done) return api::failure(done.error());
-    op->owners_noted = true;
-    return std::move(done->body);
-  }
   auto scale = patches ? patched(op, *api::object::make(strategy::scale_of(current, op->type->scale())))
                        : decode_body(env.config(), *op);
   if (!scale) return scale;
@@ -74,7 +77,7 @@ task<> update_handler::update(operation_ptr op) {
   const auto found = co_await reader_.fetch(*op);
   if (!found) co_return op->fail(found.error());
   const auto& current = *found;
-  if (current) co_return writes_.write_object(op, current, std::move(*body));
+  if (current) co_return replace(op, current, std::move(*body));
   if (!op->type->create_on_update || op->sub) co_return op->fail(api::not_found(op->type->resource, op->what->name));
   if (auto ok = access_.allow(attributes_of(*op->what, "create")); !ok) co_return op->fail(ok.error());
   // A PUT that creates takes whatever resourceVersion the body repeats (apiserver, Store.Update).
@@ -89,37 +92,73 @@ task<> update_handler::patch(operation_ptr op) {
   const auto found = co_await reader_.fetch(*op);
   if (!found) co_return op->fail(found.error());
   const auto& current = *found;
-  if (applies) co_return server_side_apply(op, current);
+  if (applies) co_return start_task(server_side_apply(op, current));
   if (!current) co_return op->fail_not_found();
   auto served =
       op->type->convert ? api::object::make(policies::pipeline::to_served(*op->type, *current)) : current.pointer();
   auto body = patched(op, *served);
   if (!body) co_return op->fail(body.error());
   if (active(bug::reused_snapshot)) const_cast<api::json::object&>(current->body()) = *body;
-  writes_.write_object(op, current, policies::pipeline::to_stored(*op->type, std::move(*body)));
+  replace(op, current, policies::pipeline::to_stored(*op->type, std::move(*body)));
 }
 
-void update_handler::server_side_apply(const operation_ptr& op, const object_handle& current) {
-  auto& wanted = op->what->name;
-  if (!current && op->sub) return op->fail(api::not_found(op->type->resource, wanted));
-  auto done = policies::pipeline::apply_configuration(apply_request_of(*op, env_.now()), *op->type,
-                                                      current ? &current->body() : nullptr);
-  if (!done) return op->fail(done.error());
-  op->notes.warnings = std::move(done->warnings);
+void update_handler::replace(const operation_ptr& op, const object_handle& current, api::json::object body) {
+  if (op->owners_noted || op->manager.empty() || !has_converted_managers(*op->type, *current))
+    return writes_.write_object(op, current, std::move(body));
+  start_task(replace_across_versions(op, current, std::move(body)));
+}
+
+task<> update_handler::replace_across_versions(operation_ptr op, object_handle current, api::json::object body) {
+  conversion_cache conversions(env_.types(), op->type, current.pointer());
+  for (;;) {
+    auto tracked = body;
+    policies::managed_fields::track(author_of(*op, env_.now()), *op->type, &current->body(), tracked, &conversions);
+    op->owners_noted = !conversions.missing();
+    if (op->owners_noted) co_return writes_.write_object(op, current, std::move(tracked));
+    const auto converted = co_await reader_.convert_missing(conversions);
+    if (converted) continue;
+    // As in Kubernetes, field management never fails an update. The pipeline compares the fields by name instead.
+    const auto message = "metadata.managedFields may be inaccurate: " + converted.error().message;
+    op->notes.warnings.push_back(message);
+    health::reporter(*env_.self())
+        .record({"ManagedFieldsNotConverted", op->type->storage.text(), message, "Check the CRD's conversion webhook.",
+                 true});
+    co_return writes_.write_object(op, current, std::move(body));
+  }
+}
+
+task<api::result<api::json::object>> update_handler::merge_configuration(operation_ptr op, object_handle current) {
+  std::unique_ptr<conversion_cache> conversions;
+  if (current && has_converted_managers(*op->type, *current))
+    conversions = std::make_unique<conversion_cache>(env_.types(), op->type, current.pointer());
+  auto merged = apply_once(*op, current, env_.now(), conversions.get());
+  while (conversions && conversions->missing()) {
+    const auto converted = co_await reader_.convert_missing(*conversions);
+    if (!converted) co_return api::failure(converted.error());
+    merged = apply_once(*op, current, env_.now(), conversions.get());
+  }
+  if (!merged) co_return api::failure(merged.error());
+  op->notes.warnings = std::move(merged->warnings);
   op->owners_noted = true;
-  if (current) return writes_.write_object(op, current, std::move(done->body));
-  if (auto ok = access_.allow(attributes_of(*op->what, "create")); !ok) return op->fail(ok.error());
-  if (api::string_at(done->body, {"metadata", "name"}).empty())
-    return op->fail(api::bad_request(fmt::format("the name of the object ({} based on URL) was undeterminable: name "
-                                                 "must be provided",
-                                                 wanted)));
-  if (auto uid = api::string_at(done->body, {"metadata", "uid"}); !uid.empty())
-    return op->fail(api::conflict(op->type->resource, wanted,
-                                  fmt::format("uid mismatch: the provided object specified uid {}, and no existing "
-                                              "object was found",
-                                              uid)));
-  api::erase_at(done->body, {"metadata", "resourceVersion"});
-  writes_.write_object(op, {}, std::move(done->body));
+  co_return std::move(merged->body);
+}
+
+task<> update_handler::server_side_apply(operation_ptr op, object_handle current) {
+  auto& wanted = op->what->name;
+  if (!current && op->sub) co_return op->fail(api::not_found(op->type->resource, wanted));
+  auto body = co_await merge_configuration(op, current);
+  if (!body) co_return op->fail(body.error());
+  if (current) co_return writes_.write_object(op, current, std::move(*body));
+  if (auto ok = access_.allow(attributes_of(*op->what, "create")); !ok) co_return op->fail(ok.error());
+  if (api::string_at(*body, {"metadata", "name"}).empty())
+    co_return op->fail(api::bad_request(
+        fmt::format("the name of the object ({} based on URL) was undeterminable: name must be provided", wanted)));
+  if (auto uid = api::string_at(*body, {"metadata", "uid"}); !uid.empty())
+    co_return op->fail(api::conflict(
+        op->type->resource, wanted,
+        fmt::format("uid mismatch: the provided object specified uid {}, and no existing object was found", uid)));
+  api::erase_at(*body, {"metadata", "resourceVersion"});
+  writes_.write_object(op, {}, std::move(*body));
 }
 
 task<> update_handler::scale(operation_ptr op) {
@@ -131,7 +170,11 @@ task<> update_handler::scale(operation_ptr op) {
     co_return op->finish(succeeded(api::object::make(strategy::scale_of(*current, op->type->scale()))));
   }
   if (!current) co_return op->fail_not_found();
-  auto next = scaled(env_, op, *current);
+  api::result<api::json::object> next;
+  if (op->what->what == verb::patch && policies::pipeline::is_server_side_apply(op->what->content_type))
+    next = co_await merge_configuration(op, current);
+  else
+    next = scaled(env_, op, *current);
   if (!next) co_return op->fail(next.error());
   // This runs again after each conflict.
   if (!std::exchange(op->returns_scale, true))
@@ -139,7 +182,7 @@ task<> update_handler::scale(operation_ptr op) {
       if (r.ok()) r.object = api::object::make(strategy::scale_of(*r.object, type->scale()));
       done(std::move(r));
     };
-  writes_.write_object(op, current, std::move(*next));
+  replace(op, current, std::move(*next));
 }
 
 } // namespace troupe::actors::apiserver

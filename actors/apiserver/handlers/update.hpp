@@ -15,7 +15,12 @@ public:
   task<> scale(operation_ptr op);
 
 private:
-  void server_side_apply(const operation_ptr& op, const object_handle& current);
+  task<> server_side_apply(operation_ptr op, object_handle current);
+  /// Merges the request's configuration into an object, which may be null, and sets its managedFields.
+  task<api::result<api::json::object>> merge_configuration(operation_ptr op, object_handle current);
+  /// Writes a new version of an existing object.
+  void replace(const operation_ptr& op, const object_handle& current, api::json::object body);
+  task<> replace_across_versions(operation_ptr op, object_handle current, api::json::object body);
 
   worker_env& env_;
   const authorizer& access_;

@@ -5,6 +5,7 @@
 #include "policies/apiserver/validation/fields.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::custom_resources {
@@ -22,7 +23,7 @@ bool is_in_version(const schema::descriptor& type, const json::object& body) {
 
 /// Of metadata a webhook may change labels and annotations; all else is as it was.
 tl::expected<json::object, std::string> accept_converted(const schema::descriptor& to, const api::object& original,
-                                                         const json::value& converted) {
+                                                         const json::value& converted, bool apply_defaults) {
   if (auto said = api::string_at(converted, {"apiVersion"}); said != to.gvk.api_version())
     return tl::unexpected(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
   if (auto said = api::string_at(converted, {"kind"}); said != original.kind())
@@ -44,7 +45,7 @@ tl::expected<json::object, std::string> accept_converted(const schema::descripto
   validation::check_annotations(complaints, validation::field_path("metadata.annotations"),
                                 api::object_at(metadata, {"annotations"}));
   if (!errors.empty()) return tl::unexpected(errors.front().field + ": " + errors.front().message());
-  auto conformed = to.custom->conform(std::move(out));
+  auto conformed = apply_defaults ? to.custom->conform(std::move(out)) : prune(std::move(out), version_of(to).root());
   if (!conformed) return tl::unexpected(conformed.error());
   return std::move(conformed->body);
 }
@@ -53,6 +54,12 @@ tl::expected<json::object, std::string> accept_converted(const schema::descripto
 
 bool needs_webhook(const schema::descriptor& to, const json::object& body) noexcept {
   return to.custom && !is_in_version(to, body) && api::string_at(conversion_of(to), {"strategy"}) == "Webhook";
+}
+
+bool has_converted_managers(const schema::descriptor& type, const api::object& object) {
+  return type.custom && std::ranges::any_of(api::list_at(object.metadata(), {"managedFields"}), [&](const auto& entry) {
+           return entry.is_object() && needs_webhook(type, entry.get_object());
+         });
 }
 
 json::object in_version_of(const schema::descriptor& to, json::object body) {
@@ -65,8 +72,9 @@ api::object_ptr in_version_of(const schema::descriptor& to, const api::object_pt
   return api::object::make(in_version_of(to, json::object(object->body(), json::storage_ptr())));
 }
 
-conversion_review::conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid)
-    : to_(std::move(to)), objects_(std::move(objects)), uid_(std::move(uid)) {
+conversion_review::conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid,
+                                     bool apply_defaults)
+    : to_(std::move(to)), objects_(std::move(objects)), uid_(std::move(uid)), apply_defaults_(apply_defaults) {
   for (std::size_t i = 0; i < objects_.size(); ++i)
     if (objects_[i] && needs_webhook(*to_, objects_[i]->body())) sent_.push_back(i);
 }
@@ -103,7 +111,7 @@ tl::expected<std::vector<api::object_ptr>, std::string> conversion_review::read(
         fmt::format("returned {} objects, expected {}", converted ? converted->size() : 0, sent_.size()));
   auto out = objects_;
   for (std::size_t i = 0; i < sent_.size(); ++i) {
-    auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i]);
+    auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i], apply_defaults_);
     if (!body) return tl::unexpected(fmt::format("returned invalid converted object at index {}: {}", i, body.error()));
     out[sent_[i]] = api::object::make(std::move(*body));
   }

@@ -9,6 +9,9 @@ namespace troupe::policies::custom_resources {
 /// Whether only the definition's webhook can bring this document into the version of `to`.
 [[nodiscard]] bool needs_webhook(const schema::descriptor& to, const api::json::object& body) noexcept;
 
+/// Whether an object has field managers whose version differs from that of `type` by a conversion webhook.
+[[nodiscard]] bool has_converted_managers(const schema::descriptor& type, const api::object& object);
+
 /// An object as a client of `to` sees it: in that version, with its defaults, without what it does not have. Most are
 /// that as they are. What needs the webhook must have been there.
 [[nodiscard]] api::object_ptr in_version_of(const schema::descriptor& to, const api::object_ptr& object);
@@ -18,8 +21,10 @@ namespace troupe::policies::custom_resources {
 /// One call of a conversion webhook.
 class conversion_review {
 public:
-  /// `uid` tells its answer from others.
-  conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid);
+  /// `uid` tells its answer from others. Field management converts without `apply_defaults`, because a default would
+  /// hide that a field was removed.
+  conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid,
+                    bool apply_defaults = true);
 
   [[nodiscard]] routing::destination destination() const;
   /// A ConversionReview with those of the objects that need it.
@@ -35,6 +40,7 @@ private:
   std::vector<api::object_ptr> objects_;
   std::vector<std::size_t> sent_; ///< places in `objects_`
   std::string uid_;
+  bool apply_defaults_;
 };
 
 } // namespace troupe::policies::custom_resources

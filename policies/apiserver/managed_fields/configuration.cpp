@@ -66,9 +66,10 @@ json::object seen_without_entries(const schema::descriptor& type, const json::ob
 } // namespace
 
 api::result<json::object> apply_configuration(const author& by, const schema::descriptor& type,
-                                              const json::object* live, const json::value& config, bool force) {
+                                              const json::object* live, const json::value& config, bool force,
+                                              conversion_cache* conversions) {
   if (auto ok = check_configuration(type, config); !ok) return api::failure(ok.error());
-  const auto rules = rules_of(type, by.subresource);
+  const auto rules = rules_of(type, by.subresource, conversions);
   const versioned before{seen_without_entries(type, live), type.gvk.api_version()};
   const auto me = identifier(by.manager, true, {}, by.subresource);
   auto all = owners_of(by, type, live);

@@ -9,6 +9,6 @@ namespace troupe::policies::managed_fields {
 /// `force`; other failures are in Kubernetes' words, too.
 [[nodiscard]] api::result<json::object> apply_configuration(const author& by, const schema::descriptor& type,
                                                             const json::object* live, const json::value& config,
-                                                            bool force);
+                                                            bool force, conversion_cache* conversions = nullptr);
 
 } // namespace troupe::policies::managed_fields

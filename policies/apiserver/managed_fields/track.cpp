@@ -1,4 +1,5 @@
 #include "policies/apiserver/managed_fields/track.hpp"
+#include "policies/apiserver/managed_fields/conversion_cache.hpp"
 #include "policies/apiserver/managed_fields/entry.hpp"
 #include "policies/apiserver/managed_fields/fields_text.hpp"
 #include "policies/apiserver/managed_fields/rules.hpp"
@@ -16,8 +17,10 @@ constexpr std::size_t entries_bytes_max = 1 << 20;
 /// What one write changes, in the versions that the entries have.
 class written {
 public:
-  written(const author& by, const schema::descriptor& type, const json::object* live, const json::object& body)
-      : by_(by), type_(type), live_(live), body_(body), own_version_(type.gvk.api_version()), own_(compare_in(type)) {}
+  written(const author& by, const schema::descriptor& type, const json::object* live, const json::object& body,
+          conversion_cache* conversions)
+      : by_(by), type_(type), live_(live), body_(body), conversions_(conversions), own_version_(type.gvk.api_version()),
+        own_(compare_in(type)) {}
 
   [[nodiscard]] const std::string& own_version() const noexcept { return own_version_; }
   [[nodiscard]] const differences& own() const noexcept { return own_; }
@@ -28,11 +31,26 @@ public:
     auto* other = in_version(type_, version);
     if (!other) return nullptr;
     auto at = others_.find(version);
-    if (at == others_.end()) at = others_.emplace(version, compare_in(*other)).first;
+    if (at == others_.end())
+      at = others_.emplace(version, needs_conversion() ? compare_converted(version) : compare_in(*other)).first;
     return &at->second;
   }
 
 private:
+  /// Metadata has the same fields in all versions, so removing a finalizer does not wait for a webhook.
+  [[nodiscard]] bool needs_conversion() const {
+    const auto is_content = [](const field_node& node) { return node.element != "f:metadata"; };
+    return conversions_ && live_ &&
+           (std::ranges::any_of(own_.changed.nodes, is_content) || std::ranges::any_of(own_.removed.nodes, is_content));
+  }
+
+  [[nodiscard]] differences compare_converted(std::string_view version) const {
+    const auto before = conversions_->convert(*live_, own_version_, version);
+    const auto after = conversions_->convert(body_, own_version_, version);
+    if (!before || !after) return {};
+    return ownable(compare(*before, *after, shape::of(*conversions_->type_in(version).type)), type_);
+  }
+
   [[nodiscard]] differences compare_in(const schema::descriptor& type) const {
     const auto as = shape::of(*type.type);
     differences out;
@@ -42,6 +60,10 @@ private:
       out = compare(served(type, *live_), served(type, body_), as);
     else
       out = compare(*live_, body_, as);
+    return ownable(std::move(out), type);
+  }
+
+  [[nodiscard]] differences ownable(differences out, const schema::descriptor& type) const {
     for (auto* half : {&out.changed, &out.removed}) {
       keep_settable(*half, type, by_.subresource);
       drop_ownerless(*half);
@@ -53,6 +75,7 @@ private:
   const schema::descriptor& type_;
   const json::object* live_;
   const json::object& body_;
+  conversion_cache* conversions_;
   std::string own_version_;
   differences own_;
   std::map<std::string, differences, std::less<>> others_;
@@ -126,11 +149,12 @@ bool revise_all(json::array& entries, const author& by, written& changes) {
 
 } // namespace
 
-void track(const author& by, const schema::descriptor& type, const json::object* live, json::object& body) {
+void track(const author& by, const schema::descriptor& type, const json::object* live, json::object& body,
+           conversion_cache* conversions) {
   auto& metadata = api::ensure_object(body, {"metadata"});
   auto entries = begin_entries(by, live, metadata);
   if (entries.empty() && live) return;
-  written changes(by, type, live, body);
+  written changes(by, type, live, body, conversions);
   if (!changes.own().empty() && revise_all(entries, by, changes)) {
     limit_entries(entries);
     sort_entries(entries);

@@ -6,6 +6,8 @@
 
 namespace troupe::policies::managed_fields {
 
+class conversion_cache;
+
 /// Who writes an object, and on which way.
 struct author {
   std::string manager;
@@ -16,6 +18,8 @@ struct author {
 /// Notes in `metadata.managedFields` of `body` who owns what after a create, an update or a patch that is no apply.
 /// `live` is what it is written over, null for a new object. Both are in the stored version. Objects that have no
 /// entries get none before somebody applies them; a body with `[]` or `[{}]` takes them away.
-void track(const author& by, const schema::descriptor& type, const json::object* live, json::object& body);
+/// Without `conversions`, all versions of a custom resource have the same fields.
+void track(const author& by, const schema::descriptor& type, const json::object* live, json::object& body,
+           conversion_cache* conversions = nullptr);
 
 } // namespace troupe::policies::managed_fields

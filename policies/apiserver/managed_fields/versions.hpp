@@ -4,6 +4,8 @@
 
 namespace troupe::policies::managed_fields {
 
+class conversion_cache;
+
 /// The type under which the same objects are served in that version ("apps/v1"); null if they are not.
 [[nodiscard]] const schema::descriptor* in_version(const schema::descriptor& type, std::string_view version);
 
@@ -13,6 +15,7 @@ namespace troupe::policies::managed_fields {
 [[nodiscard]] json::object nothing(const schema::descriptor& type);
 
 /// For writes of the type or of its subresource.
-[[nodiscard]] kind_rules rules_of(const schema::descriptor& type, std::string_view subresource);
+[[nodiscard]] kind_rules rules_of(const schema::descriptor& type, std::string_view subresource,
+                                  conversion_cache* conversions = nullptr);
 
 } // namespace troupe::policies::managed_fields

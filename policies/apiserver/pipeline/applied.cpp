@@ -59,8 +59,9 @@ api::result<patched> apply_configuration(const apply_request& request, const sch
                                          const json::object* live) {
   auto config = read(request.configuration);
   if (!config) return api::failure(config.error());
-  return finish(managed_fields::apply_configuration(request.by, type, live, config->document, request.force),
-                std::move(config->duplicates), request.field_validation);
+  return finish(
+      managed_fields::apply_configuration(request.by, type, live, config->document, request.force, request.conversions),
+      std::move(config->duplicates), request.field_validation);
 }
 
 api::result<patched> apply_scale(const apply_request& request, const schema::descriptor& type,
@@ -76,8 +77,9 @@ api::result<patched> apply_scale(const apply_request& request, const schema::des
   json::object own{{"apiVersion", type.gvk.api_version()}, {"kind", type.gvk.kind}, {"metadata", json::object()}};
   if (auto* metadata = api::find(config->document, {"metadata"})) own["metadata"] = *metadata;
   if (auto* count = api::find(config->document, {"spec", "replicas"})) schema::put_at(own, type.scale().wanted, *count);
-  return finish(managed_fields::apply_configuration(request.by, type, &live.body(), own, request.force),
-                std::move(config->duplicates), request.field_validation);
+  return finish(
+      managed_fields::apply_configuration(request.by, type, &live.body(), own, request.force, request.conversions),
+      std::move(config->duplicates), request.field_validation);
 }
 
 } // namespace troupe::policies::pipeline

@@ -16,6 +16,7 @@ struct apply_request {
   std::string_view configuration; ///< YAML or JSON
   std::string_view field_validation;
   bool force = false;
+  managed_fields::conversion_cache* conversions = nullptr;
 };
 
 /// The stored version of the object after the apply; `live` is null for a new one. The owners of its fields are
