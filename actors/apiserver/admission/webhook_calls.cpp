@@ -1,9 +1,9 @@
 #include "actors/apiserver/admission/webhook_calls.hpp"
+#include "actors/apiserver/admission/access_checks.hpp"
 #include "actors/apiserver/interface/injected_faults.hpp"
 #include "actors/apiserver/watch_cache/complete_sender.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
-#include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
 #include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
@@ -94,17 +94,15 @@ task<> dynamic_admission::change_version(const operation& op, const descriptor_p
   objects = value_or_throw(std::move(converted));
 }
 
-/// For expressions that ask the `authorizer`.
-policies::cel::access_review dynamic_admission::access_reviewer() {
-  return [this](const api::json::object& spec) {
-    return authorization::review_status(
-        authorization::authorize(authorization::asked_by(spec, authorization::subject_of(spec)), authorizer_.rules()));
-  };
-}
-
 task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op, std::string_view name,
                                                         const webhooks::admission_review& review) {
-  if (auto without = review.without_call(access_reviewer())) co_return std::move(*without);
+  access_checks checks(authorizer_, op);
+  auto without = review.without_call(checks.reviewer());
+  while (checks.pending()) {
+    co_await checks.resolve();
+    without = review.without_call(checks.reviewer());
+  }
+  if (without) co_return std::move(*without);
   op->queue->yield_turn(op);
   const auto& faults = env_.config().faults;
   const auto delay =
@@ -173,8 +171,14 @@ task<> dynamic_admission::consult(const operation_ptr& op, const admitter& targe
       result = co_await call_webhook(op, target.hook->name(), review);
     } else {
       auto parameters = co_await read_parameters(*op, *target.policy);
-      result = admission_policy::evaluate(
-          {*target.policy, of, *version, object, old, home.get(), std::move(parameters), access_reviewer()});
+      access_checks checks(authorizer_, op);
+      const admission_policy::evaluation evaluation{
+          *target.policy, of, *version, object, old, home.get(), std::move(parameters), checks.reviewer()};
+      result = admission_policy::evaluate(evaluation);
+      while (checks.pending()) {
+        co_await checks.resolve();
+        result = admission_policy::evaluate(evaluation);
+      }
     }
     std::vector<object_handle> changed(1, result.changed);
     co_await change_version(*op, version, op->type, changed);

@@ -38,11 +38,14 @@ authorization::attributes attributes_of(const call& c, std::string_view verb) {
   out.who = {c.who.name, c.who.uid, c.who.groups};
   out.verb = verb;
   out.api_group = c.group;
+  out.api_version = c.version;
   out.resource = c.resource;
   out.subresource = c.subresource;
   out.ns = c.ns;
   out.name = c.name;
   if (verb != "list" && verb != "watch" && verb != "deletecollection") return out;
+  if (!c.subresource.empty()) return out; // Subresources ignore selectors, so these must not narrow the check.
+  if (auto labels = c.query.find("labelSelector"); labels != c.query.end()) out.label_selector = labels->second;
   if (auto fields = c.query.find("fieldSelector"); fields != c.query.end() && !fields->second.empty()) {
     out.field_selector = fields->second;
     // Who may delete one object by its name has no right to delete collections.

@@ -31,6 +31,11 @@ public:
   [[nodiscard]] api::result<void> allow(const authorization::attributes& wanted) const;
   /// As `allow`, but asks the webhook about a request that they deny.
   task<api::result<void>> decide(const authorization::attributes& wanted, const user& who);
+  [[nodiscard]] bool has_webhook() const { return providers_.knows_rights(); }
+  /// The outcome is `no_opinion` if the webhook does not respond.
+  task<authorization::verdict> ask_webhook(const authorization::attributes& wanted, const user& who) const {
+    return providers_.authorize(wanted, who);
+  }
   /// Ends when `rules` includes every acknowledged RBAC change, or throws `request_error`.
   task<> await_current_rules();
 

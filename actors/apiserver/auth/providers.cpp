@@ -15,7 +15,7 @@ constexpr auto provider_timeout = std::chrono::seconds(10);
 /// Anybody can send tokens that no key fits, and a key that was withdrawn must not count for long.
 constexpr auto keys_age_min = std::chrono::seconds(5), keys_age_max = std::chrono::seconds(600);
 constexpr auto complaint_period = std::chrono::seconds(1);
-constexpr std::size_t answers_max = 4096, questions_max = 256;
+constexpr std::size_t answers_max = 4096, questions_max = 256, cached_bytes_max = 32 << 10;
 
 user as_sender(const authentication::user& who) { return {who.name, who.uid, who.groups, who.extra}; }
 
@@ -133,9 +133,15 @@ task<> provider_client::send_review(const authentication::review_webhook& webhoo
         .record({"AuthWebhookFailed", webhook.to.text(),
                  "a request was denied because the webhook sent no valid response",
                  "Check that the webhook runs and that this node can reach it."});
-  entry.answer = response;
-  entry.until = env_.now();
-  if (!result.is_null()) entry.until += allowed ? webhook.keep_consent : webhook.keep_refusal;
+  if (!result.is_null()) {
+    // Webhooks often repeat the request, whose selectors a client can make very long.
+    api::json::object cached;
+    if (const auto* status = api::find(result, {"status"})) cached["status"] = *status;
+    if (auto encoded = api::json::serialize(cached); encoded.size() <= cached_bytes_max) {
+      entry.answer = {response.status, std::move(encoded)};
+      entry.until = env_.now() + (allowed ? webhook.keep_consent : webhook.keep_refusal);
+    }
+  }
   for (auto& each : std::exchange(entry.waiting, {}))
     each(response);
 }

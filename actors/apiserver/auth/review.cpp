@@ -45,13 +45,15 @@ task<api::json::object> review_handler::review_access(const operation& op, const
   const auto wanted = authorization::asked_by(spec, own ? authorization::user{who.name, who.uid, who.groups}
                                                         : authorization::subject_of(spec));
   auto verdict = authorization::authorize(wanted, authorizer_.rules());
-  if (verdict.outcome == authorization::decision::allow || !providers_.knows_rights())
-    co_return authorization::review_status(verdict);
-  for (auto& member : api::object_or_empty(spec, {"extra"}))
-    for (const auto value : policies::validation::strings_in(member.value().if_array()))
-      who.extra[std::string(member.key())].emplace_back(value);
-  verdict = co_await providers_.authorize(wanted, who);
-  co_return authorization::review_status(verdict);
+  if (verdict.outcome != authorization::decision::allow && providers_.knows_rights()) {
+    for (auto& member : api::object_or_empty(spec, {"extra"}))
+      for (const auto value : policies::validation::strings_in(member.value().if_array()))
+        who.extra[std::string(member.key())].emplace_back(value);
+    verdict = co_await providers_.authorize(wanted, who);
+  }
+  auto status = authorization::review_status(verdict);
+  if (const auto errors = authorization::selector_errors(spec); !errors.empty()) status["evaluationError"] = errors;
+  co_return status;
 }
 
 task<api::json::object> review_handler::review_token(const api::json::object& body) {

@@ -1,4 +1,5 @@
 #include "policies/apiserver/authentication/reviews.hpp"
+#include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -55,6 +56,11 @@ std::string access_review(const authorization::attributes& wanted,
     if (!value.empty())
       api::set_at(spec, {wanted.is_resource() ? "resourceAttributes" : "nonResourceAttributes", member},
                   json::string(value));
+  if (wanted.is_resource()) {
+    auto& resource = api::ensure_object(spec, {"resourceAttributes"});
+    if (!wanted.api_version.empty()) resource["version"] = wanted.api_version;
+    authorization::add_selectors(wanted, resource);
+  }
   return review_of("authorization", version, "SubjectAccessReview", std::move(spec));
 }
 

@@ -27,6 +27,8 @@ struct attributes {
   std::string name;        ///< empty for list, create, …
   std::string path;
   std::string field_selector; ///< of a list, watch or deletecollection, as in the query: "spec.nodeName=n1"
+  std::string label_selector{};
+  std::string api_version{}; ///< Without the group
 
   [[nodiscard]] bool is_resource() const noexcept { return !resource.empty(); }
   /// "pods/log", "pods".

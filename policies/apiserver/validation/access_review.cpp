@@ -1,9 +1,26 @@
 #include "policies/apiserver/validation/access_review.hpp"
+#include "policies/apiserver/validation/fields.hpp"
+#include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/report.hpp"
 
 namespace troupe::policies::validation {
 
 namespace {
+
+/// An unknown operator is valid, because a newer client may send one.
+void check_reviewed_requirement(report& out, const field_path& at, const json::object& requirement, bool of_labels) {
+  const auto key = api::string_at(requirement, {"key"}), operation = api::string_at(requirement, {"operator"});
+  const bool has_values = has_items(requirement, {"values"});
+  if (!of_labels && key.empty()) out.required(at / "key", "must be specified");
+  if ((operation == "In" || operation == "NotIn") && !has_values)
+    out.required(at / "values", "must be specified when `operator` is 'In' or 'NotIn'");
+  if ((operation == "Exists" || operation == "DoesNotExist") && has_values)
+    out.forbidden(at / "values", "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
+  if (!of_labels) return;
+  out.invalid(at / "key", key, is_qualified_name(key));
+  for (const auto& [value_at, value] : strings_in(at / "values", api::array_at(requirement, {"values"})))
+    out.invalid(value_at, value, is_label_value(value));
+}
 
 void check_selector(report& out, const field_path& at, const json::object& attributes, std::string_view member) {
   auto* selector = api::object_at(attributes, {member});
@@ -16,6 +33,8 @@ void check_selector(report& out, const field_path& at, const json::object& attri
   if (raw.empty() && !listed)
     out.required(here / "requirements",
                  "when " + here.text() + " is specified, requirements or rawSelector is required");
+  for (const auto& [requirement_at, requirement] : objects_in(here, *selector, "requirements"))
+    check_reviewed_requirement(out, requirement_at, requirement, member == "labelSelector");
 }
 
 void check_metadata(report& out, std::string_view kind, const json::object& review) {

@@ -23,6 +23,14 @@ TEST(access_review, reads_what_is_asked) {
   EXPECT_TRUE(who.in_group("b"));
 }
 
+TEST(access_review, a_requirement_cannot_inject_another_one) {
+  const auto spec = document("{'resourceAttributes':{'fieldSelector':{'requirements':["
+                             "{'key':'a','operator':'NotIn','values':['1,spec.nodeName=n']},"
+                             "{'key':'spec.nodeName=n,b','operator':'In','values':['2']}]}}}");
+  EXPECT_EQ(asked_by(spec, {}).field_selector, R"(a!=1\,spec.nodeName\=n)");
+  EXPECT_EQ(selector_errors(spec), "spec.resourceAttributes.fieldSelector partially ignored due to parse error");
+}
+
 TEST(access_review, answers_in_the_form_of_the_api) {
   EXPECT_EQ(review_status({decision::deny, ""}), document("{'allowed':false}"));
   EXPECT_EQ(review_status({decision::allow, "why"}), document("{'allowed':true,'reason':'why'}"));
