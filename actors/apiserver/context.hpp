@@ -86,6 +86,8 @@ struct server_context {
   api::result<void> (*validate_settings)(const api::json::object& object, bool is_secret) = nullptr;
   bool lacks_settings = false; ///< The policies are unknown, so the server only lets administrators repair them.
   std::shared_ptr<list_buffers> lists = std::make_shared<list_buffers>();
+  std::string admission_config_file{};
+  std::vector<api::object_ptr> admission_manifests{}; ///< The content of that file
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

@@ -162,6 +162,10 @@ void declare_settings(settings::table& table) {
            "The k3s spelling of --enable-admission-plugins")
       .normalize(strip_k3s_prefix)
       .stored_for({});
+  table
+      .add("admission-control-config-file", "FILE", &table.edit<server_context>().admission_config_file,
+           "Static admission policies and webhooks, or an AdmissionConfiguration that names their directories")
+      .file(admission_config_format);
   declare_access(table);
 }
 

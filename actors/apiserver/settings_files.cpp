@@ -1,8 +1,10 @@
 #include "actors/apiserver/settings_files.hpp"
 #include "net/tls/context.hpp"
 #include "policies/api/documents/document.hpp"
+#include "policies/apiserver/admission_policy/static_manifests.hpp"
 #include "policies/apiserver/audit/policy.hpp"
 #include "policies/apiserver/authentication/issuer.hpp"
+#include "policies/framework/settings_objects.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/strings.hpp"
 #include <filesystem>
@@ -96,8 +98,58 @@ std::string authentication_config_error(const std::string& content) {
   return parsed ? "" : parsed.error();
 }
 
+tl::expected<std::set<std::string>, std::string> manifest_files(const std::vector<std::string>& directories) {
+  std::set<std::string> out;
+  for (const auto& directory : directories) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error))
+      if (const auto suffix = text::lower(at->path().extension().string());
+          suffix == ".yaml" || suffix == ".yml" || suffix == ".json")
+        out.insert(at->path().string());
+    if (error) return tl::unexpected(fmt::format("{}: {}", directory, error.message()));
+  }
+  return out;
+}
+
+/// Replaces an AdmissionConfiguration by the manifests in its directories, which other hosts lack.
+settings::text_or_error flatten_admission_config(const std::string& path) {
+  using policies::admission_policy::manifest_documents;
+  auto content = settings::read_setting_file(path);
+  const auto parsed = content.and_then(manifest_documents);
+  if (!parsed || parsed->size() != 1 || api::string_at(parsed->front(), {"kind"}) != "AdmissionConfiguration")
+    return content;
+  const auto files = policies::admission_policy::manifest_directories(parsed->front()).and_then(manifest_files);
+  if (!files) return tl::unexpected(files.error());
+  constexpr auto bytes_max = policies::stored_settings::value_bytes_max;
+  std::string out;
+  for (const auto& file : *files) {
+    auto manifest = settings::read_setting_file(file);
+    if (!manifest) return manifest;
+    const auto documents = manifest_documents(*manifest);
+    if (!documents) return tl::unexpected(fmt::format("{}: {}", file, documents.error()));
+    for (const auto& document : *documents)
+      out.append(api::json::serialize(document)).push_back('\n');
+    if (out.size() > bytes_max)
+      return tl::unexpected(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
+  }
+  return out;
+}
+
+std::string admission_config_error(const std::string& content) {
+  const auto parsed = policies::admission_policy::read_static_manifests(content);
+  return parsed ? "" : parsed.error();
+}
+
 } // namespace
 
+tl::expected<std::vector<api::object_ptr>, std::string> read_admission_manifests(const std::string& path) {
+  if (path.empty()) return {};
+  auto objects = flatten_admission_config(path).and_then(policies::admission_policy::read_static_manifests);
+  if (!objects) return tl::unexpected("--admission-control-config-file: " + objects.error());
+  return objects;
+}
+
+const settings::file_format admission_config_format{admission_config_error, flatten_admission_config};
 const settings::file_format audit_policy_format{audit_policy_error};
 const settings::file_format authentication_config_format{authentication_config_error};
 const settings::file_format webhook_kubeconfig_format{webhook_kubeconfig_error, flatten_kubeconfig};

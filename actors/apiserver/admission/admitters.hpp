@@ -10,6 +10,7 @@ namespace troupe::actors::apiserver {
 struct admitter {
   policies::webhooks::webhook_ptr hook;
   policies::admission_policy::bound_policy_ptr policy;
+  bool is_static = false; ///< It comes from a manifest, and also applies to admission policies and webhooks.
 
   /// As those of `request_match`.
   [[nodiscard]] const policies::schema::descriptor* wanted_version(const policies::webhooks::subject& of,
@@ -26,12 +27,14 @@ struct admitter_view {
   [[nodiscard]] static const std::vector<api::group_resource>& types();
   [[nodiscard]] static bool takes(const api::group_resource& type) { return type.group == types().front().group; }
 
+  /// Call this once, before the first update.
+  void add_static(const std::vector<api::object_ptr>& manifests);
   void apply(const informer::update& update);
   /// Before, a write could pass one by.
   [[nodiscard]] bool complete() const { return brought.size() == types().size(); }
   [[nodiscard]] bool empty() const noexcept { return mutating.empty() && validating.empty(); }
 
-  std::vector<admitter> mutating, validating; ///< policies first
+  std::vector<admitter> mutating, validating; ///< Policies come before webhooks, and static ones first among each.
   std::map<api::group_resource, api::object_table> brought;
 };
 

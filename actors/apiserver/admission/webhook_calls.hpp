@@ -20,7 +20,9 @@ class dynamic_admission {
 public:
   dynamic_admission(worker_env& env, cache_client& caches, remote_client& remote, object_reader& reader,
                     const authorizer& access, admission_view& view)
-      : env_(env), caches_(caches), remote_(remote), reader_(reader), authorizer_(access), view_(view) {}
+      : env_(env), caches_(caches), remote_(remote), reader_(reader), authorizer_(access), view_(view) {
+    admitters_.add_static(env.config().admission_manifests);
+  }
 
   void apply(const informer::update& update) { admitters_.apply(update); }
   [[nodiscard]] const admitter_view& admitters() const { return admitters_; }
@@ -50,7 +52,6 @@ private:
   task<> change_version(const operation& op, const policies::schema::descriptor_ptr& from,
                         const policies::schema::descriptor_ptr& to, std::vector<object_handle>& objects);
   std::vector<admitter> matching(const operation& op, const admission_input& input, const std::vector<admitter>& all);
-  policies::cel::access_review access_reviewer();
 
   worker_env& env_;
   cache_client& caches_;

@@ -1,4 +1,5 @@
 #include "actors/cluster/process/process.hpp"
+#include "actors/apiserver/settings_files.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/backup/round.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
@@ -394,6 +395,8 @@ tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::sta
     i->audit = unwrap(open_audit_log(i->config.options.get<apiserver::audit_options>(), i->env));
     i->providers =
         unwrap(read_access_providers(i->config.options.get<apiserver::access_options>(), i->options.read_webhook));
+    auto& server = i->config.options.edit<apiserver::server_context>();
+    server.admission_manifests = unwrap(apiserver::read_admission_manifests(server.admission_config_file));
     if (auto error = api_vip_error(i->config); !error.empty()) return tl::make_unexpected(error);
     i->maintenance = prepare_maintenance(i->config, i->loaded);
   }

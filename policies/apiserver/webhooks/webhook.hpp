@@ -18,6 +18,7 @@ public:
   [[nodiscard]] bool mutates() const noexcept { return configuration_->kind() == "MutatingWebhookConfiguration"; }
   [[nodiscard]] bool fails_open() const noexcept { return api::string_at(declared_, {"failurePolicy"}) == "Ignore"; }
   [[nodiscard]] const match_conditions& conditions() const noexcept { return conditions_; }
+  [[nodiscard]] const request_match& match() const noexcept { return match_; }
 
   /// The version in which its rules want such requests; null pointer if they do not.
   [[nodiscard]] const schema::descriptor* wanted_version(const subject& of, const schema::registry& types) const;

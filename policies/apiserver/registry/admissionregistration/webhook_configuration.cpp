@@ -2,6 +2,7 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::kinds {
@@ -61,12 +62,27 @@ void check_webhooks(report& out, const json::object& body) {
   }
 }
 
+void warn_of_review_rules(warnings::texts& out, const warnings::change& c) {
+  const auto names_review = [](const json::value& rule) {
+    return std::ranges::any_of(
+               api::strings_at(rule, {"apiGroups"}),
+               [](const auto& group) { return group == "authentication.k8s.io" || group == "authorization.k8s.io"; }) &&
+           std::ranges::any_of(api::strings_at(rule, {"resources"}),
+                               [](const auto& resource) { return resource.ends_with("reviews"); });
+  };
+  const auto& hooks = api::list_at(c.body, {"webhooks"});
+  for (std::size_t i = 0; i < hooks.size(); ++i)
+    if (std::ranges::any_of(api::list_at(hooks[i], {"rules"}), names_review))
+      out.push_back(fmt::format("webhooks[{}].rules: webhooks are not called for token, access and self reviews", i));
+}
+
 } // namespace
 
 /// Servers that are asked about writes, mutating or validating ones.
 kind webhook_configuration_kind() {
   return {.defaults = set_webhook_defaults,
           .valid = {.always = check_webhooks, .finalizers = finalizer_rule::any_name},
+          .warn = warn_of_review_rules,
           .columns = table_columns<webhook_columns>};
 }
 
