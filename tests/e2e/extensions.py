@@ -69,7 +69,7 @@ class Request(http.server.BaseHTTPRequestHandler):
             self.wfile.write(line)
         self.close_connection = True
 
-    do_GET = do_POST = do_DELETE = answer  # noqa: N815
+    do_GET = do_POST = do_PATCH = do_DELETE = answer  # noqa: N815
 
     def log_message(self, *_: object) -> None:
         pass
