@@ -11,6 +11,7 @@
 #include "actors/kubelet/meter.hpp"
 #include "actors/kubelet/pod/lifecycle_counts.hpp"
 #include "actors/kubelet/probes/probe_counts.hpp"
+#include "actors/kubelet/probes/probe_pauses.hpp"
 #include "actors/kubelet/probes/prober.hpp"
 #include "actors/kubelet/resource_claims.hpp"
 #include "actors/kubelet/shutdown_manager.hpp"
@@ -97,6 +98,7 @@ struct node_context {
   api::json::object allocatable; ///< of the node's status
   std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
+  std::shared_ptr<probe_pauses> paused_probes = std::make_shared<probe_pauses>();
   std::shared_ptr<lifecycle_counts> lifecycle = std::make_shared<lifecycle_counts>();
   std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
   /// The volume content that pods have sent to the disk actor and that is not written yet

@@ -143,7 +143,7 @@ std::vector<std::string> tree_entry::names(std::int64_t& bytes_left) const {
     const std::string_view name = found->d_name;
     if (name == "." || name == "..") continue;
     bytes_left -= static_cast<std::int64_t>(sizeof(std::string) + name.size());
-    if (bytes_left < 0) throw std::runtime_error(path + " has too many entries to copy");
+    if (bytes_left < 0) throw std::runtime_error(path + " has too many entries to copy within the memory budget");
     all.emplace_back(name);
   }
   require_call(errno == 0 || errno == ENOENT, "list", path);

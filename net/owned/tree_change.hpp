@@ -68,7 +68,7 @@ struct tree_entry {
 /// Returns less than `size` bytes only at the end of the file.
 [[nodiscard]] std::string read_range(int descriptor, std::int64_t offset, std::int64_t size, std::string_view path);
 
-/// The memory for the names of the open directories of a pass.
-inline constexpr std::int64_t tree_names_max = 128 << 20;
+/// The default memory limit for each table of a pass: the names in its open directories, the hard links and the index.
+inline constexpr std::size_t tree_table_bytes_max = 128 << 20;
 
 } // namespace troupe::net::owned

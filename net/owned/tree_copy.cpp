@@ -7,9 +7,9 @@ namespace troupe::net::owned {
 tl::expected<copy_totals, std::string> tree_copy::run(copy_mode mode, const observer& proceed) {
   try {
     if (!writer_) {
-      reader_ = std::make_unique<tree_reader>(from_);
+      reader_ = std::make_unique<tree_reader>(from_, table_bytes_);
       require_call(::mkdir(to_.c_str(), 0700) == 0 || errno == EEXIST, "create", to_);
-      writer_ = std::make_unique<tree_writer>(to_, false);
+      writer_ = std::make_unique<tree_writer>(to_, false, table_bytes_);
     }
     for (reader_->start(mode); !reader_->done();) {
       const auto change = reader_->next();

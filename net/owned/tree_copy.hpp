@@ -14,7 +14,8 @@ public:
   using observer = std::function<bool(const copy_totals&)>;
   /// Neither path may be a symbolic link. `to` is created if it is missing. Keep its parent private, because the copy
   /// can contain setuid files and devices.
-  tree_copy(std::string from, std::string to) : from_(std::move(from)), to_(std::move(to)) {}
+  tree_copy(std::string from, std::string to, std::size_t table_bytes = tree_table_bytes_max)
+      : from_(std::move(from)), to_(std::move(to)), table_bytes_(table_bytes) {}
 
   /// Makes `to` equal to `from`, which deletes its other content. After a successful pass, the next one copies only
   /// the changes.
@@ -24,6 +25,7 @@ public:
 
 private:
   std::string from_, to_;
+  std::size_t table_bytes_;
   std::unique_ptr<tree_reader> reader_;
   std::unique_ptr<tree_writer> writer_;
 };

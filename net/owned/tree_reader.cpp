@@ -14,8 +14,7 @@ namespace troupe::net::owned {
 namespace {
 
 constexpr std::int64_t tree_block_bytes = 256 << 10;
-/// Files and blocks that do not fit into the index are copied in every pass.
-constexpr std::size_t index_bytes_max = 128 << 20, link_bytes_max = 64 << 20, map_node_bytes = 96;
+constexpr std::size_t map_node_bytes = 96;
 /// FICLONE. Its header, <linux/fs.h>, conflicts with <sys/mount.h>.
 constexpr unsigned long clone_ioctl = _IOW(0x94, 9, int);
 
@@ -47,7 +46,8 @@ std::string symlink_target(const tree_entry& link) {
 
 } // namespace
 
-tree_reader::tree_reader(const std::string& path) : root_(open_tree(path)) {
+tree_reader::tree_reader(const std::string& path, std::size_t table_bytes)
+    : root_(open_tree(path)), table_bytes_(table_bytes) {
   struct statfs filesystem{};
   require_call(::fstatfs(root_.handle.number(), &filesystem) == 0, "statfs", path);
   filesystem_ = filesystem.f_type;
@@ -89,7 +89,7 @@ tree_change tree_reader::enter(tree_entry entry, const std::string& name) {
   if (levels_.size() == tree_depth_max)
     throw std::runtime_error(fmt::format("{} has more than {} levels of directories", root_.path, tree_depth_max));
   const auto status = entry.status();
-  auto bytes_left = levels_.empty() ? tree_names_max : levels_.back().name_bytes_left;
+  auto bytes_left = levels_.empty() ? static_cast<std::int64_t>(table_bytes_) : levels_.back().name_bytes_left;
   auto names = entry.names(bytes_left);
   levels_.push_back({std::move(entry), status, bytes_left, std::move(names)});
   return {.type = tree_change::kind::enter, .name = name};
@@ -120,7 +120,8 @@ tree_change tree_reader::visit(const std::string& name) {
   if (status.st_nlink > 1) {
     const auto& path = first_links_[inode] = entry.path.substr(root_.path.size() + 1);
     link_bytes_ += map_node_bytes + path.size();
-    if (link_bytes_ > link_bytes_max) throw std::runtime_error(root_.path + " has too many hard links to copy");
+    if (link_bytes_ > table_bytes_)
+      throw std::runtime_error(root_.path + " has too many hard links to copy within the memory budget");
   }
   if (before.version == version) {
     if (S_ISREG(status.st_mode)) totals_.bytes += status.st_size;
@@ -210,7 +211,7 @@ void tree_reader::tolerate_change(const std::string& path) const {
 }
 
 bool tree_reader::reserve_index(std::size_t bytes) {
-  if (index_bytes_ + bytes > index_bytes_max) return false;
+  if (index_bytes_ + bytes > table_bytes_) return false;
   index_bytes_ += bytes;
   return true;
 }

@@ -19,8 +19,9 @@ struct copy_totals {
 /// change. After an exception, discard both.
 class tree_reader {
 public:
-  /// The directory may be renamed afterwards.
-  explicit tree_reader(const std::string& path);
+  /// The directory may be renamed afterwards. Files and blocks that do not fit into an index of `table_bytes` are
+  /// copied in every pass.
+  explicit tree_reader(const std::string& path, std::size_t table_bytes = tree_table_bytes_max);
 
   /// `now` is the time of the clock that stamps the files.
   void start(copy_mode mode, std::time_t now = std::time(nullptr));
@@ -66,6 +67,7 @@ private:
   bool reserve_index(std::size_t bytes);
 
   tree_entry root_;
+  std::size_t table_bytes_;
   std::int64_t filesystem_{};
   copy_mode mode_{};
   std::time_t started_{};

@@ -52,7 +52,8 @@ void set_metadata(const tree_entry& entry, const tree_change& wanted) {
 
 } // namespace
 
-tree_writer::tree_writer(const std::string& path, bool verify) : root_(open_tree(path)), verify_(verify) {
+tree_writer::tree_writer(const std::string& path, bool verify, std::size_t table_bytes)
+    : root_(open_tree(path)), table_bytes_(table_bytes), verify_(verify) {
   if (const auto usable = directory(path).self(); !usable) throw std::runtime_error(usable.error());
 }
 
@@ -72,7 +73,7 @@ void tree_writer::apply(const tree_change& change) {
 
 void tree_writer::push(tree_entry entry) {
   require_order(levels_.size() < tree_depth_max);
-  auto bytes_left = levels_.empty() ? tree_names_max : levels_.back().name_bytes_left;
+  auto bytes_left = levels_.empty() ? static_cast<std::int64_t>(table_bytes_) : levels_.back().name_bytes_left;
   auto names = entry.names(bytes_left);
   levels_.push_back({std::move(entry), bytes_left, std::move(names)});
 }

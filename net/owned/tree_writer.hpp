@@ -9,7 +9,7 @@ class tree_writer {
 public:
   /// With `verify`, the writer syncs regularly and at the end of each pass. It then reads the new data back from the
   /// disk, and compares it with the reader's digests.
-  tree_writer(const std::string& path, bool verify);
+  tree_writer(const std::string& path, bool verify, std::size_t table_bytes = tree_table_bytes_max);
 
   void apply(const tree_change& change);
   /// Whether the last change completed a pass.
@@ -39,6 +39,7 @@ private:
   [[nodiscard]] tree_entry resolve(std::string_view path) const;
 
   tree_entry root_, file_;
+  std::size_t table_bytes_;
   bool verify_, done_ = false, patching_ = false;
   std::vector<level> levels_;
   std::vector<written_range> unverified_;

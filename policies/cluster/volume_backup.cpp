@@ -1,5 +1,6 @@
 #include "policies/cluster/volume_backup.hpp"
-#include "policies/api/storage/storage.hpp"
+#include "policies/api/pod_references.hpp"
+#include "policies/api/storage/local_volume.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
@@ -14,10 +15,9 @@ std::string_view backup_choice_of(const api::object_ptr& object) {
 }
 
 bool pod_mounts_claim(corev1::pod pod, const api::object& claim) {
-  return pod.ns() == claim.ns() && std::ranges::any_of(pod.spec().volumes(), [&](corev1::volume each) {
-           if (each.ephemeral()) return fmt::format("{}-{}", pod.name(), each.name()) == claim.name();
-           return each.persistent_volume_claim().claim_name() == claim.name();
-         });
+  bool found = false;
+  authorization::visit_claims(pod, [&](std::string_view name) { found = found || name == claim.name(); });
+  return found && pod.ns() == claim.ns();
 }
 
 bool is_hex_id(std::string_view id, std::size_t size) {
@@ -47,7 +47,12 @@ volume_selection select_volumes(const storage_objects& objects) {
     auto choice = backup_choice_of(claim);
     if (choice.empty() && is_ephemeral) choice = "false";
     if (choice.empty()) choice = backup_choice_of(objects.namespaces.find({"", std::string(claim->ns())}));
-    if (choice.empty()) choice = backup_choice_of(objects.classes.find({"", std::string(volumes::class_of(*claim))}));
+    const auto type = objects.classes.find({"", std::string(volumes::class_of(*claim))});
+    if (choice.empty()) choice = backup_choice_of(type);
+    if (type && volumes::is_outside_class_directory(*volume, *type))
+      out.warnings.push_back(claim->key().text() +
+                             ": the volume is not in the directory of its StorageClass; to get it "
+                             "there, restore a backup into a new PVC");
     const bool selected = choice == "true", excluded = choice == "false";
     if (!choice.empty() && !selected && !excluded)
       out.errors.push_back(claim->key().text() + R"(: the annotation troupe.dev/backup must be "true" or "false")");
@@ -102,6 +107,27 @@ std::vector<volume_backup> backups_of(std::vector<volume_backup> all, std::strin
   std::erase_if(all, [&](const volume_backup& each) { return each.uid != uid || each.taken > now; });
   std::ranges::sort(all, {}, &volume_backup::taken);
   return all;
+}
+
+std::vector<std::string> restore_warnings(const std::vector<volume_backup>& index,
+                                          const std::vector<volume_backup>& restored, bool chosen_by_user) {
+  std::vector<std::string> warnings;
+  for (const auto& backup : restored) {
+    const volume_backup* same_name = nullptr;
+    for (const auto& other : index) {
+      if (other.claim == backup.claim && other.uid != backup.uid) same_name = &other;
+      if (other.taken == backup.taken && other.claim.ns == backup.claim.ns &&
+          std::ranges::count(restored, other.file(), &volume_backup::file) == 0)
+        warnings.push_back(
+            fmt::format("{} was saved together with {}; if they must match, restore that PVC with --backup {}",
+                        backup.claim.text(), other.claim.name, other.snapshot));
+    }
+    if (same_name && !chosen_by_user)
+      warnings.push_back(fmt::format("another PVC was also named {}; to get its last backup, of {}, restore with "
+                                     "--backup {} --overwrite",
+                                     backup.claim.text(), api::format_time(same_name->taken), same_name->snapshot));
+  }
+  return warnings;
 }
 
 std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,

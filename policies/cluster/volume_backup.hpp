@@ -19,7 +19,8 @@ struct local_claim {
 
 struct volume_selection {
   std::vector<local_claim> claims{};
-  std::vector<std::string> errors{}; ///< Annotations that request a backup in vain
+  std::vector<std::string> errors{};   ///< Annotations that request a backup in vain
+  std::vector<std::string> warnings{}; ///< Volumes that are not where their StorageClass says
 };
 
 /// A PVC's annotation overrides that of its namespace, which overrides that of its StorageClass.
@@ -46,6 +47,12 @@ struct volume_backup {
 /// Returns the backups of one PVC, oldest first, except for those that are dated after `now`.
 [[nodiscard]] std::vector<volume_backup> backups_of(std::vector<volume_backup> all, std::string_view uid,
                                                     api::time_point now);
+
+/// Returns why the `restored` backups may not be the intended ones: another PVC had the same name, or volumes that were
+/// saved together were not restored together. `index` has the oldest backup first.
+[[nodiscard]] std::vector<std::string> restore_warnings(const std::vector<volume_backup>& index,
+                                                        const std::vector<volume_backup>& restored,
+                                                        bool chosen_by_user);
 
 /// A request of restic's REST protocol, which comes from a node and is not trusted.
 struct repository_access {

@@ -25,8 +25,9 @@ done
 class Database:
     """Starts on the second host. The volume "data" has the StorageClass directory `disk`, if there is one."""
 
-    def __init__(self, c: Any, hosts: Any, disk: str = "", slow_shutdown: bool = False) -> None:
+    def __init__(self, c: Any, hosts: Any, disk: str = "", slow_shutdown: bool = False, old: Any = ()) -> None:
         self.hosts, self.disk, self.fleet = hosts, disk, Fleet(c, hosts, "embedded")
+        self.fleet.programs = dict.fromkeys(old, c.previous)
         self.fleet.up(hosts[0])
         for host in list(hosts)[1:]:
             self.fleet.join(host, roles="worker")

@@ -25,6 +25,8 @@ def test_a_volume_is_restored_into_a_new_pvc_on_another_node(c):
         (source / "größe").write_bytes(content)
         os.chown(source / "größe", 70, 71)
         os.setxattr(source / "größe", "user.note", b"kept")
+        (source / "sparse").touch()
+        os.truncate(source / "sparse", 8 << 20)
         source.chmod(0o2770)
         (saved,) = lab.volume("backup", "a")
         lab.keeps_writing()
@@ -39,6 +41,8 @@ def test_a_volume_is_restored_into_a_new_pvc_on_another_node(c):
         expect((copy / "größe").read_bytes() == content, "the content differs")
         expect_equal(((copy / "größe").stat().st_uid, os.getxattr(copy / "größe", "user.note")), (70, b"kept"))
         expect_equal(((copy / "link").readlink(), copy.stat().st_mode & 0o7777), (outside, 0o2770))
+        sparse = (copy / "sparse").stat()
+        expect(sparse.st_size == 8 << 20 and sparse.st_blocks < 2048, f"the holes are filled: {sparse}")
         expect_equal(lab.leftovers(), [])
 
 
@@ -115,6 +119,9 @@ def test_the_schedule_starts_on_demand_and_reports_failures(c):
         wait_for("two cluster backups", lambda: len(list(directory.glob("*.backup"))) > 1)
         expect_equal(list(directory.glob("*-volumes")), [])
         expect("troupe-volume-backup-key" not in lab.k.within("kube-system").names("secrets"), "a key was created")
+        actors = lab.fleet.of(host, "inspect", "tree", "-o", "json")
+        expect_in("backup_schedule", actors)
+        expect_equal([name for name in ("volume_backup", "volume_operation", "move_agent") if name in actors], [])
 
         lab.annotate(pre_hook="echo no lock; exit 3", post_hook="touch /a/after")
         lab.k.run("annotate", "storageclass", "local", "troupe.dev/backup=true")

@@ -23,25 +23,26 @@ class Lab:
         self.hosts, self.fleet = hosts, Fleet(c, hosts, "embedded")
         self.k = self.fleet.kubectl(hosts[0])
 
-    def start(self, *flags, claims="ab"):
+    def start(self, *flags, claims="ab", **fields):
         """Starts the cluster, and the writer on its last host."""
         self.fleet.up(self.hosts[0], *flags)
         for host in list(self.hosts)[1:]:
             self.fleet.join(host, roles="worker")
         self.fleet.load_image(self.hosts[-1])
         self.k.apply(*map(claim, claims))
-        self.add_writer(claims)
+        self.add_writer(claims, **fields)
         self.k.ready("writer")
         self.keeps_writing()
         return self
 
-    def add_writer(self, claims):
+    def add_writer(self, claims, **fields):
         sources = {name: {"persistentVolumeClaim": {"claimName": name}} for name in claims}
         spec = {
             "nodeSelector": {"kubernetes.io/hostname": self.hosts[-1].name},
             "volumes": [{"name": name, **sources.get(name, {"emptyDir": {}})} for name in "ab"],
         }
-        self.k.apply(pod("writer", WRITER, spec=spec, volumeMounts=[{"name": n, "mountPath": f"/{n}"} for n in "ab"]))
+        mounts = [{"name": name, "mountPath": f"/{name}"} for name in "ab"]
+        self.k.apply(pod("writer", WRITER, spec=spec, volumeMounts=mounts, **fields))
 
     def begin(self, *args):
         return self.hosts[0].start(self.fleet.bench.troupe, "volume", *args, "--data-dir", self.hosts[0].data)
@@ -58,8 +59,9 @@ class Lab:
         return next(row for row in self.volume("list") if row["name"] == name)
 
     def path(self, name):
-        row = self.row(name)
-        return pathlib.Path(next(h.data for h in self.hosts if h.name == row["node"]), "volumes", row["volume"])
+        volume = self.k.json("get", "pvc", name)["spec"]["volumeName"]
+        node = self.k.json("get", "pv", volume)["spec"]["csi"]["volumeAttributes"]["local.troupe.dev/node"]
+        return pathlib.Path(next(h.data for h in self.hosts if h.name == node), "volumes", volume)
 
     def annotate(self, **values):
         pairs = [f"troupe.dev/backup-{key.replace('_', '-')}={value}" for key, value in values.items()]

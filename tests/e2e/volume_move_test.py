@@ -2,9 +2,10 @@
 
 import json
 import os
+import pathlib
 from typing import Any
 
-from harness import expect, expect_equal, expect_in, require_nightly
+from harness import Skipped, expect, expect_equal, expect_in, require_nightly, wait_for
 from hosts import Hosts
 from moving_database import Database, second_disks
 
@@ -63,6 +64,26 @@ def test_a_node_is_emptied_and_other_commands_point_to_the_move(c: Any) -> None:
         removal = first.call(c.troupe, "node", "remove", second.name, "--data-dir", first.data)
         expect_in("default/data-db-0", removal.stderr)
         expect_in("troupe volume move", removal.stderr)
+
+
+def test_a_pod_of_the_previous_release_moves_after_the_upgrade(c: Any) -> None:
+    if not c.previous:
+        raise Skipped("pass --previous with the binary of an earlier release")
+    with Hosts(2) as hosts:
+        target, source = hosts
+        db = Database(c, hosts, slow_shutdown=True, old=hosts)
+        for host in hosts:
+            fails(db.move("data-db-0", "--to", target.name), "upgrade it first")
+            db.commits_on(source)
+            db.fleet.processes[host].kill()
+            del db.fleet.programs[host]
+            db.fleet.again(host)
+            wait_for("the link", lambda: "is not connected" not in db.fleet.of(target, "volume", "list", "-o", "json"))
+        # These mounts keep a move from taking the volumes of a running pod.
+        mounts = pathlib.Path(f"/proc/{source.pid}/mountinfo")
+        wait_for("the mounts", lambda: all(f"troupe~local/{name}/" in mounts.read_text() for name in db.names.values()))
+        db.fleet.of(target, "volume", "move", "data-db-0", "--to", target.name)
+        expect_equal(db.settled(), target)
 
 
 def test_two_gigabytes_move_with_little_downtime(c: Any) -> None:

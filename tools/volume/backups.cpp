@@ -54,7 +54,7 @@ void print_volume_rows(const std::string& verb, const backup_flags& flags, std::
 int run_backup_command(const std::string& verb, const backup_flags& flags) {
   if (verb != "list" && flags.name.empty() && !flags.all) return complain("name a PVC, or use --all");
   const auto result = run_operation(flags, verb,
-                                    {{"namespace", flags.ns.empty() && !flags.name.empty() ? "default" : flags.ns},
+                                    {{"namespace", flags.ns},
                                      {"name", flags.name},
                                      {"backups", flags.backups},
                                      {"backup", flags.backup},
@@ -90,7 +90,7 @@ command_runner declare_backups(CLI::App& parent) {
   auto* restore = parent.add_subcommand("restore", "Restore local volumes from their backups");
   for (auto* command : {save, restore}) {
     command->add_option("pvc", flags->name, "Name of the PersistentVolumeClaim");
-    command->add_option("-n,--namespace", flags->ns, "Namespace (default: \"default\", or every one with --all)");
+    command->add_option("-n,--namespace", flags->ns, "Namespace (default: the context's, or every one with --all)");
   }
   save->add_flag("--all", flags->all, "Back up every volume that troupe.dev/backup=true selects")->excludes("pvc");
   save->footer("The volumes of one pod are saved together, and the pod is frozen for a moment. The node needs\n"

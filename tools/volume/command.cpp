@@ -6,24 +6,68 @@
 
 namespace troupe::tools::volume {
 
-api::json::object run_operation(const cluster_choice& choice, const std::string& verb,
-                                const api::json::object& request) {
-  const auto cluster = connect_cluster(choice);
-  const auto started = cluster->post("/troupe/v1/volumes/" + verb, api::json::serialize(request));
-  if (!started && started.error().code == 404)
+namespace {
+
+api::json::object post_volume_request(api_client& cluster, const std::string& verb, const api::json::object& request) {
+  auto response = cluster.post("/troupe/v1/volumes/" + verb, api::json::serialize(request));
+  if (!response && response.error().code == 404)
     throw command_error("the API server runs a release without this command; upgrade it first");
-  const auto path = "/troupe/v1/volumes/operations/" + cell(unwrap(started), "id");
+  return unwrap(std::move(response));
+}
+
+api::json::object poll_volume_operation(api_client& cluster, const std::string& path) {
+  std::optional<std::chrono::steady_clock::time_point> deadline;
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    auto status = cluster.get(path);
+    if (status) return std::move(*status);
+    const auto& error = status.error();
+    const auto now = std::chrono::steady_clock::now();
+    const bool is_temporary = error.code == 0 || error.code == 429 || error.code >= 500;
+    if (!is_temporary || now > deadline.value_or(now))
+      throw command_error(fmt::format("lost track of the operation, perhaps because the API server restarted: {}. "
+                                      "Check 'troupe volume list', and repeat the command",
+                                      error.message));
+    if (deadline) continue;
+    deadline = now + std::chrono::seconds(30);
+    fmt::print(stderr, "waiting for the API server: {}\n", error.message);
+  }
+}
+
+command_runner declare_cancel(CLI::App& parent) {
+  const auto choice = std::make_shared<cluster_choice>();
+  auto* command = parent.add_subcommand("cancel", "Cancel the running backups, restores and moves");
+  declare_choice(*command, choice);
+  command->footer("Cancels all operations that commands have started on this API server. Scheduled backups continue.\n"
+                  "A move that has not switched nodes yet is rolled back within 75 seconds.\n\n"
+                  "Examples:\n  troupe volume cancel");
+  return [=]() -> std::optional<int> {
+    if (!*command) return std::nullopt;
+    const auto result = post_volume_request(*connect_cluster(*choice), "cancel", {});
+    const auto items = objects_at(result, "items");
+    if (choice->json())
+      print_document(result, choice->format);
+    else if (items.empty())
+      fmt::print("no operation is running on this API server\n");
+    else
+      print_objects(items, {{"CANCELED", "id"}, {"PROGRESS", "progress", "-"}});
+    return 0;
+  };
+}
+
+} // namespace
+
+api::json::object run_operation(const cluster_choice& choice, const std::string& verb, api::json::object request) {
+  const auto cluster = connect_cluster(choice);
+  const bool names_claim = !cell(request, "name").empty() || !cell(request, "claim").empty();
+  if (names_claim && cell(request, "namespace").empty()) request["namespace"] = cluster->to().ns;
+  const auto path = "/troupe/v1/volumes/operations/" + cell(post_volume_request(*cluster, verb, request), "id");
   std::string shown;
   for (std::chrono::milliseconds delay(10);; delay = std::min(2 * delay, std::chrono::milliseconds(500))) {
     std::this_thread::sleep_for(delay);
-    const auto status = cluster->get(path);
-    if (!status)
-      throw command_error(fmt::format("lost track of the operation, perhaps because the API server restarted: {}. "
-                                      "Check 'troupe volume list', and repeat the command",
-                                      status.error().message));
-    if (status->contains("error")) throw command_error(cell(*status, "error"));
-    if (status->contains("done")) return api::object_or_empty(*status, {"result"});
-    if (const auto progress = cell(*status, "progress"); std::exchange(shown, progress) != progress)
+    const auto status = poll_volume_operation(*cluster, path);
+    if (status.contains("error")) throw command_error(cell(status, "error"));
+    if (status.contains("done")) return api::object_or_empty(status, {"result"});
+    if (const auto progress = cell(status, "progress"); std::exchange(shown, progress) != progress)
       fmt::print(stderr, "{}\n", progress);
   }
 }
@@ -33,7 +77,7 @@ command_runner declare(CLI::App& app) {
   command->require_subcommand(1);
   command->footer("Examples:\n  troupe volume list\n  troupe volume backup data -n shop\n"
                   "  troupe volume restore data -n shop --to data-copy");
-  std::vector<command_runner> runners{declare_backups(*command), declare_move(*command)};
+  std::vector<command_runner> runners{declare_backups(*command), declare_move(*command), declare_cancel(*command)};
   return [runners]() -> std::optional<int> {
     for (const auto& runner : runners)
       if (const auto status = runner()) return status;

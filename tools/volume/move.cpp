@@ -9,7 +9,7 @@ namespace troupe::tools::volume {
 namespace {
 
 struct move_options : cluster_choice {
-  std::string claim{}, ns = "default", from{}, to{}, timeout = "5m";
+  std::string claim{}, ns{}, from{}, to{}, timeout = "5m";
   bool force = false, disable_eviction = false;
 };
 
@@ -50,7 +50,7 @@ command_runner declare_move(CLI::App& parent) {
   const auto options = std::make_shared<move_options>();
   auto* command = parent.add_subcommand("move", "Move local volumes and their pods to another node");
   auto* claim = command->add_option("pvc", options->claim, "Name of the PersistentVolumeClaim");
-  auto* ns = command->add_option("-n,--namespace", options->ns, "Namespace of the PVC")->capture_default_str();
+  auto* ns = command->add_option("-n,--namespace", options->ns, "Namespace of the PVC (default: the context's)");
   command->add_option("--from", options->from, "Move all volumes of this node")
       ->type_name("NODE")
       ->excludes(claim)

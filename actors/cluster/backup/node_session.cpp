@@ -27,7 +27,8 @@ std::optional<std::string> access_repository(object_store& store, std::string_vi
   }
   if (kind == "restore") throw denied();
   if (access->verb == action::remove) {
-    if (kind != "prune" && !access->file.starts_with("locks/")) throw denied();
+    // restic can rebuild its index from the data.
+    if (kind != "prune" && !access->file.starts_with("locks/") && !access->file.starts_with("index/")) throw denied();
     store.remove(name);
   } else if (access->verb == action::write) {
     // No write can change an existing file.

@@ -95,6 +95,8 @@ void volume_backup_round::record(const local_claim& local, api::time_point taken
                                 {"spec", local.claim->spec()}};
   store_->write(backup.file(), api::json::serialize(saved));
   spdlog::info("volume_backup: saved pvc={} id={}", backup.claim.text(), backup.snapshot);
+  if (const auto warning = api::string_at(result, {"warning"}); !warning.empty())
+    warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
   auto item = describe_backup(backup, *store_);
   item["addedBytes"] = api::int_at(result, {"addedBytes"});
   items.push_back(std::move(item));
@@ -119,7 +121,11 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
   if (const auto problem = operation_.env->clock_problem(); !problem.empty()) throw command_error(problem);
   api::json::array volumes;
   for (const auto& each : group) {
-    const auto move = policies::volumes::move_of(*each.volume);
+    // The round may have listed the volume hours ago.
+    const auto current = co_await operation_.find(volumes_path, "", std::string(each.volume->name()));
+    if (!current || policies::volumes::node_of(*current) != policies::volumes::node_of(*each.volume))
+      throw command_error("the volume was moved or deleted while the backup waited; try again");
+    const auto move = policies::volumes::move_of(*current);
     if (move && move->phase != policies::volumes::volume_move::stage::deleting)
       throw command_error("the volume is moving; try again afterwards");
     volumes.push_back(prepare_repository(each));

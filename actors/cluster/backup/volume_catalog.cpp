@@ -80,14 +80,21 @@ task<policies::cluster::volume_selection> find_local_claims(apiserver::client cl
   co_return policies::cluster::select_volumes(objects);
 }
 
-std::vector<volume_backup> read_backup_index(object_store& store, const api::object_key& claim) {
+std::vector<volume_backup> read_backup_index(object_store& store, const api::object_key& claim,
+                                             api::json::array* warnings) {
   std::string folder = "index";
   for (const auto& part : {claim.ns, claim.name})
     if (!part.empty()) folder.append("/").append(part);
   if (!net::owned::is_strictly_below(folder)) throw command_error(claim.text() + " is not a valid name");
   std::vector<volume_backup> backups;
-  for (const auto& file : store.list(folder + "/"))
-    if (auto backup = volume_backup::parse(file.first)) backups.push_back(std::move(*backup));
+  constexpr std::size_t warnings_max = 20;
+  for (const auto& file : store.list(folder + "/")) {
+    if (auto backup = volume_backup::parse(file.first))
+      backups.push_back(std::move(*backup));
+    else if (warnings && warnings->size() < warnings_max && !file.first.ends_with('/'))
+      warnings->emplace_back(
+          fmt::format("ignored {:?}, which is not the name of a backup", store.location() + file.first));
+  }
   std::ranges::stable_sort(backups, {}, &volume_backup::taken);
   return backups;
 }
@@ -121,6 +128,7 @@ api::json::object job_volume(const api::object& volume, const volume_backup& bac
   const auto claim = corev1::persistent_volume(volume).spec().claim_ref();
   return {{"namespace", claim.ns()},
           {"name", claim.name()},
+          {"volume", volume.name()},
           {"handle", policies::volumes::handle_of(volume)},
           {"capacity", policies::volumes::capacity_of(volume).value()},
           {"repository", policies::cluster::repository_folder(backup.claim, backup.uid)},
@@ -148,11 +156,11 @@ task<api::json::object> measure_volumes(const volume_operation& operation, std::
 
 task<api::json::object> list_volumes(volume_operation& operation, api::json::object request) {
   const api::object_key scope{std::string(api::string_at(request, {"namespace"})), ""};
-  api::json::array items, errors;
+  api::json::array items, errors, warnings;
   std::vector<volume_backup> backups;
   try {
     const auto store = operation.open_store();
-    backups = read_backup_index(*store, scope);
+    backups = read_backup_index(*store, scope, &warnings);
     if (api::bool_at(request, {"backups"}))
       for (const auto& backup : backups)
         items.push_back(describe_backup(backup, *store));
@@ -167,8 +175,10 @@ task<api::json::object> list_volumes(volume_operation& operation, api::json::obj
       items.push_back(describe_volume(each, sizes, backups));
     }
     errors.insert(errors.end(), found.errors.begin(), found.errors.end());
+    warnings.insert(warnings.end(), found.warnings.begin(), found.warnings.end());
   }
-  api::json::object result{{"items", std::move(items)}, {"errors", std::move(errors)}};
+  api::json::object result{
+      {"items", std::move(items)}, {"errors", std::move(errors)}, {"warnings", std::move(warnings)}};
   co_return result;
 }
 

@@ -14,7 +14,9 @@ task<api::object_table> list_table(apiserver::client client, apiserver::resource
 task<policies::cluster::volume_selection> find_local_claims(apiserver::client client, std::string ns);
 
 /// Returns the backups of a PVC name, of a namespace if the name is empty, or else all of them. The oldest is first.
-[[nodiscard]] std::vector<volume_backup> read_backup_index(object_store& store, const api::object_key& claim);
+/// Other files in the index add to `warnings`.
+[[nodiscard]] std::vector<volume_backup> read_backup_index(object_store& store, const api::object_key& claim,
+                                                           api::json::array* warnings = nullptr);
 [[nodiscard]] api::json::object describe_backup(const volume_backup& backup, const object_store& store);
 
 /// Returns the key from which the repositories' passwords are derived.

@@ -1,4 +1,5 @@
 #include "actors/cluster/backup/volume_move.hpp"
+#include "actors/cluster/backup/volume_catalog.hpp"
 #include "policies/cluster/volume_move/move_group.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -10,17 +11,6 @@ namespace {
 
 constexpr std::chrono::milliseconds move_poll_interval{100};
 constexpr std::chrono::seconds move_renewal_interval{10}, move_progress_interval{2};
-
-task<std::vector<api::object_ptr>> list_for_move(const volume_operation& operation, apiserver::resource_path type,
-                                                 std::string ns) {
-  const auto reply = co_await operation.api_client().resource(type).list(ns);
-  if (!reply->ok()) throw command_error(fmt::format("list {}: {}", type.resource, reply->message()));
-  std::vector<api::object_ptr> all;
-  all.reserve(reply->items.size());
-  for (const auto& item : reply->items)
-    all.push_back(item.pointer());
-  co_return all;
-}
 
 /// Moves the volumes of one `move_group`.
 class group_mover {
@@ -123,7 +113,7 @@ private:
 
   /// Returns what to wait for, or an empty string if the pods are gone or, in a dry run, may be evicted.
   task<std::string> evict_pods(bool dry_run) {
-    const auto pods = co_await list_for_move(operation_, pods_path, namespace_);
+    const auto pods = co_await list_table(operation_.api_client(), pods_path, namespace_);
     std::string awaited;
     for (const auto& pod : pods) {
       if (corev1::pod(*pod).spec().node_name() != record_.from || !group_.is_used_by(*pod)) continue;
@@ -315,7 +305,7 @@ task<std::set<std::string>> select_for_move(const volume_operation& operation, a
   } else {
     co_await node_for_move(operation, from);
   }
-  const auto all = co_await list_for_move(operation, volumes_path, "");
+  const auto all = co_await list_table(operation.api_client(), volumes_path, "");
   std::set<std::string> names;
   for (const auto& volume : all)
     if (policies::volumes::is_local(*volume) &&
@@ -349,8 +339,11 @@ task<api::json::object> move_volumes(volume_operation& operation, api::json::obj
     policies::cluster::move_inputs inputs;
     inputs.force = api::bool_at(request, {"force"});
     inputs.target = co_await node_for_move(operation, to);
-    inputs.volumes = co_await list_for_move(operation, volumes_path, "");
-    inputs.pods = co_await list_for_move(operation, pods_path, "");
+    auto listed = co_await list_table(operation.api_client(), volumes_path, "");
+    inputs.volumes.assign(listed.begin(), listed.end());
+    listed = co_await list_table(operation.api_client(), pods_path, "");
+    inputs.pods.assign(listed.begin(), listed.end());
+    listed = {};
     const auto name = pending.extract(pending.begin()).value();
     const auto found = std::ranges::find_if(inputs.volumes, [&](const auto& each) { return each->name() == name; });
     if (found == inputs.volumes.end()) continue; // It was deleted, for example with an evicted pod.

@@ -107,7 +107,7 @@ running_operation::running_operation(caf::local_actor& parent, volume_operation 
   actor_ = spawn_blocking(parent, *context.env, operation_actor, context, body, std::move(request));
 }
 
-running_operation::~running_operation() {
+void running_operation::cancel() const {
   status_->canceled = true;
   actors::notify(actor_, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
 }

@@ -69,8 +69,9 @@ public:
   running_operation(caf::local_actor& parent, volume_operation context, operation_body body, api::json::object request);
   running_operation(const running_operation&) = delete;
   running_operation& operator=(const running_operation&) = delete;
-  ~running_operation();
+  ~running_operation() { cancel(); }
 
+  void cancel() const;
   [[nodiscard]] api::json::object status() const { return status_->get(); }
   [[nodiscard]] bool done() const { return status().contains("done"); }
 

@@ -135,13 +135,20 @@ task<api::json::object> volume_restorer::run() {
   co_return item;
 }
 
+void add_restore_warnings(api::json::object& result, const std::vector<volume_backup>& index,
+                          const std::vector<volume_backup>& restored, bool chosen_by_user) {
+  for (const auto& warning : policies::cluster::restore_warnings(index, restored, chosen_by_user))
+    api::ensure_array(result, "warnings").emplace_back(warning);
+}
+
 task<api::json::object> restore_missing_volumes(const volume_operation& operation, object_store& store, std::string ns,
                                                 std::string replacement_node) {
   const auto found = co_await find_local_claims(operation.api_client(), ns);
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   const auto sizes = co_await measure_volumes(operation, found.claims, 0);
-  const auto index = read_backup_index(store, {ns, ""});
-  api::json::array items, errors;
+  api::json::array items, errors, warnings;
+  const auto index = read_backup_index(store, {ns, ""}, &warnings);
+  std::vector<volume_backup> restored;
   for (const auto& each : found.claims) {
     const auto& size = sizes.at(policies::volumes::handle_of(*each.volume));
     const bool has_node = nodes.find({"", std::string(policies::volumes::node_of(*each.volume))}) != nullptr;
@@ -157,16 +164,19 @@ task<api::json::object> restore_missing_volumes(const volume_operation& operatio
       if (!has_node) restorer.node = replacement_node;
       auto item = co_await restorer.run();
       items.push_back(std::move(item));
+      restored.push_back(history.back());
     } catch (const std::runtime_error& error) {
       errors.emplace_back(fmt::format("{}: {}", each.claim->key().text(), error.what()));
     }
   }
-  api::json::object result{{"items", std::move(items)}, {"errors", std::move(errors)}};
+  api::json::object result{
+      {"items", std::move(items)}, {"errors", std::move(errors)}, {"warnings", std::move(warnings)}};
+  add_restore_warnings(result, index, restored, false);
   co_return result;
 }
 
-volume_backup choose_volume_backup(object_store& store, const api::object_key& claim, std::string_view wanted) {
-  auto backups = read_backup_index(store, claim);
+volume_backup choose_volume_backup(const object_store& store, std::vector<volume_backup> backups,
+                                   const api::object_key& claim, std::string_view wanted) {
   std::erase_if(backups, [&](const volume_backup& each) {
     return each.claim != claim ||
            (!wanted.empty() && wanted != each.snapshot && wanted != api::format_time(each.taken));
@@ -185,12 +195,15 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
   const std::string node(api::string_at(request, {"node"})), to(api::string_at(request, {"to"}));
   const auto store = operation.open_store();
   if (claim.name.empty()) co_return co_await restore_missing_volumes(operation, *store, claim.ns, node);
-  const auto backup = choose_volume_backup(*store, claim, api::string_at(request, {"backup"}));
+  api::json::object result;
+  const auto index = read_backup_index(*store, {claim.ns, ""}, &api::ensure_array(result, "warnings"));
+  const auto wanted = api::string_at(request, {"backup"});
+  const auto backup = choose_volume_backup(*store, index, claim, wanted);
   volume_restorer restorer{operation, *store, backup, to.empty() ? claim.name : to, node};
   restorer.overwrite = api::bool_at(request, {"overwrite"});
   auto item = co_await restorer.run();
-  api::json::object result;
   api::ensure_array(result, "items").push_back(std::move(item));
+  add_restore_warnings(result, index, {backup}, !wanted.empty());
   co_return result;
 }
 

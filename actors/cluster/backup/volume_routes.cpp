@@ -29,6 +29,16 @@ api::result<api::json::object> volume_routes::respond(caf::local_actor& self, co
   const auto path = std::string_view(request.path).substr(prefix.size());
   for (const auto& [id, operation] : operations_)
     if (request.method == "GET" && path == "operations/" + id) return operation->status();
+  if (path == "cancel" && request.method == "POST") {
+    api::json::array canceled;
+    for (const auto& [id, operation] : operations_) {
+      if (operation->done()) continue;
+      canceled.push_back(
+          api::json::object{{"id", id}, {"progress", api::string_at(operation->status(), {"progress"})}});
+      operation->cancel();
+    }
+    return api::json::object{{"items", std::move(canceled)}};
+  }
   const auto body = body_of_verb(path);
   if (!body) return api::failure(api::unknown_resource());
   if (request.method != "POST") return api::failure(apiserver::wrong_method());

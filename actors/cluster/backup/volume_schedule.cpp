@@ -22,13 +22,16 @@ task<> volume_schedule::run(std::function<void()> changed) {
   const auto round_limit = std::max<api::duration>(interval, std::chrono::minutes(10));
   const api::json::object request{{"onlyDue", true}};
   bool is_used = false;
+  int failed_listings = 0;
   for (;;) {
     co_await wait_for(*context.core, policies::cluster::backup_retry_delay(interval));
     try {
       const auto found = co_await find_local_claims(context.api_client(), "");
       is_used = !found.errors.empty() || std::ranges::any_of(found.claims, &local_claim::selected);
+      failed_listings = 0;
     } catch (const std::runtime_error&) {
-      if (!is_used) continue; // Otherwise the round tries again, and reports the error.
+      // The round tries again, and reports the error. A short outage does not concern a cluster without such backups.
+      is_used = is_used || ++failed_listings >= 3;
     }
     if (!is_used) {
       if (!std::exchange(failure, {}).reason.empty()) changed();

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
+#include "actors/kubelet/volumes/volume_space.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/text/encoding.hpp"
@@ -24,9 +25,7 @@ api::json::value measure_volume(const std::string& path, std::chrono::steady_clo
   std::int64_t bytes = 0;
   const auto has_time = [deadline] { return std::chrono::steady_clock::now() < deadline; };
   unwrap(net::owned::directory(path).walk([&](const net::owned::entry& each) {
-    const auto& status = each.self.status();
-    const auto links = S_ISDIR(status.st_mode) ? 1 : static_cast<std::int64_t>(status.st_nlink);
-    bytes += status.st_blocks * 512 / std::max<std::int64_t>(links, 1);
+    bytes += allocated_bytes(each.self.status());
     return has_time();
   }));
   return has_time() ? api::json::value(bytes) : api::json::value();

@@ -22,7 +22,7 @@ struct backup_job_state {
 /// The job of a kubelet that has just restarted may still be running.
 std::mutex backup_job_mutex;
 
-task<> clean_up_backup_job(backup_job& job, health::reporter problems) {
+task<> clean_up_backup_job(backup_job& job) {
   std::string failure;
   try {
     failure = co_await job.resume_pods();
@@ -31,12 +31,11 @@ task<> clean_up_backup_job(backup_job& job, health::reporter problems) {
     failure = error.what();
   }
   if (failure.empty()) co_return;
-  problems.record({"VolumeCleanupFailed", "", text::valid_utf8(failure),
-                   "Check that the application works, and run a failed post hook yourself."});
+  job.problems().record({"VolumeCleanupFailed", "", text::valid_utf8(failure),
+                         "Check that the application works, and run a failed post hook yourself."});
 }
 
 task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::json::object request) {
-  const health::reporter problems(*self);
   const std::string kind(api::string_at(request, {"kind"}));
   const auto volumes = api::list_at(request, {"volumes"});
   const std::lock_guard only_job(backup_job_mutex);
@@ -44,7 +43,7 @@ task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::jso
   try {
     job.load_journal();
     is_loaded = true;
-    co_await clean_up_backup_job(job, problems);
+    co_await clean_up_backup_job(job);
     api::json::array results;
     if (kind == "backup") results = co_await save_volumes(job, volumes);
     if (kind == "restore") co_await restore_volume(job, volumes);
@@ -53,9 +52,9 @@ task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::jso
     job.channel->status["results"] = std::move(results);
   } catch (const std::runtime_error& error) {
     job.channel->report("error", text::valid_utf8(error.what()));
-    if (!is_loaded) problems.record({"VolumeCleanupFailed", "", error.what(), "Check the node's disk."});
+    if (!is_loaded) job.problems().record({"VolumeCleanupFailed", "", error.what(), "Check the node's disk."});
   }
-  if (is_loaded) co_await clean_up_backup_job(job, problems);
+  if (is_loaded) co_await clean_up_backup_job(job);
   self->quit();
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/backup/channel.hpp"
 #include "actors/kubelet/volumes/volume_agents.hpp"
 
@@ -22,6 +23,8 @@ public:
   /// The active pods that use one of the volumes of a request.
   task<pod_list> pods_using(api::json::array volumes) const;
   [[nodiscard]] runtime::client cri() const;
+  [[nodiscard]] health::reporter problems() const { return health::reporter(core_.self()); }
+  [[nodiscard]] probe_pauses::instant steady_now() const { return core_.self().clock().now(); }
   task<> run_hook(backup_hook hook) const;
   [[nodiscard]] std::string path_of(const api::json::value& volume) const;
 

@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
 #include <spdlog/spdlog.h>
@@ -60,12 +61,23 @@ void restic_runner::read_line(std::string_view line, api::json::object& summary,
   } else if (type == "summary") {
     summary = std::move(message);
   } else {
+    for (const auto* symptom : {"not found pack file", "with unexpected size"})
+      if (line.find(symptom) != std::string_view::npos) summary["damaged"] = true;
     errors.append(line).append(" ");
     errors.erase(0, errors.size() - std::min(errors.size(), error_bytes_max));
   }
 }
 
-api::json::object restic_runner::run(std::vector<std::string> arguments) const {
+bool restic_runner::restores_holes() const {
+  try {
+    run({"restore", "--sparse", "--help"});
+    return true;
+  } catch (const command_error&) {
+    return false;
+  }
+}
+
+api::json::object restic_runner::run(std::vector<std::string> arguments, std::uintmax_t free_bytes_min) const {
   channel_->throw_if_canceled();
   const auto verb = arguments.at(0);
   arguments.insert(arguments.begin(), {"restic", "--option=rest.connections=2", "--json"});
@@ -84,7 +96,10 @@ api::json::object restic_runner::run(std::vector<std::string> arguments) const {
   api::json::object summary;
   std::string line, errors;
   std::array<char, 4096> buffer{};
-  while (!channel_->canceled) {
+  bool is_full = false;
+  while (!channel_->canceled && !is_full) {
+    std::error_code unknown; // restic reports a disk that fails.
+    is_full = std::filesystem::space(directory_, unknown).available < free_bytes_min;
     pollfd readable{output.number(), POLLIN, 0};
     if (::poll(&readable, 1, 100) <= 0) continue;
     const auto count = ::read(output.number(), buffer.data(), buffer.size());
@@ -96,9 +111,10 @@ api::json::object restic_runner::run(std::vector<std::string> arguments) const {
         line += each;
     }
   }
-  if (channel_->canceled) net::owned::signal_child(child, SIGKILL);
+  if (channel_->canceled || is_full) net::owned::signal_child(child, SIGKILL);
   const int code = net::process::reap(child);
   channel_->throw_if_canceled();
+  if (is_full) throw command_error("the disk is almost full; free some space, or choose another node");
   if (code != 0)
     throw command_error(fmt::format("restic {} exited with status {}: {}", verb, code, text::trim(errors + line)));
   return summary;

@@ -1,6 +1,7 @@
 #include "actors/kubelet/backup/freeze.hpp"
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/kubelet/backup/restic.hpp"
+#include "actors/kubelet/volumes/volume_space.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/tree_copy.hpp"
 #include "policies/kubelet/volumes/backup_rules.hpp"
@@ -17,6 +18,7 @@ struct staged_volume {
   net::owned::tree_copy copy;
   restic_runner restic;
   std::uintmax_t free_bytes_min = 0;
+  std::string warning{};
 };
 
 struct volume_writer {
@@ -93,12 +95,37 @@ void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, cons
   // This pass leaves little work for the last one.
   update_staged_copies(job, staged, net::owned::copy_mode::live, nullptr);
   const auto mode = freezers.size() == writers.size() ? net::owned::copy_mode::exact : net::owned::copy_mode::live;
-  const cgroup_freeze freeze(std::move(freezers), timeout);
-  update_staged_copies(job, staged, mode, &freeze);
+  const auto pause_probes = [&](std::chrono::milliseconds length) {
+    for (const auto& writer : writers)
+      if (writer.rules.freeze_timeout.count() != 0)
+        job.config.node->paused_probes->pause(writer.uid, job.steady_now(), length);
+  };
+  // After a failure, the pause ends with the freeze's timeout.
+  constexpr std::chrono::seconds thaw_margin{1};
+  if (!freezers.empty()) pause_probes(timeout + thaw_margin);
+  {
+    const cgroup_freeze freeze(std::move(freezers), timeout);
+    update_staged_copies(job, staged, mode, &freeze);
+  }
+  pause_probes(thaw_margin);
+}
+
+/// restic does not upload data that its index lists, so a lost file would also ruin all later backups. Returns a
+/// warning if files were lost.
+std::string repair_repository(const backup_job& job, const restic_runner& restic, const api::json::value& volume) {
+  if (api::bool_at(volume, {"create"}) || !restic.run({"rebuild-index"}).contains("damaged")) return {};
+  std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
+  job.problems().record({"VolumeBackupDamaged",
+                         fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
+                                     api::string_at(volume, {"name"})),
+                         warning,
+                         "Check the destination's disk and lifecycle rules. New backups upload the lost data again."});
+  return warning;
 }
 
 std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::array& volumes) {
   std::vector<staged_volume> staged;
+  const auto memory_bytes = copy_memory_bytes(*job.config.node->env);
   for (const auto& volume : volumes) {
     const auto path = job.path_of(volume);
     if (!std::filesystem::exists(path)) throw command_error(path + " does not exist; run 'troupe volume restore'");
@@ -106,8 +133,9 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
     restic_runner restic(job.channel, staged.size(), std::string(api::string_at(volume, {"password"})), scratch);
     if (api::bool_at(volume, {"create"})) restic.run({"init"});
     if (api::bool_at(volume, {"locked"})) restic.run({"unlock"}); // It removes only stale locks.
-    staged.push_back({scratch, net::owned::tree_copy(path, scratch + "/data"), std::move(restic),
-                      std::filesystem::space(scratch).available / 2});
+    auto warning = repair_repository(job, restic, volume);
+    staged.push_back({scratch, net::owned::tree_copy(path, scratch + "/data", memory_bytes), std::move(restic),
+                      std::filesystem::space(scratch).available / 2, std::move(warning)});
   }
   return staged;
 }
@@ -120,6 +148,7 @@ api::json::array upload_staged_copies(const backup_job& job, const std::vector<s
     const auto summary = volume.restic.run({"backup", "--force", "--host=troupe", "data"});
     results.push_back(api::json::object{{"snapshot", api::string_at(summary, {"snapshot_id"})},
                                         {"bytes", api::int_at(summary, {"total_bytes_processed"})},
+                                        {"warning", volume.warning},
                                         {"addedBytes", api::int_at(summary, {"data_added"})}});
   }
   return results;

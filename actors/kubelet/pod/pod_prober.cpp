@@ -89,9 +89,19 @@ task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {
   if (context_.record.ending && kind != probe_kind::readiness) co_return;
   job->previous = context_.now();
   const auto current = context_.record.of(job->container).current->id;
-  const auto result = co_await run_check(job->spec.what, current, job->spec.timeout);
-  if (auto* still_running = find(run_id, kind))
-    on_result(*still_running, result.success, result.errored, result.output);
+  const auto started = context_.self->clock().now();
+  const auto was_frozen = [&] { return context_.ctx->paused_probes->paused_since(context_.view().uid(), started); };
+  const bool skipped = was_frozen();
+  check_outcome result;
+  if (!skipped) result = co_await run_check(job->spec.what, current, job->spec.timeout);
+  job = find(run_id, kind);
+  if (!job) co_return;
+  if (skipped || (!result.success && was_frozen())) {
+    job->early_retry.reset();
+    schedule(*job);
+  } else {
+    on_result(*job, result.success, result.errored, result.output);
+  }
 }
 
 void pod_prober::on_result(probe_job& job, bool success, bool errored, const std::string& output) {

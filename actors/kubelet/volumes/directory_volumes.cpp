@@ -150,6 +150,31 @@ bool hide_volume(const std::string& home, const std::string& hidden_handle, std:
   return true;
 }
 
+void install_volume(const std::string& draft, const std::string& path, std::string_view name, bool may_replace) {
+  constexpr auto durable = storage::files::durability::power_failure;
+  const auto parent = fs::path(path).parent_path();
+  const auto suffix = "-" + fs::path(path).filename().string();
+  const volume_home_lock lock(parent);
+  for (const auto& each : fs::directory_iterator(parent))
+    if (const std::string other = each.path().filename();
+        other.ends_with(suffix) && (other.starts_with(".move-") || other.starts_with(".permit-")))
+      throw std::runtime_error(fmt::format(
+          "{} belongs to a move of the volume; wait for the move to end, or use --to NAME", each.path().string()));
+  if (!fs::exists(path)) return throw_if_failed(storage::files::move(draft, path, durable));
+  if (!may_replace || is_volume_mounted(name))
+    throw std::runtime_error("the volume is in use; stop its pods, and try again");
+  if (::renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) == 0) {
+    throw_if_failed(storage::files::sync(parent));
+    return throw_if_failed(storage::files::sync(fs::path(draft).parent_path()));
+  }
+  net::owned::require_call(errno == EINVAL, "replace", path);
+  // This file system cannot exchange names. After a crash, the previous content is where no cleanup deletes it.
+  const auto previous = parent / (".replaced" + suffix);
+  throw_if_failed(storage::files::move(path, previous, durable));
+  throw_if_failed(storage::files::move(draft, path, durable));
+  throw_if_failed(storage::files::move(previous, draft, durable));
+}
+
 // The rename makes a volume appear complete or not at all, whenever the node crashes.
 void create_directory_volume(const std::string& home, const std::string& volume, std::int64_t bytes) {
   const auto handle = locate_volume(home, volume);
@@ -186,9 +211,10 @@ void delete_directory_volume(const std::string& home, const std::string& volume)
   if (!handle.move_id.empty()) {
     erase(volumes::hidden_handle(handle.name, handle.move_id));
   } else {
-    // A crash during an earlier attempt can leave either of these.
+    // A crash during an earlier attempt can leave any of these.
     erase(old);
     erase(".new-" + handle.name);
+    erase(".replaced-" + handle.name);
     // The rename comes first, so that a partly deleted volume is never mounted.
     if (fs::is_directory(path))
       throw_if_failed(storage::files::move(path, parent + "/" + old, storage::files::durability::power_failure));

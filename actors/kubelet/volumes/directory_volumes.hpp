@@ -31,6 +31,9 @@ void prepare_volume_home(const std::string& home, std::string_view handle);
 void permit_hiding(const std::string& home, const std::string& hidden_handle);
 /// Durably renames a volume's directory, so that no pod can mount it. Returns false while a pod has it.
 [[nodiscard]] bool hide_volume(const std::string& home, const std::string& hidden_handle, std::string_view name);
+/// Durably renames `draft` to the directory `path` of the PersistentVolume `name`. The previous content, if any, ends
+/// up in `draft`. Throws if a pod or a move is using the volume.
+void install_volume(const std::string& draft, const std::string& path, std::string_view name, bool may_replace);
 /// Gives the pod's group its part of a directory that is there; throws why it cannot be used.
 void use_directory(const std::string& path, const volume_use& use);
 

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/kubelet/volumes/project_quota.hpp"
+#include "actors/kubelet/volumes/volume_space.hpp"
 #include "net/owned/tree_copy.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/framework/command_error.hpp"
@@ -18,24 +19,13 @@ constexpr std::chrono::seconds move_idle_timeout{90};
 /// These keep a request short on a slow disk.
 constexpr int measured_files_max = 50'000, read_steps_max = 512;
 
-/// A move must not take the last space from the store and from other pods.
-void require_free_space(const std::filesystem::path& directory, std::int64_t bytes) {
-  const auto space = std::filesystem::space(directory);
-  const auto reserve = std::min<std::uintmax_t>(space.capacity / 20, std::uintmax_t{1} << 30);
-  if (space.available < static_cast<std::uintmax_t>(bytes) + reserve)
-    throw command_error(fmt::format("not enough space in {}: {} MiB are free, and the copy needs at least {} MiB plus "
-                                    "a reserve of {} MiB",
-                                    directory.string(), space.available >> 20, bytes >> 20, reserve >> 20));
-}
-
 api::json::object measure_for_move(const std::string& path) {
   if (!std::filesystem::is_directory(path)) throw command_error(path + " does not exist");
   std::int64_t bytes = 0;
   int files = 0;
   // A pod can disturb the walk. The size is only an estimate, and the copy reports unreadable files.
   const auto walked = net::owned::directory(path).walk([&](const net::owned::entry& entry) {
-    const auto& status = entry.self.status();
-    bytes += status.st_blocks * 512 / std::max<std::int64_t>(static_cast<std::int64_t>(status.st_nlink), 1);
+    bytes += allocated_bytes(entry.self.status());
     return ++files < measured_files_max;
   });
   return {{"bytes", bytes}, {"complete", walked.has_value() && files < measured_files_max}};
@@ -68,6 +58,7 @@ struct move_agent_state {
     bool idle = false;
   };
   std::string home;
+  std::size_t memory_bytes = 0;
   std::map<std::string, session> sessions; ///< By the ID of the move
 
   api::json::object run(std::string_view operation, const api::json::object& request, std::string_view in,
@@ -96,12 +87,12 @@ struct move_agent_state {
       if (std::filesystem::exists(path)) throw command_error(path.string() + " exists already; move it aside");
       require_free_space(path.parent_path(), api::int_at(request, {"bytes"}));
     } else if (operation == "move/send") {
-      transfer.reader = std::make_unique<net::owned::tree_reader>(path);
+      transfer.reader = std::make_unique<net::owned::tree_reader>(path, memory_bytes);
       permit_hiding(home, hidden);
     } else if (operation == "move/receive") {
       std::filesystem::create_directory(copy);
       limit_directory(copy, api::int_at(request, {"capacity"})); // Only new files join a quota.
-      transfer.writer = std::make_unique<net::owned::tree_writer>(copy, true);
+      transfer.writer = std::make_unique<net::owned::tree_writer>(copy, true, memory_bytes);
     } else {
       throw command_error("the node does not know this move, probably because it restarted");
     }
@@ -109,7 +100,9 @@ struct move_agent_state {
   }
 };
 
-move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent_actor::base>* self, std::string home) {
+move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent_actor::base>* self, std::string home,
+                                           std::size_t memory_bytes) {
+  self->state.memory_bytes = memory_bytes;
   self->state.home = std::move(home);
   tell_state(self, [self] { return api::json::object{{"moves", self->state.sessions.size()}}; });
   return {
@@ -141,7 +134,7 @@ move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent
 } // namespace
 
 volume_agent_actor spawn_move_agent(caf::local_actor& parent, const environment& env, std::string home) {
-  return spawn_blocking(parent, env, move_agent, std::move(home));
+  return spawn_blocking(parent, env, move_agent, std::move(home), copy_memory_bytes(env));
 }
 
 } // namespace troupe::actors::kubelet

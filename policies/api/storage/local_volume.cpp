@@ -48,6 +48,10 @@ std::string class_error(storagev1::storage_class type) {
   return R"(the parameter "directory" must be an absolute path other than "/", without "." or "..")";
 }
 
+bool is_outside_class_directory(const api::object& volume, storagev1::storage_class type) {
+  return is_local(volume) && !handle_of(volume).starts_with(handle_in_class(type, ""));
+}
+
 api::json::object directory_volume(const api::object& claim, storagev1::storage_class type, corev1::node node,
                                    const std::string& name) {
   const auto reclaim = type.reclaim_policy().value_or("Delete");

@@ -14,6 +14,8 @@ inline constexpr std::string_view directory_finalizer = "external-provisioner.vo
 
 /// Returns why the parameters of a StorageClass are invalid, or an empty string.
 [[nodiscard]] std::string class_error(storagev1::storage_class type);
+/// Older releases ignore the parameter "directory" when they provision a volume.
+[[nodiscard]] bool is_outside_class_directory(const api::object& volume, storagev1::storage_class type);
 [[nodiscard]] api::json::object directory_volume(const api::object& claim, storagev1::storage_class type,
                                                  corev1::node node, const std::string& name);
 /// Points a volume to another node. The data must be there already.

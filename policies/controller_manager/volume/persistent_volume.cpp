@@ -263,6 +263,12 @@ void provision(plan& out, const storage_view& view, const api::object_ptr& claim
   if (chosen.empty()) return refuse("no node was specified; the class needs volumeBindingMode WaitForFirstConsumer");
   auto node = view.nodes.find({"", chosen});
   if (!is_node_ready(node)) return forget_node(out, *claim);
+  // Earlier releases accept any parameter, so this is no error.
+  if (const auto parameters = storagev1::storage_class(*type).parameters();
+      parameters.size() > (parameters.contains("directory") ? 1U : 0U))
+    out.events.push_back(
+        {claim, true, "UnknownParameter",
+         fmt::format(R"(StorageClass "{}" has parameters other than "directory"; they are ignored)", class_name)});
   out.then(create(volumes_type, volumes::directory_volume(*claim, *type, *node, free_name(*claim, view.volumes))));
   out.reason = fmt::format("provisions a volume on {}", chosen);
 }

@@ -26,7 +26,8 @@ constexpr advice_rule advice_rules[] = {
     {"NodeNotReady", "", depth::underlying,
      "Start the node or repair its network. If it is lost, use 'troupe node remove'."},
     {"NodeGone", "", depth::underlying,
-     "Join the node again under the same name, or delete this object so that it is created elsewhere."},
+     "Join the node again under the same name, or delete this object so that it is created elsewhere. To keep a "
+     "local volume's data, use 'troupe volume restore --all --node NODE' instead."},
     {"NodeStatusUnknown", "", depth::underlying,
      "Start the node or repair its network, then run 'troupe doctor' on it."},
     {"KubeletHasDiskPressure", "", depth::underlying, "Free disk space on the node."},
@@ -222,6 +223,7 @@ constexpr advice_rule advice_rules[] = {
     // Storage and deletion
     {"Pending", "NoStorageClass", depth::cause,
      "Set storageClassName, mark a StorageClass as the default, or create a matching PersistentVolume."},
+    {"Pending", "Restoring", depth::cause, "Wait for 'troupe volume restore', or repeat it if it has failed."},
     {"Pending", "NamedVolume", depth::cause,
      "Create that PersistentVolume with matching size, class and access modes, or remove volumeName."},
     {"ExternalProvisioning", "", depth::indirect, "Install or repair the provisioner that the StorageClass names."},

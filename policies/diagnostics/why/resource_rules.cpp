@@ -62,7 +62,9 @@ void check_volume_claim(findings& out) {
       storage_class && api::string_at(*storage_class, {"volumeBindingMode"}) == "WaitForFirstConsumer";
   const bool unused = (binds_late || has_event("WaitForFirstConsumer")) &&
                       !claim.annotations().contains("volume.kubernetes.io/selected-node");
-  if (!volume.empty())
+  if (volume.starts_with("restored-") && phase == "Pending")
+    out.add_detailed(phase, "Restoring", "the restore of its data has not finished");
+  else if (!volume.empty())
     out.add_detailed(phase, "NamedVolume", fmt::format("it waits for the volume {}", volume));
   else if (type.empty())
     out.add_detailed(phase, "NoStorageClass",

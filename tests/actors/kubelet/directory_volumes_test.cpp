@@ -1,5 +1,6 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
+#include "actors/kubelet/volumes/volume_space.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 #include <filesystem>
@@ -67,6 +68,41 @@ TEST_F(directory_volumes_test, a_move_hides_a_volume_only_until_its_rollback) {
   EXPECT_THROW((void)hide_volume(parent, hidden, "pvc-1"), std::runtime_error) << "the request came too late";
   delete_directory_volume(parent, hidden);
   EXPECT_EQ(publish(ours), parent + "/pvc-1");
+}
+
+TEST_F(directory_volumes_test, a_restore_exchanges_a_volume_unless_it_is_moving) {
+  const std::string parent = home / "volumes", path = parent + "/pvc-1", draft = home / "draft",
+                    hidden = ".move-1f-pvc-1";
+  fs::create_directories(path + "/old");
+  fs::create_directories(draft + "/new");
+  permit_hiding(parent, hidden);
+  EXPECT_THROW(install_volume(draft, path, "pvc-1", true), std::runtime_error);
+  ASSERT_TRUE(hide_volume(parent, hidden, "pvc-1"));
+  EXPECT_THROW(install_volume(draft, path, "pvc-1", true), std::runtime_error);
+  create_directory_volume(parent, hidden, 0);
+  EXPECT_THROW(install_volume(draft, path, "pvc-1", false), std::runtime_error);
+  install_volume(draft, path, "pvc-1", true);
+  EXPECT_TRUE(fs::exists(path + "/new"));
+  EXPECT_TRUE(fs::exists(draft + "/old"));
+}
+
+TEST_F(directory_volumes_test, punching_holes_changes_neither_content_nor_time) {
+  fs::create_directories(home);
+  std::string content((4 << 20) + 5, '\0');
+  for (const auto at : {65535U, 196608U, 4U << 20})
+    content[at] = 'x';
+  const auto path = home / "file";
+  std::ofstream(path) << content;
+  const auto modified = fs::last_write_time(path) - std::chrono::hours(1);
+  fs::last_write_time(path, modified);
+  punch_zero_blocks(home);
+  struct stat status{};
+  ASSERT_EQ(::stat(path.c_str(), &status), 0);
+  EXPECT_LT(allocated_bytes(status), 1 << 20);
+  EXPECT_TRUE(fs::last_write_time(path) == modified);
+  std::string found;
+  std::getline(std::ifstream(path), found);
+  EXPECT_TRUE(found == content);
 }
 
 TEST_F(directory_volumes_test, a_missing_disk_is_neither_created_nor_taken_for_empty) {

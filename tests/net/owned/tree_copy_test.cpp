@@ -102,6 +102,17 @@ struct tree_copy_test : testing::Test {
   }
 };
 
+TEST_F(tree_copy_test, little_memory_never_gives_an_incomplete_copy) {
+  for (int i = 0; i < 20; ++i)
+    put(from / std::to_string(i), "first");
+  EXPECT_FALSE(tree_copy(from, to, 100).run(copy_mode::exact));
+  tree_copy small(from, to, 1000); // The names fit, but the index does not.
+  ASSERT_TRUE(small.run(copy_mode::live));
+  put(from / "9", "second");
+  ASSERT_TRUE(small.run(copy_mode::exact));
+  EXPECT_EQ(describe(to), describe(from));
+}
+
 TEST_F(tree_copy_test, preserves_metadata_links_and_holes) {
   fs::create_directory(from / "dir");
   put(from / "dir/\xff\n name", "data");

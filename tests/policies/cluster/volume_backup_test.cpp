@@ -64,6 +64,30 @@ TEST_F(volume_selection_test, volumes_that_share_pods_form_one_group) {
   EXPECT_EQ(consistency_group(claims.at(3), claims, pods).size(), 1U);
 }
 
+TEST_F(volume_selection_test, a_volume_outside_the_directory_of_its_class_is_reported) {
+  add_claim("a", "");
+  auto type = annotated("", "local", "");
+  objects.classes.put(api::object::make(type));
+  EXPECT_TRUE(select_volumes(objects).warnings.empty());
+  api::set_at(type, {"parameters", "directory"}, "/disk/");
+  objects.classes.put(api::object::make(type));
+  EXPECT_EQ(select_volumes(objects).warnings.size(), 1U);
+  api::json::object volume(objects.volumes.find({"", "a"})->body(), api::json::storage_ptr());
+  api::set_at(volume, {"spec", "csi", "volumeHandle"}, "/disk/troupe-volumes/a");
+  objects.volumes.put(api::object::make(volume));
+  EXPECT_TRUE(select_volumes(objects).warnings.empty());
+}
+
+TEST(volume_backup_index, a_restore_names_the_backups_that_it_leaves_out) {
+  const auto former = volume_backup::parse("index/shop/data/1_old_aaaaaaaa_9.json").value(),
+             data = volume_backup::parse("index/shop/data/2_new_bbbbbbbb_0.json").value(),
+             wal = volume_backup::parse("index/shop/wal/2_wal_cccccccc_0.json").value();
+  const std::vector index{former, data, wal};
+  EXPECT_TRUE(restore_warnings(index, {data, wal}, true).empty());
+  EXPECT_TRUE(restore_warnings(index, {data, wal}, false).at(0).ends_with("--backup aaaaaaaa --overwrite"));
+  EXPECT_TRUE(restore_warnings(index, {data}, true).at(0).ends_with("--backup cccccccc"));
+}
+
 TEST(volume_backup_index, accepts_only_its_own_names) {
   const std::string file = "index/shop/data/1700000000000000_u-1_0123abcd_42.json";
   const auto backup = volume_backup::parse(file).value();

@@ -1,4 +1,5 @@
 #include "actors/cluster/backup/node_session.hpp"
+#include "actors/cluster/backup/volume_catalog.hpp"
 #include "net/certificates/digest.hpp"
 #include <gtest/gtest.h>
 
@@ -55,8 +56,17 @@ TEST_F(repository_access_test, only_a_prune_can_destroy_data) {
   EXPECT_EQ(request("backup", "POST", "0/data/" + id, "damaged"), "denied");
   EXPECT_EQ(request("restore", "POST", "0/data/" + id, "content"), "denied");
   EXPECT_EQ(request("backup", "DELETE", "0/data/" + id), "denied");
+  EXPECT_EQ(request("backup", "DELETE", "0/index/" + id), "");
   EXPECT_EQ(request("prune", "DELETE", "0/keys/" + id), "denied");
   EXPECT_EQ(request("prune", "DELETE", "0/data/" + id), "");
+}
+
+TEST_F(repository_access_test, an_unknown_file_in_the_index_is_reported) {
+  files = {{"index/shop/", ""}, {"index/shop/a/1_u_0123abcd_4.json", ""}, {"index/shop/a/renamed.json", ""}};
+  api::json::array warnings;
+  EXPECT_EQ(read_backup_index(*this, {}, &warnings).size(), 1U);
+  ASSERT_EQ(warnings.size(), 1U);
+  EXPECT_NE(api::json::serialize(warnings).find("renamed.json"), std::string::npos);
 }
 
 } // namespace

@@ -54,6 +54,17 @@ TEST(local_provisioner, goes_on_after_a_node_was_away) {
   EXPECT_TRUE(w.keys(volumes_type).empty());
 }
 
+TEST(local_provisioner, warns_about_a_misspelled_parameter) {
+  storage_world w;
+  w.put(classes_type, document("{'metadata':{'name':'bulk'},'provisioner':'local.troupe.dev',"
+                               "'volumeBindingMode':'WaitForFirstConsumer','parameters':{'dir':'/disk'}}"));
+  w.claim("c", "1Gi", ",'storageClassName':'bulk'");
+  w.choose_node("c", "n1");
+  w.settle();
+  EXPECT_TRUE(w.told("Warning UnknownParameter"));
+  EXPECT_EQ(w.directories.size(), 1U);
+}
+
 TEST(local_provisioner, chooses_again_where_a_node_is_lost_before_it_has_made_the_volume) {
   storage_world w;
   w.claim("c", "1Gi", ",'storageClassName':'local'");

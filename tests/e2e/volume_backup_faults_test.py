@@ -1,0 +1,109 @@
+"""Volume backups and restores with a damaged destination, a full disk, probes and competing operations."""
+
+import os
+import pathlib
+
+from harness import expect, expect_equal, expect_in, pod, require_nightly, wait_for
+from hosts import Hosts
+from volume_backups import Lab
+
+RUNS = "hosts"
+
+
+def test_a_backup_does_not_build_on_lost_files(c):
+    require_nightly()
+    with Hosts(1) as hosts:
+        lab, content = Lab(c, hosts).start(claims="a"), os.urandom(1 << 20)
+        (lab.path("a") / "file").write_bytes(content)
+        repository = pathlib.Path(lab.volume("backup", "a")[0]["repository"])
+        for name, damage in {"deleted": os.unlink, "truncated": lambda path: os.truncate(path, 1000)}.items():
+            damage(max(repository.glob("data/*/*"), key=os.path.getsize))
+            backup = lab.begin("backup", "a")
+            expect(backup.wait(180) == 0, backup.text())
+            expect_in("earlier backups may be unusable", backup.text())
+            lab.volume("restore", "a", "--to", name)
+            expect((lab.path(name) / "file").read_bytes() == content, "the content differs")
+        problems = hosts[0].call(c.troupe, "inspect", "problems", "--data-dir", hosts[0].data)
+        expect_in("VolumeBackupDamaged", problems.stdout)
+
+
+def test_a_restore_leaves_free_space_and_can_be_repeated(c):
+    require_nightly()
+    with Hosts(2) as hosts:
+        lab, target = Lab(c, hosts).start(claims="a"), hosts[0]
+        (lab.path("a") / "file").write_bytes(os.urandom(8 << 20))
+        lab.volume("backup", "a")
+        disk = pathlib.Path(target.data, "volumes")
+        disk.mkdir(exist_ok=True)
+        expect_equal(target.start("mount", "-t", "tmpfs", "-o", "size=8300k", "disk", disk).wait(), 0)
+        command = ("restore", "a", "--to", "copy", "--node", target.name)
+        lab.fails("space", *command)
+        expect_in("troupe volume restore", lab.fleet.of(target, "inspect", "why", "pvc/copy"))
+        expect_equal(target.start("mount", "-o", "remount,size=32m", disk).wait(), 0)
+        lab.volume(*command)
+
+
+def test_a_finished_pod_blocks_neither_a_restore_nor_a_move(c):
+    require_nightly()
+    with Hosts(2) as hosts:
+        lab = Lab(c, hosts).start(claims="a")
+        lab.volume("backup", "a")
+        lab.k.run("delete", "pod", "writer")
+        spec = {"restartPolicy": "Never", "volumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}}]}
+        lab.k.apply(pod("job", "rm /a/log", spec=spec, volumeMounts=[{"name": "a", "mountPath": "/a"}]))
+        lab.k.run("wait", "--for=jsonpath={.status.phase}=Succeeded", "pod/job")
+        wait_for("the restore", lambda: lab.begin("restore", "a", "--overwrite").wait() == 0)
+        lab.volume("move", "a", "--to", hosts[0].name, "--timeout", "30s")
+        expect((lab.path("a") / "log").exists(), "the file was not restored")
+
+
+def test_a_frozen_pod_does_not_fail_its_liveness_probe(c):
+    require_nightly()
+    with Hosts(1) as hosts:
+        # The hooks make one probe span the freeze and fail, as it would after a timeout.
+        script = "if rm /a/before; then until rm /a/after; do usleep 50000; done; exit 1; fi; touch /a/passed"
+        command = {"command": ["sh", "-c", script]}
+        probe = {"exec": command, "periodSeconds": 1, "timeoutSeconds": 300, "failureThreshold": 1}
+        lab = Lab(c, hosts).start(claims="a", livenessProbe=probe)
+        pre_hook = "touch /a/before; while [ -e /a/before ]; do usleep 50000; done"
+        lab.annotate(pre_hook=pre_hook, post_hook="rm -f /a/passed; touch /a/after")
+        lab.volume("backup", "a")
+        wait_for("the next probe", (lab.path("a") / "passed").exists)
+        expect_equal(lab.k.json("get", "events", "--field-selector=reason=Unhealthy")["items"], [])
+        expect_equal(lab.k.json("get", "pod", "writer")["status"]["containerStatuses"][0]["restartCount"], 0)
+
+
+def test_waiting_backups_can_be_canceled_and_notice_a_move(c):
+    require_nightly()
+    with Hosts(2) as hosts:
+        lab = Lab(c, hosts).start(claims="a")
+        lab.volume("backup", "a")
+        lab.volume("restore", "a", "--to", "copy")
+        lab.annotate(pre_hook="until rm /a/go; do usleep 50000; done", hook_timeout="5m")
+
+        def two_backups():
+            running = lab.begin("backup", "a")
+            running.says("running the pre hook", 120)
+            waiting = lab.begin("backup", "copy")
+            waiting.says("waiting for another backup", 120)
+            return running, waiting
+
+        first, second = two_backups()
+        expect_equal(len(lab.volume("cancel")), 2)
+        expect_equal((first.wait(), second.wait(), lab.volume("cancel")), (1, 1, []))
+        (lab.path("a") / "go").touch()
+
+        first, second = two_backups()
+        lab.volume("move", "copy", "--to", hosts[0].name)
+        (lab.path("a") / "go").touch()
+        expect_equal((first.wait(180), second.wait(180)), (0, 1))
+        expect_in("was moved", second.text())
+
+        lab.k.run("--kubeconfig", f"{hosts[0].data}/kubeconfig", "config", "set-context", "--current", "--namespace=shop")
+        lab.fails("shop/a is not a PVC", "backup", "a")
+        lab.fails("shop/a does not exist", "move", "a", "--to", hosts[0].name)
+
+        first = lab.begin("backup", "a", "-n", "default")
+        first.says("running the pre hook", 120)
+        lab.fleet.processes[hosts[0]].kill()
+        first.says("waiting for the API server", 120)
