@@ -224,6 +224,8 @@ constexpr advice_rule advice_rules[] = {
     {"Pending", "NoStorageClass", depth::cause,
      "Set storageClassName, mark a StorageClass as the default, or create a matching PersistentVolume."},
     {"Pending", "Restoring", depth::cause, "Wait for 'troupe volume restore', or repeat it if it has failed."},
+    {"Pending", "VolumeMismatch", depth::underlying,
+     "Correct the PersistentVolume or create another one, or recreate the PVC so that it matches."},
     {"Pending", "NamedVolume", depth::cause,
      "Create that PersistentVolume with matching size, class and access modes, or remove volumeName."},
     {"ExternalProvisioning", "", depth::indirect, "Install or repair the provisioner that the StorageClass names."},

@@ -215,7 +215,8 @@ struct reader {
     const bool is_everywhere = wanted.kind == "ServiceAccount" && wanted.name == "default";
     if (type->namespaced && !is_everywhere)
       for (const api::object_view other : hints(named_anywhere(type, wanted.name)))
-        if (other.ns() != wanted.ns && wanted.elsewhere.size() < elsewhere_max)
+        if (other.ns() != wanted.ns && other.uid() != api::object_view(e.object).uid() &&
+            wanted.elsewhere.size() < elsewhere_max)
           wanted.elsewhere.emplace_back(other.ns());
     e.missing.push_back(std::move(wanted));
     return nullptr;

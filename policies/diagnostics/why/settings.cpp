@@ -1,6 +1,7 @@
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/failure_rules.hpp"
@@ -39,6 +40,13 @@ void add_claim_settings(const setting_context& at) {
     if (offer.storage_class_name() != spec.storage_class_name().value_or("")) {
       at.add(prefix, fmt::format(R"(another storageClassName, "{}")", offer.storage_class_name()));
       continue;
+    }
+    if (at.found.code == "NotFound" && at.found.detail == "StorageClass" &&
+        !each.annotations().contains("pv.kubernetes.io/provisioned-by")) {
+      // Manually created volumes need no StorageClass object, so its absence is not the cause.
+      at.found.code = "Pending";
+      at.found.detail = "VolumeMismatch";
+      at.found.text.replace(0, at.found.text.find(';'), "no PersistentVolume of its class matches it");
     }
     if (offer.capacity()["storage"] < spec.resources().requests()["storage"])
       at.add(prefix, "too little " + quote_fields(offer, {"capacity"}));
@@ -108,6 +116,25 @@ void excuse_idle_budget(const setting_context& at) {
       }
 }
 
+/// The Service kube-dns needs endpoints only for nodes that run containers and have no DNS server of their own.
+void refine_cluster_dns(const setting_context& at) {
+  const auto& nodes = at.list("nodes");
+  if (nodes.empty()) return;
+  for (const corev1::node each : nodes) {
+    // The first release always runs its DNS server, and does not report a port.
+    const bool has_server = !each.annotations()[services::dns_port_annotation].empty() ||
+                            each.status().node_info().kubelet_version().ends_with("+troupe-0.1.0");
+    const bool has_proxy = each.annotations()[services::not_serving_annotation] != services::no_services;
+    if (each.labels().contains("troupe.dev/hollow") || (has_server && has_proxy)) continue;
+    at.found.text = fmt::format("it has no endpoints, so the pods of node/{} have no DNS server", each.name());
+    at.found.fix = "Run the dns component on a host that the node can reach; see 'troupe component list'.";
+    return;
+  }
+  at.found.detail = harmless;
+  at.found.text = "it needs no endpoints, because each node serves DNS itself or is simulated";
+  at.found.fix = "No action is needed.";
+}
+
 /// A rolling update that keeps the old pod cannot free the port, node or capacity that the new pod needs.
 void add_blocked_rollout(const setting_context& at) {
   const auto& detail = at.found.detail;
@@ -162,6 +189,7 @@ void refine_reasons(std::vector<reason>& reasons, const evidence& e, notebook& n
     if (each.ns != api::object_view(e.object).ns()) continue;
     add_blocked_rollout(at);
     if (each.object != name) continue;
+    if (each.detail == "NoSelector" && each.ns == "kube-system" && name == "service/kube-dns") refine_cluster_dns(at);
     if (each.code == "NoPods") excuse_idle_budget(at);
     if (known_kind(e.object) != "Pod") {
       if (!is_notice(each) || each.code == "NoNodes" || each.code == "WaitForFirstConsumer") add_object_settings(at);

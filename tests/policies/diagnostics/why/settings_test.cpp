@@ -14,6 +14,35 @@ TEST(settings, a_missing_service_is_a_note_only_if_no_lookup_has_failed) {
   }
 }
 
+TEST(settings, cluster_dns_needs_endpoints_only_for_a_node_without_a_server) {
+  for (const bool lacks_server : {false, true}) {
+    fake_api cluster;
+    cluster.add("Service", "kube-system/kube-dns", R"("spec": {"type": "ClusterIP"})");
+    cluster.add("Node", "hollow", R"("metadata": {"labels": {"troupe.dev/hollow": "true"}})");
+    cluster.add("Node", "own", R"("metadata": {"annotations": {"troupe.dev/dns-port": "6353"}})");
+    cluster.add("Node", "old", R"("status": {"nodeInfo": {"kubeletVersion": "v1.36.0+troupe-0.1.0"}})");
+    if (lacks_server) cluster.ready_node("bare");
+    const auto found = cluster.complete(
+        [&](auto& notes) { return diagnose_object("service/kube-dns", "kube-system", notes, cluster.now); });
+    EXPECT_THAT(fake_api::describe(found.value().reasons), testing::HasSubstr(lacks_server ? "node/bare" : "none"));
+  }
+}
+
+TEST(settings, a_static_volume_that_does_not_match_is_the_cause_and_not_its_class) {
+  fake_api cluster;
+  cluster.add("PersistentVolume", "v", R"("spec": {"storageClassName": "manual", "capacity": {"storage": "2G"}})");
+  cluster.add("PersistentVolumeClaim", "c", R"("status": {"phase": "Pending"},
+    "spec": {"storageClassName": "manual", "resources": {"requests": {"storage": "2Gi"}}})");
+  EXPECT_THAT(fake_api::describe(cluster.diagnose("pvc/c").reasons),
+              testing::ContainsRegex("no PersistentVolume of its class matches.*too little capacity"));
+}
+
+TEST(settings, an_alias_is_not_suggested_as_its_own_target) {
+  fake_api cluster;
+  cluster.add("Service", "db", R"("spec": {"type": "ExternalName", "externalName": "db.prod.svc.cluster.local"})");
+  EXPECT_THAT(cluster.cause("service/db"), testing::EndsWith("does not exist in the namespace prod"));
+}
+
 TEST(settings, a_rejected_pod_names_the_limit_range) {
   fake_api cluster;
   cluster.add("LimitRange", "l", R"("spec": {"limits": [{"default": {"memory": "32Mi"}}]})");
