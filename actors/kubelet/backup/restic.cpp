@@ -68,9 +68,10 @@ void restic_runner::read_line(std::string_view line, api::json::object& summary,
   }
 }
 
-bool restic_runner::restores_holes() const {
+bool restic_runner::accepts(std::vector<std::string> arguments) const {
+  arguments.emplace_back("--help");
   try {
-    run({"restore", "--sparse", "--help"});
+    run(std::move(arguments));
     return true;
   } catch (const command_error&) {
     return false;

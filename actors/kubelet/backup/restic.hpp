@@ -15,8 +15,8 @@ public:
   /// Returns the summary of a backup. The result of `rebuild-index` has "damaged" if files were missing or truncated.
   /// Fails if the disk's free space falls below `free_bytes_min`.
   api::json::object run(std::vector<std::string> arguments, std::uintmax_t free_bytes_min = 0) const;
-  /// Whether `restore` has the flag --sparse, which restic 0.14 lacks.
-  [[nodiscard]] bool restores_holes() const;
+  /// Whether the installed version has this command with these flags.
+  [[nodiscard]] bool accepts(std::vector<std::string> arguments) const;
 
 private:
   void read_line(std::string_view line, api::json::object& summary, std::string& errors) const;

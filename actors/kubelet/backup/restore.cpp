@@ -32,7 +32,7 @@ void extract_snapshot(const backup_job& job, const api::json::value& volume, con
   const auto needed = api::int_at(volume, {"bytes"}), capacity = api::int_at(volume, {"capacity"});
   const restic_runner restic(job.channel, 0, std::string(api::string_at(volume, {"password"})), scratch);
   // The backup's size includes holes.
-  const bool sparse = restic.restores_holes();
+  const bool sparse = restic.accepts({"restore", "--sparse"});
   require_free_space(scratch.parent_path(), sparse ? 0 : needed);
   const std::string data = scratch / "data";
   unwrap(net::owned::make_directories(data, 0700));
@@ -52,6 +52,7 @@ void extract_snapshot(const backup_job& job, const api::json::value& volume, con
   if (!std::filesystem::is_directory(std::filesystem::symlink_status(data)))
     throw command_error("the snapshot does not contain a volume");
   if (!sparse) punch_zero_blocks(data);
+  require_free_space(scratch.parent_path(), 0);
   limit_directory(data, capacity);
   if (::syncfs(disk.number()) != 0) throw command_error(fmt::format("sync {}: {}", data, std::strerror(errno)));
 }

@@ -113,7 +113,10 @@ void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, cons
 /// restic does not upload data that its index lists, so a lost file would also ruin all later backups. Returns a
 /// warning if files were lost.
 std::string repair_repository(const backup_job& job, const restic_runner& restic, const api::json::value& volume) {
-  if (api::bool_at(volume, {"create"}) || !restic.run({"rebuild-index"}).contains("damaged")) return {};
+  if (api::bool_at(volume, {"create"})) return {};
+  std::vector<std::string> command{"repair", "index"};
+  if (!restic.accepts(command)) command.assign(1, "rebuild-index");
+  if (!restic.run(std::move(command)).contains("damaged")) return {};
   std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
   job.problems().record({"VolumeBackupDamaged",
                          fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
