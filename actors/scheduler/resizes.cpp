@@ -31,6 +31,8 @@ task<> deferred_resizes::run() {
       }
       const auto victims = scheduling::resize_victims(*pod, owner_.all);
       for (const auto& victim : victims) {
+        // The resize may have been granted or reverted during the last deletion.
+        if (owner_.all.find_pod(key) != pod) break;
         const bool deleted = co_await preempt(pod, victim);
         failed = failed || !deleted;
       }
