@@ -131,8 +131,9 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
 
 /// Runs once for each attempt.
 void resource_registry::dispatch(const operation_ptr& op) {
+  const bool changes_store = is_write(op->what->what) && (op->type->stored() || op->type->gvk.kind == "Binding");
   // A deletion waits later, so that an unreadable webhook configuration can be deleted.
-  if (is_write(op->what->what) && op->what->what != verb::remove && op->type->stored() && admission_.defers(op)) return;
+  if (changes_store && op->what->what != verb::remove && admission_.defers(op)) return;
   op->also.clear();
   op->notes = {};
   op->owners_noted = false;

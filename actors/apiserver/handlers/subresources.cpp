@@ -147,6 +147,11 @@ task<> subresource_handler::evict(operation_ptr op) {
 }
 
 task<> subresource_handler::bind(operation_ptr op) {
+  if (op->what->subresource.empty()) {
+    // An earlier attempt may have changed the type. Admission must see the resource that the client named.
+    op->type = type_of(env_.config(), "", "v1", "bindings");
+    op->sub = nullptr;
+  }
   auto binding = decode_body(env_.config(), *op);
   if (!binding) co_return op->fail(binding.error());
   if (op->what->name.empty()) {
@@ -163,6 +168,11 @@ task<> subresource_handler::bind(operation_ptr op) {
   const auto admitted = co_await writes_.admit_posted(op, std::move(*binding), pod);
   auto bound = strategy::bind_pod(*pod, admitted, env_.now());
   if (!bound) co_return op->fail(bound.error());
+  if (!op->sub) {
+    // A commit writes an object of the operation's type.
+    op->type = type_of(env_.config(), "", "v1", "pods");
+    op->sub = op->type->find_subresource("binding");
+  }
   write_intent intent{pod->key(), pod->revision(), std::make_shared<api::json::object>(std::move(*bound)), pod};
   const auto revision = co_await commits_.commit(op, intent);
   if (revision) op->finish(created());

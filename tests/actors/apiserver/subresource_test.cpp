@@ -18,6 +18,15 @@ TEST_F(subresource_test, the_older_form_of_a_binding_binds_or_says_what_is_wrong
   EXPECT_EQ(wrong.message(), R"(target.kind: Unsupported value: "Pod": supported values: "Node", "<empty>")");
   EXPECT_EQ(bind("{}").message(), "target.name: Required value");
   EXPECT_EQ(bind(R"({"name":"n"})").code, 404);
+
+  const resource_path service_accounts{"", "v1", "serviceaccounts"};
+  call(create(admin(), service_accounts, object(R"({"metadata":{"namespace":"a","name":"default"}})")));
+  const auto pod = object(R"({"metadata":{"namespace":"a","name":"p"},
+    "spec":{"containers":[{"name":"c","image":"i"}]}})");
+  ASSERT_EQ(call(create(admin(), pods, pod)).code, 201);
+  EXPECT_EQ(bind(R"({"name":"n"})").code, 201);
+  EXPECT_EQ(api::string_at(call(get(admin(), pods, {"a", "p"})).object->spec(), {"nodeName"}), "n");
+  EXPECT_EQ(bind(R"({"name":"other"})").code, 409);
 }
 
 } // namespace
