@@ -20,7 +20,15 @@ SANITIZER_OPTIONS = {
 KEEP_FREED = {"GLIBC_TUNABLES": "glibc.malloc.tcache_count=65535"}
 # These are the minutes of the end-to-end modules in each suite. All other modules belong to `clusters`.
 MODULES = {
-    "peers": {"cni": 10, "hostpath": 5, "stock": 15, "traffic_replacements": 5, "differential": 25, "kubelet_differential": 35},
+    "peers": {
+        "cni": 10,
+        "hostpath": 5,
+        "stock": 15,
+        "traffic_replacements": 5,
+        "differential": 25,
+        "kubelet_differential": 35,
+        "roundtrip": 5,
+    },
     "chaos": {"chaos_harness": 3, "chaos_harness_nodes": 3, "chaos_healing": 2},
     "crash": {"multi_host_failure": 5, "power": 5, "damage": 15, "exactly_once": 15, "real_images": 30, "volume_move_faults": 10},
     "soak": {"leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 25, "soak": 125},
