@@ -124,7 +124,7 @@ std::vector<std::string> restore_warnings(const std::vector<volume_backup>& inde
     }
     if (same_name && !chosen_by_user)
       warnings.push_back(fmt::format("another PVC was also named {}; to get its last backup, of {}, restore with "
-                                     "--backup {} --overwrite",
+                                     "--backup {}",
                                      backup.claim.text(), api::format_time(same_name->taken), same_name->snapshot));
   }
   return warnings;

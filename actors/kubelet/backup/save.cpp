@@ -128,7 +128,7 @@ std::string repair_repository(const backup_job& job, const restic_runner& restic
 
 std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::array& volumes) {
   std::vector<staged_volume> staged;
-  const auto memory_bytes = copy_memory_bytes(*job.config.node->env);
+  const auto memory_bytes = copy_memory_bytes(*job.config.node->env) / std::max<std::size_t>(volumes.size(), 1);
   for (const auto& volume : volumes) {
     const auto path = job.path_of(volume);
     if (!std::filesystem::exists(path)) throw command_error(path + " does not exist; run 'troupe volume restore'");

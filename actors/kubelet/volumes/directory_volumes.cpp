@@ -170,8 +170,11 @@ void install_volume(const std::string& draft, const std::string& path, std::stri
   net::owned::require_call(errno == EINVAL, "replace", path);
   // This file system cannot exchange names. After a crash, the previous content is where no cleanup deletes it.
   const auto previous = parent / (".replaced" + suffix);
+  if (fs::exists(previous))
+    throw std::runtime_error(previous.string() + " has the data from before an interrupted restore; move or delete it");
   throw_if_failed(storage::files::move(path, previous, durable));
-  throw_if_failed(storage::files::move(draft, path, durable));
+  if (const auto moved = storage::files::move(draft, path, durable); !moved)
+    throw std::runtime_error(fmt::format("{}; the previous data is in {}", moved.error().message, previous.string()));
   throw_if_failed(storage::files::move(previous, draft, durable));
 }
 

@@ -84,7 +84,7 @@ TEST(volume_backup_index, a_restore_names_the_backups_that_it_leaves_out) {
              wal = volume_backup::parse("index/shop/wal/2_wal_cccccccc_0.json").value();
   const std::vector index{former, data, wal};
   EXPECT_TRUE(restore_warnings(index, {data, wal}, true).empty());
-  EXPECT_TRUE(restore_warnings(index, {data, wal}, false).at(0).ends_with("--backup aaaaaaaa --overwrite"));
+  EXPECT_TRUE(restore_warnings(index, {data, wal}, false).at(0).ends_with("--backup aaaaaaaa"));
   EXPECT_TRUE(restore_warnings(index, {data}, true).at(0).ends_with("--backup cccccccc"));
 }
 
