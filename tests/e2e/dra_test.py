@@ -140,7 +140,8 @@ def test_pods_share_a_claim(k: Kubectl) -> None:
 def published(k: Kubectl, *parts: Object) -> Iterator[None]:
     """A pool with one slice for each part, and a class of its devices. Both are named after the namespace."""
     name = k.namespace
-    common = {"driver": f"{name}.io", "nodeName": k.names("nodes")[0], "pool": {"name": name, "resourceSliceCount": len(parts)}}
+    pool = {"name": name, "generation": 1, "resourceSliceCount": len(parts)}
+    common = {"driver": f"{name}.io", "nodeName": k.names("nodes")[0], "pool": pool}
     objects = [resource("DeviceClass", name, {"selectors": [{"cel": {"expression": f'device.driver == "{name}.io"'}}]})]
     objects += [resource("ResourceSlice", f"{name}-{i}", common | part) for i, part in enumerate(parts)]
     k.apply(*objects)
