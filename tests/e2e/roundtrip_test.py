@@ -35,7 +35,7 @@ def test_client_go_loses_no_field(outer: Kubectl) -> None:
         for encoding in ("json", "vnd.kubernetes.protobuf"):
             # Controllers would change the objects between a write and a read.
             empty = Cluster(
-                running.troupe, directory, "empty", "hollow", "--components=store,apiserver", "--service-cidr=10.96.0.0/16"
+                running.troupe, directory, "empty", "hollow", "--components=store,apiserver", "--service-cidr=198.18.0.0/16"
             )
             empty.start()
             cleanup.callback(empty.stop)

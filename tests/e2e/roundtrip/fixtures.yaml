@@ -166,8 +166,8 @@ writes:
   - v1 services:
       spec:
         type: LoadBalancer
-        clusterIP: 10.96.0.99
-        clusterIPs: [10.96.0.99]
+        clusterIP: 198.18.0.99
+        clusterIPs: [198.18.0.99]
         ports: [{nodePort: 30001}]
         healthCheckNodePort: 30002
         externalIPs: [192.0.2.1]
@@ -180,9 +180,11 @@ writes:
   - scheduling.k8s.io/v1 priorityclasses: {}
   - node.k8s.io/v1 runtimeclasses: {}
   - v1 pods:
+      spec: {containers: [{resources: {requests: &amounts {cpu: "1", example.com/a: "1"}, limits: *amounts}}]}
       status:
         qosClass: null
         podIP: 10.1.0.1
+        extendedResourceClaimStatus: {requestMappings: [{containerName: name, resourceName: example.com/a}]}
   - v1 pods/ephemeralcontainers:
       only: true
       spec:
@@ -318,7 +320,7 @@ writes:
   - networking.k8s.io/v1 ipaddresses: {metadata: {name: 10.2.0.1}}
   - networking.k8s.io/v1 networkpolicies:
       spec: {egress: [{to: [{only: true, ipBlock: {cidr: 10.0.0.0/8, except: [10.1.0.0/16]}}]}]}
-  - networking.k8s.io/v1 servicecidrs: {spec: {cidrs: [10.96.0.0/24]}}
+  - networking.k8s.io/v1 servicecidrs: {spec: {cidrs: [198.18.0.0/24]}}
 
   - rbac.authorization.k8s.io/v1 clusterroles: {rules: [{}, {only: true, verbs: [get], nonResourceURLs: [/a]}]}
   - rbac.authorization.k8s.io/v1 roles: {}
