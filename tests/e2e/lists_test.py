@@ -210,3 +210,13 @@ def test_shard_selectors_divide_lists_watches_and_deletions(outer: Kubectl) -> N
         client.json(path, method="DELETE")
         expect_equal([shard_of(each) for each in client.json(SECRETS)["items"]], [0] * (len(secrets) - len(expected)))
         expect_in("invalid shard selector", content(client.open(f"{SECRETS}?shardSelector=true", status=400)).decode())
+
+
+def test_resource_slices_are_selected_by_pool(outer: Kubectl) -> None:
+    with own_cluster(outer) as (cluster, k, _):
+        client, path = Client(cluster.kubeconfig, k), "/apis/resource.k8s.io/v1/resourceslices"
+        for pool in "ab":
+            spec = {"driver": "example.com", "allNodes": True, "pool": {"name": pool, "resourceSliceCount": 1}}
+            client.create(path, {"metadata": {"name": f"slice-{pool}"}, "spec": spec})
+        items = client.json(f"{path}?fieldSelector=spec.pool.name=b")["items"]
+        expect_equal([each["metadata"]["name"] for each in items], ["slice-b"])

@@ -34,7 +34,7 @@ std::string notes(const descriptor& d) {
 std::string page() {
   std::string out =
       "# API resources\n\n"
-      "The API server serves these Kubernetes 1.36 resources. "
+      "The API server serves these resources. "
       "A test generates this page from `policies/api/schema`.\n\n"
       "The verb \"all\" means create, delete, deletecollection, get, list, patch, update and watch. Every resource\n"
       "also supports the field selectors `metadata.name` and `metadata.namespace`.\n";
