@@ -1,20 +1,16 @@
 """Pod certificates, and the ClusterTrustBundle of the API servers."""
 
 import json
+import os
 
 from harness import expect, expect_equal, expect_in, wait_for
 from own_client import own_client
 from pod_signer import Signer, decision, pod_with, status_patch
 
 RUNS = "once"
-KEY_TYPES = {
-    "RSA3072": "3072 bit",
-    "RSA4096": "4096 bit",
-    "ECDSAP256": "P-256",
-    "ECDSAP384": "P-384",
-    "ECDSAP521": "P-521",
-    "ED25519": "ED25519",
-}
+KEY_TYPES = {"ECDSAP256": "P-256", "ECDSAP384": "P-384", "ECDSAP521": "P-521", "ED25519": "ED25519"}
+if os.environ.get("TROUPE_NIGHTLY") == "1":  # Generating these takes seconds.
+    KEY_TYPES |= {"RSA3072": "3072 bit", "RSA4096": "4096 bit"}
 
 
 def test_a_pod_gets_a_certificate_for_each_key_type(k):
