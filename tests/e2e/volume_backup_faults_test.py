@@ -99,7 +99,8 @@ def test_waiting_backups_can_be_canceled_and_notice_a_move(c):
         expect_equal((first.wait(180), second.wait(180)), (0, 1))
         expect_in("was moved", second.text())
 
-        lab.k.run("--kubeconfig", f"{hosts[0].data}/kubeconfig", "config", "set-context", "--current", "--namespace=shop")
+        kubeconfig = f"--kubeconfig={hosts[0].data}/kubeconfig"
+        hosts[0].run(c.kubectl, "config", "set-context", "--current", "--namespace=shop", kubeconfig)
         lab.fails("shop/a is not a PVC", "backup", "a")
         lab.fails("shop/a does not exist", "move", "a", "--to", hosts[0].name)
 
