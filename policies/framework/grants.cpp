@@ -29,8 +29,11 @@ std::vector<cache_grant> cache_grants(component_set components, const schema::re
   }
   std::vector<cache_grant> out;
   out.reserve(views.size());
-  for (const auto& [type, view] : views)
-    out.push_back({type, view});
+  for (const auto& [type, view] : views) {
+    // The types from an API server of an earlier release mark those that it lacks as not stored.
+    const auto* known = types.find_stored(api::parse_group_resource(type));
+    if (!known || known->custom || known->stored()) out.push_back({type, view});
+  }
   return out;
 }
 

@@ -195,6 +195,28 @@ def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
         expect_equal([accepts_external_ips(fleet, each) for each in hosts], [False] * 3)
 
 
+def test_controllers_work_with_an_api_server_of_another_release(c):
+    if not c.previous:
+        raise Skipped("pass --previous with the binary of an earlier release")
+    with Hosts(2) as hosts:
+        fleet, server, manager = Fleet(c, hosts), hosts[0], hosts[1]
+        fleet.programs = dict.fromkeys(hosts, c.previous)
+        fleet.up(server)
+        fleet.add(manager, "scheduler,controller-manager")
+        fleet.of(server, "component", "remove", "scheduler,controller-manager", "--from", server.name)
+        k = fleet.kubectl(server, "shop")
+        for host, program in ((manager, c.troupe), (server, c.troupe), (manager, c.previous)):
+            expect_equal(fleet.processes[host].stop(), 0)
+            fleet.programs[host] = program
+            fleet.start(host, fleet.begun[host]).says("ready in", 120)
+            k.run("create", "namespace", "shop")
+            k.run("create", "quota", "pods", "--hard=pods=5")
+            k.apply(deployment("web"))
+            wait_for("the quota", lambda: k.json("get", "quota", "pods")["status"].get("used") == {"pods": "1"})
+            k.run("delete", "deployment", "web", "--cascade=foreground", "--timeout=60s")
+            k.run("delete", "namespace", "shop", "--timeout=60s")
+
+
 def test_a_release_that_is_too_new_is_refused(c):
     with Hosts(2) as hosts:
         fleet = Fleet(c, hosts)

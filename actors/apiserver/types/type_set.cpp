@@ -18,6 +18,31 @@ using encoded_definitions = std::map<std::string, std::string>;
 /// JSON of each APIService and of its APIResourceList, which is empty while the service is unavailable.
 using encoded_services = std::vector<std::pair<std::string, std::string>>;
 
+std::set<std::string> stored_builtin_types(const policies::schema::registry& types) {
+  std::set<std::string> out;
+  for (const auto& type : types.all())
+    if (!type.custom && type.stored()) out.insert(type.storage.text());
+  return out;
+}
+
+/// Disables the built-in types that the sender lacks. The controllers that follow all types would wait for them.
+void disable_missing_types(caf::deserializer& source, policies::schema::extensions& to) {
+  const auto& own = policies::schema::registry::builtin();
+  std::set<std::string> stored;
+  if (source(stored)) { // Releases with only the types of Kubernetes 1.36 do not send the list.
+    stored = stored_builtin_types(own);
+    stored.erase("devicetaintrules.resource.k8s.io");
+    stored.erase("podcertificaterequests.certificates.k8s.io");
+    stored.erase("storageversionmigrations.storagemigration.k8s.io");
+  }
+  for (const auto& type : own.all()) {
+    if (!type.stored() || stored.contains(type.storage.text())) continue;
+    auto& disabled = to.custom.emplace_back(type);
+    disabled.served = false;
+    disabled.verbs = {};
+  }
+}
+
 } // namespace
 
 caf::error inspect(caf::serializer& sink, type_set& set) {
@@ -38,7 +63,8 @@ caf::error inspect(caf::serializer& sink, type_set& set) {
                           group->resources ? boost::json::serialize(*group->resources) : "");
   auto revision = set.types->revision();
   auto complete = set.types->complete();
-  return sink(revision, complete, definitions, services);
+  auto stored = stored_builtin_types(*set.types); // It comes last, where earlier releases ignore it.
+  return sink(revision, complete, definitions, services, stored);
 }
 
 caf::error inspect(caf::deserializer& source, type_set& set) {
@@ -60,6 +86,7 @@ caf::error inspect(caf::deserializer& source, type_set& set) {
     if (!list.is_object()) return caf::sec::invalid_argument;
     group.resources = std::make_shared<const boost::json::object>(std::move(list.get_object()));
   }
+  disable_missing_types(source, added);
   set.types = policies::schema::registry::extended(std::move(added));
   return caf::none;
 }

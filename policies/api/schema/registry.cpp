@@ -47,6 +47,9 @@ struct registry::tables {
       : descriptors(std::move(builtin)), remote(std::move(more.remote)), revision(more.revision),
         complete(more.complete) {
     std::ranges::sort(more.custom, {}, [](auto& d) { return std::tie(d.resource.resource, d.gvk); });
+    // A descriptor that does not come from a CRD replaces the built-in one of its kind.
+    for (const auto& added : more.custom)
+      if (!added.custom) std::erase_if(descriptors, [&](const auto& d) { return d.gvk == added.gvk; });
     std::ranges::move(more.custom, std::back_inserter(descriptors));
     auto hash = schema::fingerprint(tables_checksum());
     for (auto& d : descriptors) {
