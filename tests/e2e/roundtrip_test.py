@@ -1,6 +1,5 @@
 """A client-go program writes and reads every served type with all its fields. The program is in roundtrip/."""
 
-import contextlib
 import os
 import pathlib
 import shutil
@@ -26,7 +25,7 @@ def build(directory: str) -> str:
 
 def test_client_go_loses_no_field(outer: Kubectl) -> None:
     require_nightly()
-    with own_cluster(outer) as (running, k, directory), contextlib.ExitStack() as cleanup:
+    with own_cluster(outer) as (running, k, directory):
         program = os.environ.get("TROUPE_ROUNDTRIP") or build(directory)
         k.within("default").apply(pod("measured"))
         for path in ("nodes", "namespaces/default/pods/measured"):
@@ -37,9 +36,11 @@ def test_client_go_loses_no_field(outer: Kubectl) -> None:
             empty = Cluster(
                 running.troupe, directory, "empty", "hollow", "--components=store,apiserver", "--service-cidr=198.18.0.0/16"
             )
-            empty.start()
-            cleanup.callback(empty.stop)
             flags = {"empty": empty.kubeconfig, "running": running.kubeconfig, "encoding": f"application/{encoding}"}
             flags |= {"tables": str(TABLES), "fixtures": str(SOURCE / "fixtures.yaml")}
-            done = run_command([program, *(f"-{name}={value}" for name, value in flags.items())], timeout=600)
+            empty.start()
+            try:
+                done = run_command([program, *(f"-{name}={value}" for name, value in flags.items())], timeout=600)
+            finally:
+                empty.stop()
             expect(done.returncode == 0, f"writes as {encoding}:\n{done.stdout}{done.stderr}")
