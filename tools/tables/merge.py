@@ -83,8 +83,9 @@ class Merge:
         elif key in off and gates and self.enable.issuperset(gates):
             off.remove(key)
             self.changes.append(Change("changed", "field", name, "enabled", gates=gates))
-        if key in off:  # A disabled field must not appear in responses, not even as an empty value.
-            new.pop("zero", None)
+        # A disabled field must not appear in responses, not even as an empty value. Only a pointer can be absent.
+        if key in off and new.pop("zero", None) is not None:
+            new["ptr"] = True
         if old is None:
             if owner in self.old:
                 new.pop("required", None)

@@ -149,7 +149,7 @@ class Tables(unittest.TestCase):
         self.assertEqual(yaml.safe_load(self.run_tool("-oyaml")), json.loads(self.run_tool("-ojson")))
         self.assertEqual(self.changes("--write"), {"new core.v1.Lamp.s Size disabled", "new core.v1.Shape.s Size disabled"})
         self.assertEqual(self.stored()["off"], {"core.v1.Lamp": ["s"], "core.v1.Shape": ["s"]})
-        self.assertEqual(self.stored()["core"]["core.v1.Shape"]["fields"]["s"], {"type": "int32", "pb": 2})
+        self.assertEqual(self.stored()["core"]["core.v1.Shape"]["fields"]["s"], {"type": "int32", "pb": 2, "ptr": True})
         self.changes("--enable=Size", "--write")
         self.assertEqual(self.stored()["off"], {})
 
