@@ -90,3 +90,14 @@ def test_session_affinity_does_not_hide_a_broken_pod(c):
         m.apply(pod("empty", "httpd -f -p 8080 -h /tmp", labels={"app": "web"}))
         result = run_scenario(m, file, "--cluster", "dev", status=1)
         expect_in("fails on the endpoint empty: HTTP status 404", result["checks"][-1]["failure"])
+
+
+def test_redirects_and_pipes_do_not_hide_a_failure(c):
+    require_nightly()
+    with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
+        m.apply(pod("web", "touch /tmp/shop; httpd -f -p 8080 -h /tmp"), service("web", "web"))
+        file = write_scenario(m, [], [{"command": "false | tee /dev/null"}], run="10ms")
+        expect_in("'| tee'", run_scenario(m, file, "--cluster", "dev", status=3)["notProven"][0])
+        fault = {"fault": "command", "command": "troupe kubectl exec web -- sh -c 'rm /tmp/shop; mkdir /tmp/shop'"}
+        file = write_scenario(m, [fault], [{"http": "http://web/shop", "errorBudget": "99%"}])
+        expect_in("did not recover", run_scenario(m, file, "--cluster", "dev", status=1)["checks"][0]["failure"])

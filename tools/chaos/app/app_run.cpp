@@ -1,6 +1,7 @@
 #include "tools/chaos/app/app_run.hpp"
 #include "net/process/error_text.hpp"
 #include "policies/diagnostics/chaos/app/defects.hpp"
+#include "policies/diagnostics/chaos/app/pipeline.hpp"
 #include "policies/diagnostics/chaos/app/settling.hpp"
 #include "policies/diagnostics/chaos/app/workload_history.hpp"
 #include "tools/chaos/app/endpoint_check.hpp"
@@ -297,6 +298,8 @@ private:
                         std::back_inserter(result_.doubts));
     for (auto& each : endpoint_watches_)
       add_doubt(each.finish(origin_ms_, causes_, phases_));
+    for (const auto& each : scenario_.checks)
+      if (each.type == model::check_type::command) add_doubt(model::pipeline_doubt(each.target));
     if (auto warning = late_probe_warning(before_, settle_ms_); !warning.empty())
       result_.notes.push_back(std::move(warning));
     std::ranges::move(history_.hidden_failures(causes_), std::back_inserter(result_.doubts));

@@ -22,12 +22,16 @@ http::url url_of(std::string_view text) {
   return *url;
 }
 
-std::string response_error(const http::client_result<http::client_response>& response,
-                           const api::json::object& wanted) {
+std::string response_error(const http::client_result<http::client_response>& response, const api::json::object& wanted,
+                           bool& has_served_page) {
   if (!response) return response.error().message;
   const auto status = api::int_at(wanted, {"status"});
   if (status != 0 ? response->status != status : response->status >= 400)
     return fmt::format("HTTP status {}", response->status);
+  // An application that has lost its data often redirects to a setup or maintenance page.
+  if (response->status >= 300 && has_served_page)
+    return fmt::format("HTTP status {}, but the URL did not redirect before", response->status);
+  has_served_page = response->status < 300;
   const auto expected = api::string_at(wanted, {"contains"});
   return response->body.find(expected) == std::string::npos ? fmt::format("the response lacks \"{}\"", expected) : "";
 }
@@ -64,6 +68,7 @@ int probe_http(const std::string& argument) {
   local_cluster::probe_network network;
   const auto loop = http::loop::start("probe");
   std::atomic<int> pending = 0;
+  bool has_served_page = false; // Only the loop's thread uses it.
   pollfd input{STDIN_FILENO, POLLIN, 0};
   // Requests start at a fixed rate, so that slow responses do not hide an outage. Each has its own client, because a
   // shared connection would always reach the same pod.
@@ -73,8 +78,8 @@ int probe_http(const std::string& argument) {
     const auto client = http::client::make(loop, config);
     ++pending;
     client->send(request, [&, client, began = now_ms()](const http::client_result<http::client_response>& response) {
-      fmt::print("{}\n",
-                 api::json::serialize(api::json::object{{"atMs", began}, {"error", response_error(response, wanted)}}));
+      const auto error = response_error(response, wanted, has_served_page);
+      fmt::print("{}\n", api::json::serialize(api::json::object{{"atMs", began}, {"error", error}}));
       std::fflush(stdout);
       client->close();
       if (--pending == 0) pending.notify_one();
