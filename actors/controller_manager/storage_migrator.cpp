@@ -135,9 +135,8 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   // The page may have been too large, and a retry should not rewrite the objects before the failing one each time.
   work.page_size = 1;
   work.retry_at = self_->clock().now() + std::chrono::milliseconds(250LL << std::min(work.failures++, 7U));
-  const auto message = "Retrying: " + failure.message;
   try {
-    co_await set_status(work, migrations::phase::running, message, 0);
+    co_await set_status(work, migrations::phase::stalled, failure.message, 0);
   } catch (const migrations::failure& error) {
     failure.message += "; " + error.message;
   }
@@ -181,7 +180,8 @@ task<bool> storage_migrator_state::migrate_page(pending_migration& work, const a
   const auto page = co_await send(share(std::move(list)));
   if (page->ok()) {
     const auto progress = fmt::format("Objects rewritten: {}", position.objects);
-    co_await set_status(work, migrations::phase::running, progress, page->revision);
+    // A retry keeps the Stalled condition until its page is done.
+    if (work.failures == 0) co_await set_status(work, migrations::phase::running, progress, page->revision);
     std::size_t bytes = 0;
     for (const auto& object : page->items) {
       bytes += object->text_bytes();
@@ -206,7 +206,7 @@ task<bool> storage_migrator_state::migrate_page(pending_migration& work, const a
   // The CRD comes first, so that a client that waits for the migration can remove the old version at once.
   co_await mark_definition(definition, work, migrations::phase::succeeded);
   const auto summary = fmt::format("Objects rewritten: {}", position.objects);
-  co_await set_status(work, migrations::phase::succeeded, summary, 0);
+  co_await set_status(work, migrations::phase::succeeded, summary, page->revision);
   co_return true;
 }
 

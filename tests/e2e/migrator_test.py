@@ -41,7 +41,7 @@ def test_custom_resources_across_a_restart(outer: Kubectl) -> None:
         hook = {"strategy": "Webhook", "webhook": {"clientConfig": server.client_config("/"), "conversionReviewVersions": ["v1"]}}
         k.apply(definition("example.com", [version("v1", {}, storage=False), version("v2", {})], conversion=hook))
         k.apply(migration("m", "example.com", "backups"))
-        wait_for("the error", lambda: "b12 is odd" in message(k, "m", "Running"))
+        wait_for("the error", lambda: "b12 is odd" in message(k, "m", "Stalled"))
         only_v2 = definition("example.com", [version("v2", {})], conversion=hook)
         expect_in("storedVersions", k.fails("apply", "-f", "-", stdin=only_v2))
         first = k.json("get", "backups.v2.example.com", "b00")
@@ -50,6 +50,7 @@ def test_custom_resources_across_a_restart(outer: Kubectl) -> None:
         repaired.set()
         cluster.start()
         expect_equal(wait_for("success", lambda: message(k, "m", "Succeeded")), "Objects rewritten: 20")
+        expect_equal(message(k, "m", "Stalled"), "")
         status = k.json("get", "crd", "backups.example.com")["status"]
         expect_equal(status["storedVersions"], ["v2"])
         expect_in("MigrationSucceeded", [c["reason"] for c in status["conditions"]])

@@ -101,7 +101,11 @@ json::object status_patch(const api::object& migration, phase next, std::string_
   json::object status(migration.status(), json::storage_ptr());
   if (revision > 0 && migration_view(migration).status().resource_version().empty())
     status["resourceVersion"] = std::to_string(revision);
-  if (next == phase::running) {
+  if (next != phase::stalled) controllers::remove_condition(status, "Stalled");
+  if (next == phase::stalled) {
+    controllers::set_condition(status, {"Running", "True", "MigrationRunning", "The migration is running"}, now);
+    controllers::replace_condition(status, {"Stalled", "True", "Retrying", shortened(message)}, now);
+  } else if (next == phase::running) {
     controllers::replace_condition(status, {"Running", "True", "MigrationRunning", shortened(message)}, now);
   } else {
     const std::string result = next == phase::succeeded ? "Succeeded" : "Failed";
@@ -123,6 +127,7 @@ json::object definition_patch(const api::object& definition, std::string_view mi
   json::object patch, status(definition.status(), json::storage_ptr());
   switch (next) {
   case phase::running:
+  case phase::stalled:
     if (is_marked) return patch;
     controllers::replace_condition(status, {type, "True", "MigrationRunning", running}, now);
     break;

@@ -9,7 +9,7 @@
 /// The decisions of the controller for StorageVersionMigrations. `definition` is the CRD of the migrated resource.
 namespace troupe::policies::storage_migration {
 
-enum class phase : std::uint8_t { running, succeeded, failed };
+enum class phase : std::uint8_t { running, stalled, succeeded, failed };
 
 struct failure {
   std::string message;
