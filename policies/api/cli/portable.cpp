@@ -72,7 +72,7 @@ bool is_cluster_state(std::string_view resource) {
   return (group.empty() || group == "apps" || group.ends_with(".k8s.io")) &&
          contains({"nodes", "events", "componentstatuses", "controllerrevisions", "csinodes", "csistoragecapacities",
                    "volumeattachments", "certificatesigningrequests", "podcertificaterequests", "ipaddresses",
-                   "servicecidrs", "resourceslices"},
+                   "servicecidrs", "resourceslices", "storageversionmigrations"},
                   plural);
 }
 

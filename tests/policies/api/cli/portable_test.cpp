@@ -16,6 +16,7 @@ TEST(KubectlPortable, WhatAClusterMakesStaysBehind) {
        {"{kind: Pod}", "{kind: Service, metadata: {name: kubernetes, namespace: shop}}", "{kind: PersistentVolume}"})
     EXPECT_FALSE(stays_behind(read_document(users))) << users;
   EXPECT_TRUE(is_cluster_state("nodes"));
+  EXPECT_TRUE(is_cluster_state("storageversionmigrations.storagemigration.k8s.io"));
   EXPECT_FALSE(is_cluster_state("nodes.example.com"));
 }
 
