@@ -67,7 +67,7 @@ void add_probe_settings(const setting_context& at, corev1::container container) 
   if (!probe) return;
   // HTTP headers are omitted, because they can hold credentials.
   at.add(fmt::format("the probe of container {} has", container.name()),
-         quote_fields(probe.http_get(), {"scheme", "host", "port", "path"}) +
+         quote_fields(probe.http_get(), {"scheme", "protocol", "host", "port", "path"}) +
              quote_fields(probe, {"tcpSocket", "grpc", "exec"}));
   at.add("it has", quote_fields(probe, {"timeoutSeconds"}));
   const auto port = probe.http_get() ? probe.http_get().port() : probe.tcp_socket().port();
