@@ -236,7 +236,8 @@ def test_device_taints_evict_pods(k: Kubectl) -> None:
         reports("Completed")
         wait_for("the eviction", lambda: k.names("pods") == ["tolerant"])
         request(k, "later")
-        waits_for(k, "later", "has a taint that is not tolerated")
+        waits_for(k, "later", "has a taint that is not tolerated: repair")
+        expect_in("kubectl get devicetaintrules", why(k, "later"))
         k.run("delete", "devicetaintrule", name)
         expect_equal(allocated(k, "later")["device"], "b")
         taint = [{"op": "add", "path": "/spec/devices/0/taints", "value": [{"key": "hot", "effect": "NoExecute"}]}]

@@ -72,6 +72,12 @@ constexpr advice_rule advice_rules[] = {
      "old pod's claim."},
     {"Unschedulable", "NodeFeatures", depth::cause,
      "The pod uses a feature that these nodes lack. Upgrade them; 'kubectl get nodes' shows their versions."},
+    {"Unschedulable", "DeviceTaint", depth::cause,
+     "Tolerate the taint in the claim, or delete its rule; 'kubectl get devicetaintrules' shows the keys. A taint "
+     "without a rule comes from the DRA driver."},
+    {"Unschedulable", "NoDevice", depth::cause,
+     "Free a device, or compare the claim's request with 'kubectl get resourceslices -o yaml'."},
+    {"BindingConditionsPending", "", depth::cause, "If the device does not become ready, check the DRA driver's logs."},
     {"Unschedulable", "TooManyPods", depth::cause, "Add a node, or raise the nodes' pod limit."},
     {"Unschedulable", "", depth::indirect,
      "Change the pod's constraints or add a node, so that one node satisfies all of them."},

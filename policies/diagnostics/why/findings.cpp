@@ -69,6 +69,10 @@ std::string_view cause_of(std::string_view code, std::string_view message) {
   };
   if ((code == "FailedMount" || code == "Denied" || code == "Failed") && causes::pod_certificate.is_in(message))
     return causes::pod_certificate.id;
+  // Devices are checked last, so a node that lacks them satisfies everything else.
+  constexpr causes::cause no_device{"NoDevice", "cannot allocate all claims"};
+  if (code == "Unschedulable" && no_device.is_in(message))
+    return first_of({{"DeviceTaint", "has a taint that is not tolerated"}, no_device});
   if (code == "Unschedulable")
     return first_of({causes::unbound_claim, causes::unusable_claim, causes::insufficient, causes::host_port,
                      causes::anti_affinity, causes::others_anti_affinity, causes::pod_affinity, causes::topology_spread,

@@ -129,7 +129,7 @@ private:
     auto [at, fresh] = offers_.try_emplace(&wanted);
     auto& out = at->second;
     if (!fresh) return out;
-    std::string_view kept; // Why a device that matches is not to be had.
+    std::string kept; // Why a device that matches is not to be had.
     for (auto* d : devices_) {
       if (!goes_on()) break;
       auto consumed = is_selected(s, *d) ? capacity_for(s, *d) : std::nullopt;
@@ -138,7 +138,7 @@ private:
       if (auto priced = budget_.price(wanted, *d, std::move(*consumed)))
         out.free.push_back(std::move(*priced));
       else
-        kept = priced.error();
+        kept = std::move(priced.error());
     }
     if (wanted.all ? !out.free.empty() && kept.empty() && !unsettled_ : out.free.size() >= wanted.count) return out;
     auto type = wanted.device_class->name();

@@ -28,12 +28,13 @@ bool device_budget::add_charges(std::vector<candidate::charge>& out, balance& fr
   return true;
 }
 
-tl::expected<candidate, std::string_view> device_budget::price(const alternative& wanted, const device& d,
-                                                               amounts consumed) {
-  using unavailable = tl::unexpected<std::string_view>;
+tl::expected<candidate, std::string> device_budget::price(const alternative& wanted, const device& d,
+                                                          amounts consumed) {
+  using unavailable = tl::unexpected<std::string>;
   const bool taken = all_.is_taken(d);
   if (!wanted.admin && taken && (!d.is_shareable() || all_.usage_of(d).exclusive > 0)) return unavailable("is in use");
-  if (!tolerates_all(wanted, all_.taints_of(d))) return unavailable("has a taint that is not tolerated");
+  if (const auto taint = blocking_taint(wanted, all_.taints_of(d)))
+    return unavailable(std::string("has a taint that is not tolerated: ").append(taint.key()));
   candidate out{&d, std::move(consumed)};
   if (wanted.admin) return out;
   if (d.is_shareable() && !add_charges(out.capacity, capacity_balance(d), out.consumed))

@@ -107,11 +107,13 @@ tl::expected<wanted_devices, std::string> read_requests(const api::object_ptr& c
   return out;
 }
 
-bool tolerates_all(const alternative& wanted, const std::vector<resourcev1::device_taint>& taints) {
-  return std::ranges::all_of(taints, [&](auto taint) {
-    return (taint.effect() != "NoSchedule" && taint.effect() != "NoExecute") ||
-           std::ranges::any_of(wanted.spec.tolerations(), [&](auto each) { return tolerates(each, taint); });
-  });
+resourcev1::device_taint blocking_taint(const alternative& wanted,
+                                        const std::vector<resourcev1::device_taint>& taints) {
+  for (const auto taint : taints)
+    if ((taint.effect() == "NoSchedule" || taint.effect() == "NoExecute") &&
+        std::ranges::none_of(wanted.spec.tolerations(), [&](auto each) { return tolerates(each, taint); }))
+      return taint;
+  return {};
 }
 
 json::object allocation_for(const api::object& claim, const std::vector<const alternative*>& chosen,

@@ -29,8 +29,9 @@ struct wanted_devices {
 [[nodiscard]] tl::expected<wanted_devices, std::string> read_requests(const api::object_ptr& claim,
                                                                       const api::object_table& classes);
 
-/// Whether the request tolerates all taints that block allocation.
-[[nodiscard]] bool tolerates_all(const alternative& wanted, const std::vector<resourcev1::device_taint>& taints);
+/// Returns a taint that blocks allocation and that the request does not tolerate, or an absent view.
+[[nodiscard]] resourcev1::device_taint blocking_taint(const alternative& wanted,
+                                                      const std::vector<resourcev1::device_taint>& taints);
 
 struct given_device {
   const alternative* to;
