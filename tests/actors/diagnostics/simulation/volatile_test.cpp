@@ -100,6 +100,8 @@ struct volatile_cluster {
       if (!s || !s->map.find(1)) return false;
       for (auto& [shard, one] : s->members) {
         if (shard != 1) continue;
+        // A host uses the member of another host until its own has caught up.
+        if (cluster::node_of(one.self) != node) return false;
         now.push_back(one.self);
         if (!one.leading || one.changing || group(*s).voters.size() != 1) continue;
         for (auto& m : one.members)
