@@ -116,6 +116,8 @@ settings::text_or_error flatten_admission_config(const std::string& path) {
   using policies::admission_policy::manifest_documents;
   auto content = settings::read_setting_file(path);
   const auto parsed = content.and_then(manifest_documents);
+  // An empty value would turn the setting off.
+  if (parsed && parsed->empty()) return tl::unexpected(path + ": found no policy or webhook configuration");
   if (!parsed || parsed->size() != 1 || api::string_at(parsed->front(), {"kind"}) != "AdmissionConfiguration")
     return content;
   const auto files = policies::admission_policy::manifest_directories(parsed->front()).and_then(manifest_files);
@@ -132,6 +134,7 @@ settings::text_or_error flatten_admission_config(const std::string& path) {
     if (out.size() > bytes_max)
       return tl::unexpected(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
   }
+  if (out.empty()) return tl::unexpected(path + ": its directories contain no manifests");
   return out;
 }
 

@@ -75,6 +75,7 @@ tl::expected<std::vector<std::string>, std::string> manifest_directories(const a
 tl::expected<std::vector<api::object_ptr>, std::string> read_static_manifests(std::string_view content) {
   const auto parsed = manifest_documents(content);
   if (!parsed) return tl::unexpected(parsed.error());
+  if (parsed->empty()) return tl::unexpected<std::string>("found no policy or webhook configuration");
   std::vector<api::object_ptr> out;
   std::set<std::pair<std::string_view, std::string_view>> names;
   for (const auto& document : *parsed) {
@@ -84,12 +85,19 @@ tl::expected<std::vector<api::object_ptr>, std::string> read_static_manifests(st
     if (!names.emplace(kind, name).second) return tl::unexpected(fmt::format("{} \"{}\" is defined twice", kind, name));
     out.push_back(*object);
   }
+  auto unbound = names;
   for (const auto& object : out) {
     const auto kind = object->kind(), policy_name = api::string_at(object->spec(), {"policyName"});
-    if (kind.ends_with("Binding") && !names.contains({kind.substr(0, kind.rfind("Binding")), policy_name}))
+    if (!kind.ends_with("Binding")) continue;
+    const std::pair target(kind.substr(0, kind.rfind("Binding")), policy_name);
+    if (!names.contains(target))
       return tl::unexpected(
           fmt::format("{} \"{}\": the manifests lack its policy \"{}\"", kind, object->name(), policy_name));
+    unbound.erase(target);
   }
+  for (const auto& [kind, name] : unbound)
+    if (kind.ends_with("Policy"))
+      return tl::unexpected(fmt::format("{} \"{}\" has no effect; add a binding to the manifests", kind, name));
   return out;
 }
 

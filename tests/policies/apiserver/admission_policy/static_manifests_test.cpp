@@ -45,6 +45,8 @@ TEST(static_manifests, reject_invalid_objects_and_references_to_the_api) {
   expect_error(R"(url: "https://a")", "service: {namespace: a, name: b}", "needs clientConfig.url");
   expect_error("MutatingWebhookConfiguration", "Pod", "expected a policy");
   expect_error(valid_manifests, valid_manifests + valid_manifests, "defined twice");
+  expect_error(valid_manifests, valid_manifests.substr(0, valid_manifests.find("---")), "add a binding");
+  expect_error(valid_manifests, "# Nothing\n", "found no policy");
 }
 
 TEST(static_manifests, reject_options_that_would_have_no_effect) {
