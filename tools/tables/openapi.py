@@ -44,7 +44,7 @@ def expression(schema: Table) -> str:
 
 
 def read_fields(schema: Table) -> Table:
-    fields = {}
+    fields: Table = {}
     for name, value in schema.get("properties", {}).items():
         fields[name] = {"type": expression(value)} | ({"required": True} if name in schema.get("required", []) else {})
         fields[name] |= {key: value[f"x-kubernetes-{x}"] for key, x in EXTENSIONS.items() if f"x-kubernetes-{x}" in value}
