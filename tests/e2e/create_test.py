@@ -161,3 +161,23 @@ def test_warnings(k):
                   "must be an integer", said)
         expect_in(ignored, said)
     expect_not_in(ignored, k.done("annotate", "deploy", "warned", "a=b").stderr)
+
+
+def test_every_write_warns_about_a_disabled_field(k):
+    def expect_warning(path, *arguments, **options):
+        done = k.done(*arguments, **options)
+        expect(done.returncode == 0, done.stderr)
+        expect_in(f"Warning: {path}: is dropped", done.stderr)
+
+    web = deployment("isolated", replicas=0, template={"podNetwork": "Isolated"})
+    path = "spec.template.spec.podNetwork"
+    for command in (["create"], ["replace"], ["apply", "--server-side"]):
+        expect_warning(path, *command, "-f", "-", stdin=web)
+    expect_warning(path, "patch", "deploy", "isolated", "-p", json.dumps(web))
+    expect_not_in("podNetwork", k.json("get", "deploy", "isolated")["spec"]["template"]["spec"])
+    expect_not_in("Warning", k.done("annotate", "deploy", "isolated", "a=b").stderr)
+
+    account = k.json("create", "serviceaccount", "attested")["metadata"]
+    url = f"/api/v1/namespaces/{account['namespace']}/serviceaccounts/attested/token"
+    request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {"attestations": {"a": ["b"]}}}
+    expect_warning("spec.attestations", "create", "--raw", url, "-f", "-", stdin=json.dumps(request))

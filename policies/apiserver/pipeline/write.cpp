@@ -1,4 +1,5 @@
 #include "policies/apiserver/pipeline/write.hpp"
+#include "policies/api/schema/disabled.hpp"
 #include "policies/apiserver/admission/chain.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/missing.hpp"
@@ -105,6 +106,15 @@ void note_owner(const write_context& ctx, const json::object* old, json::object&
 void drop_double_owners(const write_context& ctx, json::object& body) {
   auto said = warnings::drop_double_owners(body);
   if (!said.empty() && ctx.notes) ctx.notes->warnings.push_back(std::move(said));
+}
+
+void drop_disabled_fields(const write_context& ctx, const api::group_version_kind& kind, json::object& body,
+                          const api::object* old) {
+  if (ctx.type.custom) return;
+  const auto paths = schema::drop_disabled(kind, body, old ? &old->body() : nullptr);
+  if (!ctx.advise || !ctx.notes) return;
+  for (const auto& path : paths)
+    ctx.notes->warnings.push_back(fmt::format("{}: is dropped, because Troupe does not support this feature", path));
 }
 
 /// What the sender should know of a valid object.
@@ -219,6 +229,7 @@ api::result<void> mutate_again(const write_context& ctx, json::object& body, con
 void prepare(const write_context& ctx, json::object& body, const api::object* old) {
   auto& kind = kind_of(ctx);
   const strategy::context drawn{ctx.now, ctx.random};
+  drop_disabled_fields(ctx, ctx.type.storage_kind, body, old);
   if (old) return strategy::prepare_for_update(ctx.type, kind.prepare, ctx.subresource, body, old->body(), drawn);
   // Admission may have added parts that have defaults of their own, as the token volume.
   set_defaults(ctx, body);
@@ -249,6 +260,8 @@ api::result<std::vector<admission::quota_charge>> charge(const write_context& ct
 }
 
 api::result<void> admit(const write_context& ctx, json::object& body) {
+  if (ctx.subresource == "token")
+    drop_disabled_fields(ctx, {"authentication.k8s.io", "v1", "TokenRequest"}, body, nullptr);
   auto& req = request_of(ctx, body, nullptr);
   if (auto ok = admission::mutate(req, ctx.view); !ok) return ok;
   return admission::check(req, ctx.view);

@@ -1,6 +1,5 @@
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/api/generated_name.hpp"
-#include "policies/api/schema/disabled.hpp"
 #include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/validation/fields.hpp"
 #include <algorithm>
@@ -53,7 +52,6 @@ void prepare_for_create(const schema::descriptor& type, const hooks& kind, json:
   if (api::string_at(metadata, {"name"}).empty())
     if (auto base = std::string(api::string_at(metadata, {"generateName"})); !base.empty())
       metadata["name"] = api::generate_name(base, ctx.random);
-  if (!type.custom) schema::drop_disabled(type.storage_kind, body, nullptr);
   if (type.first_generation > 0) metadata["generation"] = type.first_generation;
   if (type.status_cleared_on_create && type.custom)
     body.erase("status");
@@ -86,7 +84,6 @@ void prepare_for_update(const schema::descriptor& type, const hooks& kind, std::
                         json::object& body, const json::object& old, const context& ctx) {
   auto& metadata = api::ensure_object(body, {"metadata"});
   keep_system_fields(metadata, metadata_of(old));
-  if (!type.custom) schema::drop_disabled(type.storage_kind, body, &old);
   if (subresource == "status" && type.custom) {
     // The status and its owners, and nothing else.
     const auto sent = std::exchange(body, json::object(old, json::storage_ptr()));
