@@ -90,7 +90,7 @@ def waits_for(k: Kubectl, name: str, cause: str) -> None:
         expect_in(cause, why(k, name))
         return True
 
-    wait_for(f"the cause for {name}", told, 30)
+    wait_for(f"the cause for {name}", told)
 
 
 def said(k: Kubectl, name: str) -> str:
@@ -186,7 +186,7 @@ def test_extended_resources_and_their_quota(k: Kubectl) -> None:
             status = k.json("get", "pod", name)["status"]["extendedResourceClaimStatus"]
             expect_equal(said(k, name), f"claim={status['resourceClaimName']}")
         expect_equal(wait_for("the log", lambda: k.run("logs", "explicit", "-c", "plain")).strip(), "claim=")
-        expect_equal(used(), "2")
+        wait_for("the quota to count each device once", lambda: used() == "2")
         expect_in("exceeded quota", k.fails("create", "-f", "-", stdin=claim("third", wanting())))
         k.run("delete", "pods", "--all")
         wait_for("the release of the quota", lambda: used() == "0" and not k.names("resourceclaims"))
@@ -247,6 +247,7 @@ def test_device_taints_evict_pods(k: Kubectl) -> None:
 
 def test_binding_conditions(k: Kubectl) -> None:
     def report(condition: str) -> None:
+        wait_for("the allocation", lambda: k.json("get", "resourceclaim", "remote")["status"]["allocation"])
         waits_for(k, "remote", "has not reported Attached")
         expect_equal(k.json("get", "pod", "remote")["spec"].get("nodeName"), None)
         conditions = [{"type": condition, "status": "True", "reason": "Test", "lastTransitionTime": "2026-01-01T00:00:00Z"}]

@@ -53,7 +53,7 @@ def test_device_plugins(k: Kubectl) -> None:
         wait_for("three lines", lambda: len(k.run("logs", "user").splitlines()) >= 3)
         said = k.run("logs", "user")
         expect_equal(said.split("\n")[:3], ["yes", "allocate two", "start two"])
-        expect_equal(device_health(k, "user"), "two Healthy")
+        wait_for("the pod to report its device", lambda: device_health(k, "user") == "two Healthy")
         process.send_signal(signal.SIGUSR1)
         wait_for("the broken one", lambda: offered(k) == ("1", "2"))
         k.apply(

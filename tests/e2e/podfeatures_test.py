@@ -63,7 +63,8 @@ def test_probes_with_h2c_and_grpc_over_tls(k):
             "h2c-fails": {"httpGet": {"port": failing, "protocol": "HTTP2"}},
             "grpc-fails": {"grpc": {"port": plain, "mode": "TLS"}},
         }
-        k.apply(*(pod(n, spec={"hostNetwork": True}, readinessProbe={**p, "periodSeconds": 1}) for n, p in probes.items()))
+        timing = {"periodSeconds": 1, "timeoutSeconds": 10}
+        k.apply(*(pod(n, spec={"hostNetwork": True}, readinessProbe=p | timing) for n, p in probes.items()))
         k.ready("h2c", "grpc-tls")
         wait_for("the HTTP status", lambda: "statuscode: 503" in k.run("describe", "pod", "h2c-fails"))
         wait_for("the TLS error", lambda: "handshake failure" in k.run("describe", "pod", "grpc-fails"))
@@ -125,7 +126,7 @@ def test_pod_level_defaults_include_what_admission_adds(k):
 
 
 def check_declared_features(k):
-    own = k.json("get", "nodes")["items"][0]["status"]
+    own = wait_for("the node", lambda: k.json("get", "nodes")["items"][0]["status"])
     expect_in("RestartAllContainersOnContainerExits", own["declaredFeatures"])
     expect_in("runningInUserNamespace", own["nodeInfo"])
     k.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "other", "labels": {"other": "yes"}}})
@@ -144,7 +145,10 @@ def check_declared_features(k):
     wait_for("the reason", lambda: "didn't match Pod's required features" in k.run("describe", "pod", "rules"))
     k.apply(pod("sized", spec={**spec, "nodeName": "other", "resources": {"requests": {"cpu": "10m"}}}))
     resize = ["patch", "pod", "sized", "--subresource=resize", "-p", '{"spec":{"resources":{"requests":{"cpu":"20m"}}}}']
-    wait_for("the rejection", lambda: "requires features InPlacePodLevelResourcesVerticalScaling" in k.fails(*resize))
+    # A real resize that passed before admission saw the node's status could not be repeated.
+    rejection = "requires features InPlacePodLevelResourcesVerticalScaling"
+    wait_for("the rejection", lambda: rejection in k.fails(*resize, "--dry-run=server"))
+    expect_in(rejection, k.fails(*resize))
 
     report("v1.36.0+troupe-0.1.0")
     expect_scheduled("rules")

@@ -4,7 +4,7 @@ import json
 import os
 
 from harness import expect, expect_equal, expect_in, wait_for
-from own_client import own_client
+from own_client import own_client, own_cluster
 from pod_signer import Signer, decision, pod_with, status_patch
 
 RUNS = "once"
@@ -61,15 +61,21 @@ def test_only_the_signer_decides_and_a_denial_is_explained(k):
     k.run("delete", "pod", "denied")
 
 
-def test_the_bundle_of_the_api_servers_has_two_versions_and_is_restored(k):
+def check_serving_bundle(k):
     def bundles(version):
         query = "fieldSelector=spec.signerName=kubernetes.io/kube-apiserver-serving"
         return json.loads(k.run("get", "--raw", f"/apis/certificates.k8s.io/{version}/clustertrustbundles?{query}"))["items"]
 
-    (bundle,) = bundles("v1")
+    (bundle,) = wait_for("the bundle", lambda: bundles("v1"))
     name = bundle["metadata"]["name"]
     expect_equal(k.json("get", "clustertrustbundle", name)["apiVersion"], "certificates.k8s.io/v1")
     edit = {"spec": {"trustBundle": "# Edited\n" + bundle["spec"]["trustBundle"]}}
     for verb, *flags in (["patch", "-p", json.dumps(edit)], ["delete", "--wait=false"]):
         k.run(verb, "clustertrustbundle", name, *flags)
         wait_for(f"the repair after a {verb}", lambda: [each["spec"] for each in bundles("v1beta1")] == [bundle["spec"]])
+
+
+def test_the_bundle_of_the_api_servers_has_two_versions_and_is_restored(outer):
+    # The pods of other tests mount the shared cluster's bundle.
+    with own_cluster(outer) as k:
+        check_serving_bundle(k)
