@@ -43,6 +43,8 @@ constexpr missing table[] = {
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},
+    {"ResourceSlice", "spec.devices[].nodeAllocatableResourceMappings", nullptr,
+     "is ignored; the device uses none of the node's resources", "needs a feature gate for it", ""},
 };
 
 } // namespace
