@@ -3,6 +3,7 @@
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/api/image_reference.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/kubelet/images/image_pull.hpp"
 #include <algorithm>
@@ -23,6 +24,8 @@ std::string key_of(const pull_order& order) {
   auto out = order.image;
   for (auto& login : order.logins)
     out += "\n" + login.uid + " " + login.hash;
+  if (const auto& account = order.account; !account.name.empty())
+    out += "\n" + account.ns + "/" + account.name + " " + account.uid;
   return out;
 }
 
@@ -35,7 +38,10 @@ void puller_state::begin(const environment& e) {
   self->attach_functor([helper = files] { caf::anon_send_exit(helper, caf::exit_reason::user_shutdown); });
   // Nobody may be told about images before their record is known.
   self->request(files, config.pull_timeout, load_atom::value)
-      .await([this](const std::string& text) { access = node::image_access::parse(text); },
+      .await([this](const shared<registry_startup>& loaded) {
+ access = node::image_access::parse(loaded->image_access);
+ providers = loaded->providers;
+ },
              [this](caf::error& error) {
                spdlog::error("kubelet: no_record_of_images error=\"{}\"", text_of(error));
                access = node::image_access::parse("");
@@ -90,13 +96,13 @@ void puller_state::next() {
 }
 
 task<> puller_state::run(std::string key) {
-  const auto image = running.at(key).order->image;
-  auto logins = running.at(key).order->logins;
+  const auto order = running.at(key).order;
+  const auto image = order->image;
+  auto logins = order->logins;
   if (files) {
-    const auto own = co_await self->request(files, file_timeout, read_atom::value, image).or_error();
+    const auto own = co_await self->request(files, file_timeout, read_atom::value, order).or_error();
     if (!own) co_return finish(key, {}, own.error());
-    for (const auto& c : **own)
-      logins.push_back({.user = c.user, .password = c.password, .ns = {}, .name = {}, .uid = {}, .hash = {}});
+    logins.insert(logins.end(), (*own)->items.begin(), (*own)->items.end());
   }
   if (files && !logins.empty()) {
     access.begun(image);
@@ -191,7 +197,17 @@ puller_actor::behavior_type puller(puller_state::self_pointer self, environment_
   return {
       [self](runtime::pull_atom, const shared<pull_order>& order) { return self->state.pull(order); },
       [self](lookup_atom, const shared<pull_order>& order, const std::string& id) {
-        return self->state.access.may_use(order->image, id, order->named, order->logins);
+        auto logins = order->logins;
+        if (const auto& account = order->account; !account.uid.empty())
+          logins.push_back(node::account_login(account.ns, account.name, account.uid));
+        return self->state.access.may_use(order->image, id, order->named, logins);
+      },
+      [self](list_atom, const std::string& image) {
+        token_providers matching;
+        if (const auto ref = policies::oci::parse_reference(image))
+          for (const auto& provider : self->state.providers.items)
+            if (policies::oci::knows_image(provider, ref->name())) matching.items.push_back(provider);
+        return share(std::move(matching));
       },
       [self](stats_atom, const std::string& image) { return self->state.watch(image); },
       [self](stop_atom, const std::string& pod_uid) { self->state.cancel(pod_uid); },

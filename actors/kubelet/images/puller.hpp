@@ -4,7 +4,6 @@
 #include "actors/kubelet/images/registry_access.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_access.hpp"
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <deque>
 #include <map>
@@ -12,14 +11,6 @@
 #include <vector>
 
 namespace troupe::actors::kubelet {
-
-/// What a pod wants, and the users of its Secrets.
-struct pull_order {
-  std::string image;
-  std::vector<policies::node::pull_login> logins;
-  bool named = false; ///< what is here has this very name
-  std::string pod_uid = {};
-};
 
 /// An image that was pulled, and how long that took without the time in the queue.
 struct pulled_image {
@@ -33,6 +24,8 @@ using puller_actor =
     caf::typed_actor<caf::replies_to<runtime::pull_atom, shared<pull_order>>::with<shared<pulled_image>>,
                      /// Whether the pod may use the image of that id, which is here, without a pull.
                      caf::replies_to<lookup_atom, shared<pull_order>, std::string>::with<bool>,
+                     /// Returns the providers that need a ServiceAccount token for an image.
+                     caf::replies_to<list_atom, std::string>::with<shared<token_providers>>,
                      /// How far the pull of an image is, told after a while; zeros if it is over or nobody knows.
                      caf::replies_to<stats_atom, std::string>::with<runtime::pull_progress>,
                      /// Fails the open pull requests of the pod with this UID. Pulls that have started continue.
@@ -79,6 +72,7 @@ struct puller_state {
   puller_config config;
   registry_access_actor files; ///< null without a data directory
   policies::node::image_access access;
+  token_providers providers{}; ///< A copy, because `files` blocks while a provider runs.
   std::map<std::string, pull_job> running;            ///< by image and users
   std::deque<std::pair<std::string, pull_job>> queue; ///< keys that are not running, each once
   std::map<std::uint64_t, watcher> watchers;
@@ -93,7 +87,3 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
 }
 
 } // namespace troupe::actors::kubelet
-
-// Between the actors of one kubelet.
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::pull_order)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::pull_order>)

@@ -32,17 +32,23 @@ namespace files = runtime::files;
 } // namespace
 
 /// Files are read at each pull: logging in with docker or podman counts at once.
-std::vector<runtime::credentials> registry_access_state::logins(const std::string& image) {
+found_logins registry_access_state::logins(const pull_order& order) {
+  const auto& account = order.account;
   auto [all, errors] = runtime::registry_settings(config.data_dir).read_logins(config.auth_file);
   for (const auto& [file, error] : errors)
     problems.record(registry_credentials_invalid.about(file, error));
   runtime::node_logins provided{.logins = std::move(all)};
-  if (auto ref = oci::parse_reference(image)) providers.add_logins(ref->name(), env->now(), provided);
+  if (auto ref = oci::parse_reference(order.image)) providers.add_logins(ref->name(), env->now(), provided, account);
   for (const auto& [provider, error] : provided.errors)
     problems.record(credential_provider_failed.about(provider, error));
-  std::vector<runtime::credentials> out;
-  for (auto& login : oci::logins_for(std::move(provided.logins), image))
-    out.push_back({login.user, login.password});
+  found_logins out;
+  for (const auto& login : oci::logins_for(std::move(provided.logins), order.image)) {
+    auto& added = out.items.emplace_back();
+    if (login.source == runtime::credential_providers::account_source)
+      added = policies::node::account_login(account.ns, account.name, account.uid);
+    added.user = login.user;
+    added.password = login.password;
+  }
   return out;
 }
 
@@ -65,18 +71,21 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   auto record = s.config.data_dir + "/image-access.json";
   tell_state(self, [self] {
     auto& now = self->state;
-    return api::json::object{{"providers", now.providers.size()}, {"answersKept", now.providers.cached()}};
+    return api::json::object{{"providers", now.providers.all().size()}, {"answersKept", now.providers.cached()}};
   });
   return {
-      [self](read_atom, const std::string& image) { return share(self->state.logins(image)); },
+      [self](read_atom, const shared<pull_order>& order) { return share(self->state.logins(*order)); },
       [self, record](load_atom) {
         using policies::node::image_access;
-        if (::access(record.c_str(), F_OK) != 0 && errno == ENOENT) return image_access().text();
-        auto text = files::read(record).value_or("");
-        if (image_access::parse(text).incomplete())
+        const bool is_new = ::access(record.c_str(), F_OK) != 0 && errno == ENOENT;
+        registry_startup out;
+        out.image_access = is_new ? image_access().text() : files::read(record).value_or("");
+        for (const auto& provider : self->state.providers.all())
+          if (provider.token) out.providers.items.push_back(provider);
+        if (image_access::parse(out.image_access).incomplete())
           image_access_lost.set(*self, record,
                                 "the file was damaged, so pods must pull images again and cannot use imported ones");
-        return text;
+        return share(std::move(out));
       },
       [self, record](write_atom, const std::string& text) -> caf::result<void> {
         // This syncs the file. Otherwise a power failure could empty it, which would block all imported images.

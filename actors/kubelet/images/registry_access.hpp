@@ -5,19 +5,45 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/credential_providers.hpp"
 #include "actors/runtime/interface/messages.hpp"
+#include "policies/kubelet/images/pull_secret.hpp"
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <string>
 #include <vector>
 
 namespace troupe::actors::kubelet {
 
+/// An image that a pod needs, and the pod's credentials.
+struct pull_order {
+  std::string image;
+  std::vector<policies::node::pull_login> logins; ///< From its Secrets
+  bool named = false;                             ///< The local image has exactly this name.
+  std::string pod_uid = {};
+  policies::oci::pull_account account = {}; ///< Set only if a provider with `tokenAttributes` matches the image.
+};
+
+struct found_logins {
+  std::vector<policies::node::pull_login> items{};
+};
+
+/// Credential providers that have `tokenAttributes`.
+struct token_providers {
+  std::vector<policies::oci::credential_provider> items{};
+};
+
+/// What the puller needs before it handles its first request.
+struct registry_startup {
+  std::string image_access{};
+  token_providers providers{};
+};
+
 /// What the node itself knows about registries; blocks.
 using registry_access_actor = caf::typed_actor<
     /// Users of the registry of an image, for pods whose own Secrets do not open it: from `config.json` in the data
     /// directory, docker's files of root, and programs of the node.
-    caf::replies_to<read_atom, std::string>::with<shared<std::vector<runtime::credentials>>>,
+    caf::replies_to<read_atom, shared<pull_order>>::with<shared<found_logins>>,
     /// The record of who may use which image (policies/kubelet/images/image_access), and its next version.
-    caf::replies_to<load_atom>::with<std::string>, caf::reacts_to<write_atom, std::string>>;
+    caf::replies_to<load_atom>::with<shared<registry_startup>>, caf::reacts_to<write_atom, std::string>>;
 
 struct registry_access_config {
   std::string data_dir;
@@ -29,7 +55,7 @@ struct registry_access_config {
 struct registry_access_state {
   static inline const char* name = "registry_access";
 
-  [[nodiscard]] std::vector<runtime::credentials> logins(const std::string& image);
+  [[nodiscard]] found_logins logins(const pull_order& order);
 
   environment_ptr env;
   registry_access_config config;
@@ -41,3 +67,13 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
                                                      environment_ptr env, registry_access_config config);
 
 } // namespace troupe::actors::kubelet
+
+// These stay between the actors of one kubelet.
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::pull_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::pull_order>)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::found_logins)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::found_logins>)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::token_providers)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::token_providers>)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::registry_startup)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::registry_startup>)

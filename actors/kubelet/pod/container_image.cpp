@@ -48,23 +48,38 @@ task<> report_pull_progress(pod_context& context, std::string container, std::we
 class image_request {
 public:
   image_request(pod_context& context, const std::string& container, const node::wanted_image& image,
-                std::string& failed_image)
-      : context_(context), container_(container), image_(image), failed_image_(failed_image) {}
+                std::string& failed_image, pull_tokens& tokens)
+      : context_(context), container_(container), image_(image), failed_image_(failed_image),
+        identity_(context, tokens) {}
 
   task<runtime::image_info> run(shared<found_objects> sources) {
     if (const auto problem = node::image_name_problem(image_.name)) throw reject(*problem, invalid_name_backoff);
     const auto present = co_await find_on_node();
-    const auto order = order_for(present, sources);
+    auto order = order_for(present, sources);
     const auto step = node::image_step_for(image_.policy, image_.name, static_cast<bool>(present));
     // The registry is probably unreachable too, so `imagePullPolicy: Always` would keep the pod from restarting.
-    if (step == node::image_step::use || (present && context_.is_offline() && ran_before(*present))) {
-      const bool allowed = co_await may_use(order, present);
-      if (allowed) {
-        context_.event(false, "Pulled", node::present_text(image_.name), container_);
-        co_return *present;
-      }
+    const bool prefers_local =
+        step == node::image_step::use || (present && context_.is_offline() && ran_before(*present));
+    bool allowed = false;
+    if (prefers_local) allowed = co_await may_use(order, present);
+    if (!allowed) co_await read_account();
+    if (prefers_local && identity_.is_needed()) {
+      order = identity_.added_to(*order);
+      // Without the API server, the ServiceAccount's UID is unknown. The container may still restart from its image.
+      allowed = identity_.is_api_unavailable() && ran_before(*present);
+      if (!allowed) allowed = co_await may_use(order, present);
+    }
+    if (allowed) {
+      context_.event(false, "Pulled", node::present_text(image_.name), container_);
+      co_return *present;
     }
     if (image_.policy == "Never") throw reject(node::image_never_pull(image_.name), missing_image_backoff);
+    if (identity_.is_needed()) {
+      co_await identity_.fetch_tokens();
+      // `abort_pulls` may have run meanwhile, and would have missed this pull.
+      if (context_.record.ending) throw pull_failed("the pod has terminated");
+      order = identity_.added_to(*order);
+    }
     co_return co_await pull(order);
   }
 
@@ -77,6 +92,14 @@ private:
   task<shared<runtime::image_info>> find_on_node() {
     try {
       co_return co_await context_.cri().image_status(image_.name);
+    } catch (const request_error& error) {
+      throw inspection_failed(error);
+    }
+  }
+
+  task<> read_account() {
+    try {
+      co_await identity_.read_account(image_.name);
     } catch (const request_error& error) {
       throw inspection_failed(error);
     }
@@ -101,7 +124,8 @@ private:
     try {
       pulled = co_await context_.request(context_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
     } catch (const request_error& error) {
-      throw pull_failed(error);
+      identity_.discard_tokens();
+      throw pull_failed(user_text(error.cause()) + identity_.skip_reasons());
     }
     context_.record_of(container_).pull.reset();
     const api::duration took(pulled->pull_us);
@@ -140,17 +164,18 @@ private:
     return {"ImageInspectError", user_text(error.cause()), missing_image_backoff};
   }
 
-  [[nodiscard]] container_failure pull_failed(const request_error& error) const {
+  [[nodiscard]] container_failure pull_failed(const std::string& message) const {
     failed_image_ = image_.name;
     auto& backoff = context_.record_of(container_).pull;
     backoff.next(context_.steady_now(), context_.steady_now());
-    return reject(node::image_pull_failed(image_.name, user_text(error.cause())), backoff.delay);
+    return reject(node::image_pull_failed(image_.name, message), backoff.delay);
   }
 
   pod_context& context_;
   const std::string& container_;
   const node::wanted_image& image_;
   std::string& failed_image_;
+  pull_identity identity_;
 };
 
 } // namespace
@@ -161,7 +186,7 @@ task<runtime::image_info> pod_images::ensure(std::string container, shared<found
   if (!spec) co_return runtime::image_info();
   const auto images = node::images_of(*context_.pod, spec);
   for (const auto& wanted : images) {
-    image_request request(context_, container, wanted, failed_images_[container]);
+    image_request request(context_, container, wanted, failed_images_[container], tokens_);
     auto image = co_await request.run(sources);
     if (!first) first = std::move(image);
   }

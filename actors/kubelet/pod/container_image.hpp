@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/task.hpp"
+#include "actors/kubelet/pod/pull_identity.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "actors/runtime/interface/interface.hpp"
 #include <map>
@@ -25,6 +26,7 @@ public:
 private:
   pod_context& context_;
   std::map<std::string, std::string> failed_images_; ///< The last image whose pull failed, by container.
+  pull_tokens tokens_;
 };
 
 } // namespace troupe::actors::kubelet

@@ -4,10 +4,26 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
+
+namespace {
+
+constexpr std::size_t provider_cache_bytes_max = std::size_t{4} << 20;
+
+/// A provider's error output becomes a health problem, which must not show the token.
+std::string without_token(std::string output, const policies::oci::provider_token* sent) {
+  if (!sent || sent->token.empty()) return output;
+  constexpr std::string_view mask = "[redacted]";
+  for (auto at = output.find(sent->token); at != std::string::npos; at = output.find(sent->token, at + mask.size()))
+    output.replace(at, sent->token.size(), mask);
+  return output;
+}
+
+} // namespace
 
 tl::expected<credential_providers, std::string> credential_providers::load(const std::string& file,
                                                                            const std::string& directory) {
@@ -26,9 +42,12 @@ tl::expected<credential_providers, std::string> credential_providers::load(const
 
 tl::expected<policies::oci::provider_answer, std::string>
 credential_providers::call(const policies::oci::credential_provider& provider, const std::string& image,
-                           api::time_point now) {
+                           api::time_point now, const policies::oci::pull_account& account) {
+  const auto* sent = policies::oci::token_for(provider, account);
+  const auto owner = policies::oci::cache_owner(provider, account);
   for (const auto& scope : {image, image.substr(0, image.find('/')), std::string()})
-    if (const auto known = cache_.find({provider.name, scope}); known != cache_.end()) return known->second.response;
+    if (const auto known = cache_.find({provider.name, scope, owner}); known != cache_.end())
+      return known->second.response;
   net::process::command invocation{.argv = {directory_ + "/" + provider.name}};
   invocation.argv.insert(invocation.argv.end(), provider.args.begin(), provider.args.end());
   for (auto** variable = ::environ; variable && *variable; ++variable)
@@ -38,24 +57,46 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
     std::erase_if(invocation.env, [&](const auto& each) { return each.starts_with(prefix); });
     invocation.env.push_back(prefix + value);
   }
-  const auto input = policies::oci::provider_request(provider, image);
+  const auto input = policies::oci::provider_request(provider, image, sent);
   invocation.input = input;
   invocation.limit = std::chrono::minutes(1);
   const auto done = net::process::run(invocation);
   if (done.timed_out) return tl::unexpected(std::string("the credential provider timed out"));
-  if (!done.ok())
-    return tl::unexpected(fmt::format("exit code {}: {}", done.code, text::trim(text::first_bytes(done.err, 500))));
-  auto response = policies::oci::parse_provider_answer(provider, image, done.out);
-  if (response && response->cache_seconds > 0)
-    cache_[{provider.name, response->valid_for}] = {*response, now + std::chrono::seconds(response->cache_seconds)};
+  if (!done.ok()) {
+    const auto output = without_token(done.err, sent);
+    return tl::unexpected(fmt::format("exit code {}: {}", done.code, text::trim(text::first_bytes(output, 500))));
+  }
+  auto response = policies::oci::parse_provider_answer(provider, image, done.out, sent);
+  if (!response) return response;
+  if (sent)
+    for (auto& login : response->logins)
+      login.source = account_source;
+  if (response->cache_seconds > 0)
+    store({provider.name, response->valid_for, owner},
+          {*response, now + std::chrono::seconds(response->cache_seconds),
+           sizeof(cache_key) + sizeof(cache_entry) + image.size() + owner.size() + done.out.size()});
   return response;
 }
 
-void credential_providers::add_logins(const std::string& image, api::time_point now, node_logins& to) {
+void credential_providers::store(const cache_key& key, cache_entry entry) {
+  if (entry.bytes > provider_cache_bytes_max) return;
+  auto total = entry.bytes;
+  for (const auto& each : cache_)
+    total += each.second.bytes;
+  while (total > provider_cache_bytes_max) {
+    const auto first = std::ranges::min_element(cache_, {}, [](const auto& each) { return each.second.expiry; });
+    total -= first->second.bytes;
+    cache_.erase(first);
+  }
+  cache_[key] = std::move(entry);
+}
+
+void credential_providers::add_logins(const std::string& image, api::time_point now, node_logins& to,
+                                      const policies::oci::pull_account& account) {
   std::erase_if(cache_, [&](const auto& each) { return each.second.expiry <= now; });
   for (const auto& provider : providers_) {
-    if (!policies::oci::knows_image(provider, image)) continue;
-    if (const auto response = call(provider, image, now))
+    if (!policies::oci::knows_image(provider, image) || !policies::oci::serves_account(provider, account)) continue;
+    if (const auto response = call(provider, image, now, account))
       to.logins.insert(to.logins.end(), response->logins.begin(), response->logins.end());
     else
       to.errors[provider.name] = fmt::format("image {}: {}", image, response.error());

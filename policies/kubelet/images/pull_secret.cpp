@@ -4,6 +4,10 @@
 
 namespace troupe::policies::node {
 
+pull_login account_login(const std::string& ns, const std::string& name, const std::string& uid) {
+  return {.user = {}, .password = {}, .ns = ns, .name = "serviceaccounts/" + name, .uid = uid, .hash = {}};
+}
+
 std::vector<std::string> pull_secret_names(corev1::pod pod) {
   std::vector<std::string> out;
   for (auto s : pod.spec().image_pull_secrets())

@@ -13,6 +13,9 @@ struct pull_login {
   std::string hash;          ///< of user and password; for who keeps a record
 };
 
+/// Identifies a ServiceAccount in `image_access`, by a name that no Secret can have. It has no user or password.
+[[nodiscard]] pull_login account_login(const std::string& ns, const std::string& name, const std::string& uid);
+
 /// Names in the pod's imagePullSecrets, to which admission has added those of its service account.
 [[nodiscard]] std::vector<std::string> pull_secret_names(corev1::pod pod);
 

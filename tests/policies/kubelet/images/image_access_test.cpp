@@ -28,6 +28,16 @@ TEST(image_access, an_image_pulled_with_a_secret_is_for_pods_that_have_it) {
   EXPECT_TRUE(all.may_use("reg.test/a:1", "sha256:1", true, {}));
 }
 
+TEST(image_access, an_image_pulled_for_a_service_account_is_private_to_it) {
+  image_access before;
+  before.pulled("reg.test/a:1", "sha256:1", account_login("red", "pull", "uid-1"));
+  const auto all = image_access::parse(before.text());
+  EXPECT_TRUE(all.may_use("reg.test/a:1", "sha256:1", true, {account_login("red", "pull", "uid-1")}));
+  EXPECT_FALSE(all.may_use("reg.test/a:1", "sha256:1", true, {account_login("red", "pull", "recreated")}));
+  EXPECT_FALSE(all.may_use("reg.test/a:1", "sha256:1", true, {team})) << "a Secret of the same name";
+  EXPECT_FALSE(all.may_use("reg.test/a:1", "sha256:1", true, {}));
+}
+
 TEST(image_access, what_was_under_way_when_the_node_ended_is_not_for_everybody) {
   image_access all;
   all.begun("a");
