@@ -39,9 +39,9 @@ void puller_state::begin(const environment& e) {
   // Nobody may be told about images before their record is known.
   self->request(files, config.pull_timeout, load_atom::value)
       .await([this](const shared<registry_startup>& loaded) {
- access = node::image_access::parse(loaded->image_access);
- providers = loaded->providers;
- },
+               access = node::image_access::parse(loaded->image_access);
+               providers = loaded->providers;
+             },
              [this](caf::error& error) {
                spdlog::error("kubelet: no_record_of_images error=\"{}\"", text_of(error));
                access = node::image_access::parse("");
