@@ -73,7 +73,11 @@ def check_pulls(k, image, log):
     expect_equal(user["username"], "system:serviceaccount:default:team")
     expect_equal(user["extra"]["authentication.kubernetes.io/pod-name"], ["first"])
 
-    errors = {"other": "401", "denied": "not authorized to request tokens", "plain": "requires the annotation password"}
+    errors = {
+        "other": "authorization failed",
+        "denied": "not authorized to request tokens",
+        "plain": "requires the annotation password",
+    }
     k.apply(using("local", "team", "Never"), using("cached", "team", "Always"), *(using(name, name) for name in errors))
     k.ready("local", "cached")
     for name, error in errors.items():
