@@ -171,7 +171,8 @@ def test_every_write_warns_about_a_disabled_field(k):
 
     web = deployment("isolated", replicas=0, template={"podNetwork": "Isolated"})
     path = "spec.template.spec.podNetwork"
-    for command in (["create"], ["replace"], ["apply", "--server-side"]):
+    # Field managers are recorded before the field is dropped, so the apply conflicts with the replace.
+    for command in (["create"], ["replace"], ["apply", "--server-side", "--force-conflicts"]):
         expect_warning(path, *command, "-f", "-", stdin=web)
     expect_warning(path, "patch", "deploy", "isolated", "-p", json.dumps(web))
     expect_not_in("podNetwork", k.json("get", "deploy", "isolated")["spec"]["template"]["spec"])
