@@ -81,6 +81,8 @@ def comparable(response: Response) -> Response:
     body = {key: value for key, value in response.body.items() if key not in ignored}
     if transitions.value_at(body, ("status", "lastPhaseTransitionTime")) is not ABSENT:
         body = transitions.replaced(body, ("status", "lastPhaseTransitionTime"), "(generated)")
+    if body.get("kind") == "HorizontalPodAutoscaler":  # Kubernetes sets its generation only from 1.37.
+        body = transitions.replaced(body, ("metadata", "generation"), ABSENT)
     return Response(response.status, body, [])
 
 
