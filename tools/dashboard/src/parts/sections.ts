@@ -23,6 +23,7 @@ const byGroup: Record<string, Section> = {
   "apiregistration.k8s.io": "cluster",
   "node.k8s.io": "cluster",
   "resource.k8s.io": "cluster",
+  "storagemigration.k8s.io": "cluster",
 };
 
 const ofCore: Record<string, Section> = {
