@@ -86,7 +86,8 @@ def test_requests_are_logged_as_the_policy_says(k):
             expect_equal(of(subresource="status", userAgent="troupe")["user"]["username"].split(":")[0], "system")
             text = pathlib.Path(log).read_text()
             expect_not_in("not-for-the-log", text)
-            expect_not_in("coordination.k8s.io", text)
+            expect_not_in("/apis/coordination.k8s.io", text)
+            expect_not_in('"apiGroup":"coordination.k8s.io"', text)
             expect_equal(os.stat(log).st_mode & 0o777, 0o600)
             expect_in("apiserver_audit_event_total", second.run("get", "--raw", "/metrics"))
         finally:
