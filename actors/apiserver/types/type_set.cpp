@@ -26,14 +26,21 @@ std::set<std::string> stored_builtin_types(const policies::schema::registry& typ
 }
 
 /// Disables the built-in types that the sender lacks. The controllers that follow all types would wait for them.
-void disable_missing_types(caf::deserializer& source, policies::schema::extensions& to) {
+caf::error disable_missing_types(caf::deserializer& source, policies::schema::extensions& to) {
   const auto& own = policies::schema::registry::builtin();
   std::set<std::string> stored;
-  if (source(stored)) { // Releases with only the types of Kubernetes 1.36 do not send the list.
+  std::size_t count = 0;
+  if (source.begin_sequence(count)) { // Releases with only the types of Kubernetes 1.36 do not send the list.
     stored = stored_builtin_types(own);
     stored.erase("devicetaintrules.resource.k8s.io");
     stored.erase("podcertificaterequests.certificates.k8s.io");
     stored.erase("storageversionmigrations.storagemigration.k8s.io");
+  } else {
+    for (std::string name; count > 0; --count) {
+      if (auto error = source(name)) return error;
+      stored.insert(name);
+    }
+    if (auto error = source.end_sequence()) return error;
   }
   for (const auto& type : own.all()) {
     if (!type.stored() || stored.contains(type.storage.text())) continue;
@@ -41,6 +48,7 @@ void disable_missing_types(caf::deserializer& source, policies::schema::extensio
     disabled.served = false;
     disabled.verbs = {};
   }
+  return caf::none;
 }
 
 } // namespace
@@ -86,7 +94,7 @@ caf::error inspect(caf::deserializer& source, type_set& set) {
     if (!list.is_object()) return caf::sec::invalid_argument;
     group.resources = std::make_shared<const boost::json::object>(std::move(list.get_object()));
   }
-  disable_missing_types(source, added);
+  if (auto error = disable_missing_types(source, added)) return error;
   set.types = policies::schema::registry::extended(std::move(added));
   return caf::none;
 }
