@@ -1,10 +1,18 @@
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/problem_kind.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 
 namespace troupe::actors::scheduler {
+
+namespace {
+
+constexpr health::problem_kind taint_rules_unavailable{
+    "DeviceTaintRulesUnavailable", "Upgrade all API servers, and run 'troupe doctor'.", std::chrono::seconds(30), true};
+
+} // namespace
 
 void scheduler_state::process_backlog() {
   backlog.process([this](const informer::update& u) { pods_changed(u); });
@@ -142,19 +150,22 @@ void scheduler_state::follow_devices() {
   start_task(detect_missing_taint_rules());
 }
 
-/// An API server of an older release has neither DeviceTaintRules nor a permission for them, so no list ever arrives.
+/// An API server of an older release has no DeviceTaintRules, so no list ever arrives. Only its types prove that: after
+/// a failed request, there may still be rules.
 task<> scheduler_state::detect_missing_taint_rules() {
   constexpr caf::timespan interval = std::chrono::seconds(2);
   const auto& type = policies::dra::taint_rules_type;
-  const auto call = apiserver::list(identity(), {"resource.k8s.io", "v1", "devicetaintrules"});
   while (true) {
     co_await wait_for(self->core(), interval);
     if (devices_known.contains(type.resource)) co_return;
-    if (!api) continue;
-    const auto reply = co_await write(call);
-    if (reply && (reply->code == 403 || reply->code == 404)) devices_known.insert(type.resource);
-    resume();
+    const auto types = env->types();
+    if (const auto* known = types->find_stored(type); !known || !known->stored()) break;
+    taint_rules_unavailable.set(*self, "", "the rules are not loaded, so pods that need devices stay Pending");
   }
+  health::reporter(*self).raise(
+      taint_rules_unavailable.about("", "the API server runs a release without them, so the scheduler ignores them"));
+  devices_known.insert(type.resource);
+  resume();
 }
 
 bool scheduler_state::knows_devices_for(const scheduling::pod_info& pod) const {
@@ -166,6 +177,7 @@ bool scheduler_state::knows_devices_for(const scheduling::pod_info& pod) const {
 
 void scheduler_state::devices_changed(const informer::update& u) {
   devices_known.insert(u.type.resource);
+  if (u.type == policies::dra::taint_rules_type) taint_rules_unavailable.set(*self, "", "");
   if (u.replace) all.devices.clear(u.type);
   bool helps_all = u.replace || u.type != policies::dra::claims_type;
   for (auto& c : u.changes) {

@@ -467,3 +467,11 @@ def test_a_server_with_other_types(k: Kubectl) -> None:
             server.shutdown()
     expect_equal([request[:2] for request in asked], [("GET", None), ("PATCH", "application/merge-patch+json")])
     expect_equal(json.loads(asked[1][2])["spec"], {"sizes": [2]})
+
+
+def test_describe_warns_about_objects_that_it_may_not_list(k: Kubectl) -> None:
+    k.run("create", "serviceaccount", "described")
+    k.run("create", "role", "describer", "--verb=get", "--resource=serviceaccounts")
+    k.run("create", "rolebinding", "describer", "--role=describer", "--user=describer")
+    warnings = own_client(k).done("describe", "sa/described", "--as=describer").stderr
+    expect_in("the description is incomplete: events is forbidden", warnings)

@@ -1,6 +1,7 @@
 #include "actors/framework/base/send.hpp"
 #include "policies/api/list_at.hpp"
 #include "tests/actors/scheduler/fixture.hpp"
+#include "tests/support/problems.hpp"
 
 namespace troupe::actors::scheduler {
 namespace {
@@ -98,11 +99,29 @@ struct scheduler_with_old_api_test : scheduler_devices_test {
 };
 
 TEST_F(scheduler_with_old_api_test, allocates_once_it_knows_that_there_are_no_taint_rules) {
+  policies::schema::extensions older;
+  auto& missing = older.custom.emplace_back(*env->types()->find_stored(policies::dra::taint_rules_type));
+  missing.served = false;
+  missing.verbs = {};
+  env->serve(policies::schema::registry::extended(std::move(older)));
   add_user("a");
   EXPECT_TRUE(claims.empty());
   pass(std::chrono::seconds(2));
   pass(std::chrono::seconds(10));
   EXPECT_EQ(device_of("a"), "x");
+  EXPECT_TRUE(lists_problem(sys, "DeviceTaintRulesUnavailable"));
+}
+
+TEST_F(scheduler_with_old_api_test, waits_for_taint_rules_that_are_served_but_unreadable) {
+  add_user("a");
+  pass(std::chrono::seconds(2));
+  pass(std::chrono::minutes(1));
+  EXPECT_TRUE(claims.empty());
+  EXPECT_TRUE(lists_problem(sys, "DeviceTaintRulesUnavailable"));
+  show("devicetaintrules", object(R"({"metadata":{"name":"unused"}})"));
+  pass(std::chrono::seconds(10));
+  EXPECT_EQ(device_of("a"), "x");
+  EXPECT_FALSE(lists_problem(sys, "DeviceTaintRulesUnavailable"));
 }
 
 } // namespace

@@ -62,6 +62,8 @@ checked_service::checked_service(const target_cluster& cluster, model::check wan
       port_ = url->port;
       return;
     }
+    if (found.error().code == 403)
+      fmt::print(stderr, "Warning: cannot check each endpoint of {}: {}\n", url->host, found.error().message);
   }
   find_by_address(url->host, url->port, default_ns);
 }

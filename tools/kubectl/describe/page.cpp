@@ -91,6 +91,7 @@ std::vector<item> related(session& s, const resource_type& type, const std::stri
     return select_items(s, type, ns, labels, fields);
   } catch (const failure& why) {
     if (why.code != 403 && !why.not_found()) throw;
+    if (why.code == 403) fmt::print(stderr, "Warning: the description is incomplete: {}\n", why.message);
     return {};
   }
 }
