@@ -171,7 +171,7 @@ def test_every_write_warns_about_a_disabled_field(k):
 
     web = deployment("isolated", replicas=0, template={"podNetwork": "Isolated"})
     path = "spec.template.spec.podNetwork"
-    # Field managers are recorded before the field is dropped, so the apply conflicts with the replace.
+    # As in Kubernetes, field managers are recorded before the field is dropped, so the apply conflicts with the replace.
     for command in (["create"], ["replace"], ["apply", "--server-side", "--force-conflicts"]):
         expect_warning(path, *command, "-f", "-", stdin=web)
     expect_warning(path, "patch", "deploy", "isolated", "-p", json.dumps(web))
@@ -182,3 +182,8 @@ def test_every_write_warns_about_a_disabled_field(k):
     url = f"/api/v1/namespaces/{account['namespace']}/serviceaccounts/attested/token"
     request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {"attestations": {"a": ["b"]}}}
     expect_warning("spec.attestations", "create", "--raw", url, "-f", "-", stdin=json.dumps(request))
+
+    spec = {"nonResourceAttributes": {"verb": "get", "path": "/"}, "authorizationOptions": {"handledDecisionTypes": ["Allow"]}}
+    for kind, subject in (("SelfSubjectAccessReview", {}), ("SubjectAccessReview", {"user": "ann"})):
+        review = {"apiVersion": "authorization.k8s.io/v1", "kind": kind, "spec": spec | subject}
+        expect_warning("spec.authorizationOptions", "create", "-f", "-", stdin=review)

@@ -1,4 +1,5 @@
 #include "actors/apiserver/auth/review.hpp"
+#include "policies/api/schema/disabled.hpp"
 #include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/validation/access_review.hpp"
 #include "policies/apiserver/validation/report.hpp"
@@ -88,6 +89,8 @@ task<api::json::object> review_handler::review_token(const api::json::object& bo
 task<> review_handler::review(operation_ptr op) {
   auto& kind = op->type->gvk.kind;
   auto body = value_or_throw(decode_body(env_.config(), *op));
+  for (const auto& path : policies::schema::drop_disabled(op->type->gvk, body, nullptr))
+    op->notes.warnings.push_back(policies::schema::disabled_field_warning(path));
   api::json::object status;
   if (kind == "SelfSubjectReview") {
     status["userInfo"] = user_document(op->what->who);

@@ -10,5 +10,8 @@ namespace troupe::policies::schema {
 /// objects keep working. Returns one path for each removed field: the first place where it was not empty.
 std::vector<std::string> drop_disabled(const api::group_version_kind& kind, api::json::object& body,
                                        const api::json::object* old);
+[[nodiscard]] inline std::string disabled_field_warning(const std::string& path) {
+  return path + ": is dropped, because Troupe does not support this feature";
+}
 
 } // namespace troupe::policies::schema

@@ -114,7 +114,7 @@ void drop_disabled_fields(const write_context& ctx, const api::group_version_kin
   const auto paths = schema::drop_disabled(kind, body, old ? &old->body() : nullptr);
   if (!ctx.advise || !ctx.notes) return;
   for (const auto& path : paths)
-    ctx.notes->warnings.push_back(fmt::format("{}: is dropped, because Troupe does not support this feature", path));
+    ctx.notes->warnings.push_back(schema::disabled_field_warning(path));
 }
 
 /// What the sender should know of a valid object.
