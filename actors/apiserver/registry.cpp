@@ -85,7 +85,8 @@ resource_registry::resource_registry(worker_env& env, const dependencies& needs,
       operations_([this](const operation_ptr& op) { dispatch(op); }), reader_(env, stores, caches, remote),
       addresses_(env, stores, caches), commits_(env, stores, caches, reader_, view_, addresses_),
       admission_(env, caches, remote, reader_, access, view_),
-      writes_(env, caches, access, view_, admission_, addresses_, commits_), updates_(env, access, reader_, writes_),
+      writes_(env, caches, access, view_, admission_, addresses_, commits_, stores),
+      updates_(env, access, reader_, writes_),
       deletions_(env, stores, access, reader_, admission_, writes_, commits_),
       subresources_(env, caches, writes_, commits_, deletions_), computed_(env, needs, caches) {}
 

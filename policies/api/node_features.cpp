@@ -1,4 +1,5 @@
 #include "policies/api/node_features.hpp"
+#include "policies/api/first_release.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 
@@ -108,10 +109,10 @@ feature_names declared_features() {
 bool node_supports(corev1::node node, std::string_view feature) {
   const auto* known = std::ranges::find(node_feature_table, feature, &node_feature::name);
   if (known != std::end(node_feature_table)) {
-    const auto version = node.status().node_info().kubelet_version();
+    const auto version = troupe_version_of(node);
     // After a rollback to 0.1.0, the Node still has the list of the newer kubelet.
-    if (version.ends_with("+troupe-0.1.0")) return known->in_first_release;
-    if (!known->declared_by_kubernetes && version.find("+troupe-") == std::string_view::npos) return true;
+    if (version == first_release) return known->in_first_release;
+    if (!known->declared_by_kubernetes && version.empty()) return true;
   }
   const auto declared = node.status().declared_features();
   return std::find(declared.begin(), declared.end(), feature) != declared.end();
@@ -126,6 +127,13 @@ feature_names features_to_run(corev1::pod_spec spec) {
   feature_names out;
   for (const auto& feature : node_feature_table)
     if (feature.is_used_by && feature.is_used_by(spec)) out.push_back(feature.name);
+  return out;
+}
+
+feature_names features_after_first_release(corev1::pod_spec spec) {
+  feature_names out;
+  for (const auto& feature : node_feature_table)
+    if (!feature.in_first_release && feature.is_used_by && feature.is_used_by(spec)) out.push_back(feature.name);
   return out;
 }
 

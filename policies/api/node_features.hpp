@@ -18,6 +18,8 @@ using feature_names = std::vector<std::string_view>;
 
 /// Returns the features that a node needs to run the pod.
 [[nodiscard]] feature_names features_to_run(corev1::pod_spec spec);
+/// Returns those of them that Troupe 0.1.0 lacks.
+[[nodiscard]] feature_names features_after_first_release(corev1::pod_spec spec);
 /// Returns the features that a node needs to apply a resize.
 [[nodiscard]] feature_names features_to_resize(corev1::pod_spec before, corev1::pod_spec after);
 

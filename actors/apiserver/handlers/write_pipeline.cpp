@@ -42,6 +42,13 @@ api::result<void> check_settings(const write& x, const server_context& server,
   return server.validate_settings(*x.body, x.op->type->storage.resource == "secrets");
 }
 
+std::vector<pipeline::newer_feature> features_to_check(const write& x) {
+  if (x.op->type->custom) return {};
+  auto features = pipeline::added_features(x.op->type->storage_kind.kind, *x.body, x.old_body());
+  if (!x.op->advise) std::erase_if(features, [](const auto& each) { return !each.is_rejected; });
+  return features;
+}
+
 } // namespace
 
 // This is not a task, because a stage that does not wait must not pay for a coroutine frame.
@@ -94,6 +101,8 @@ void write_pipeline::run(const write_ptr& x, stage from) {
     if (!op.sub && x->outcome != update_outcome::remove) {
       if (type == policies::strategy::addresses_type) return resume_after(addresses_.reserve(*x), stage::quota);
       if (type == namespaces_type && x->current) return resume_after(warn_of_existing_pods(*x), stage::quota);
+      if (auto features = features_to_check(*x); !features.empty())
+        return resume_after(skew_.admit(op, std::string(x->context.name), std::move(features)), stage::quota);
     }
     [[fallthrough]];
   case stage::quota:

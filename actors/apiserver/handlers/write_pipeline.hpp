@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/apiserver/admission/skew_check.hpp"
 #include "actors/apiserver/admission/webhook_calls.hpp"
 #include "actors/apiserver/handlers/commit.hpp"
 
@@ -8,9 +9,10 @@ namespace troupe::actors::apiserver {
 class write_pipeline {
 public:
   write_pipeline(worker_env& env, cache_client& caches, authorizer& access, admission_view& view,
-                 dynamic_admission& admission, address_allocator& addresses, committer& commits)
+                 dynamic_admission& admission, address_allocator& addresses, committer& commits,
+                 const store_client& stores)
       : env_(env), caches_(caches), authorizer_(access), view_(view), admission_(admission), addresses_(addresses),
-        commits_(commits) {}
+        commits_(commits), skew_(env, stores) {}
 
   /// Creates an object, or replaces `current`, and ends the operation.
   void write_object(const operation_ptr& op, const object_handle& current, api::json::object body);
@@ -47,6 +49,7 @@ private:
   dynamic_admission& admission_;
   address_allocator& addresses_;
   committer& commits_;
+  skew_check skew_;
   policies::queueing::serial_queues<callback> quota_queues_; ///< By namespace.
 };
 

@@ -97,23 +97,6 @@ private:
   std::vector<finding> out_;
 };
 
-/// Where an object of that kind has the pods that will be made from it; null if it makes none.
-const json::object* template_of(std::string_view kind, const json::object& body, std::string_view& at) {
-  if (kind == "CronJob") {
-    at = "spec.jobTemplate.spec.template";
-    return api::object_at(body, {"spec", "jobTemplate", "spec", "template"});
-  }
-  if (kind == "PodTemplate") {
-    at = "template";
-    return api::object_at(body, {"template"});
-  }
-  constexpr std::string_view kinds[] = {"Deployment", "ReplicaSet", "StatefulSet",
-                                        "DaemonSet",  "Job",        "ReplicationController"};
-  if (std::find(std::begin(kinds), std::end(kinds), kind) == std::end(kinds)) return nullptr;
-  at = "spec.template";
-  return api::object_at(body, {"spec", "template"});
-}
-
 std::vector<finding> every_place(std::string_view kind, const json::object& body) {
   constexpr field_path top;
   std::vector<finding> out;
@@ -138,6 +121,22 @@ bool is_among(const std::vector<finding>& list, const missing& what) {
 }
 
 } // namespace
+
+const json::object* template_of(std::string_view kind, const json::object& body, std::string_view& at) {
+  if (kind == "CronJob") {
+    at = "spec.jobTemplate.spec.template";
+    return api::object_at(body, {"spec", "jobTemplate", "spec", "template"});
+  }
+  if (kind == "PodTemplate") {
+    at = "template";
+    return api::object_at(body, {"template"});
+  }
+  constexpr std::string_view kinds[] = {"Deployment", "ReplicaSet", "StatefulSet",
+                                        "DaemonSet",  "Job",        "ReplicationController"};
+  if (std::find(std::begin(kinds), std::end(kinds), kind) == std::end(kinds)) return nullptr;
+  at = "spec.template";
+  return api::object_at(body, {"spec", "template"});
+}
 
 std::string finding::text() const { return fmt::format("{}: {}", at, what->here); }
 

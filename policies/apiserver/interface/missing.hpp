@@ -35,6 +35,10 @@ struct finding {
   [[nodiscard]] std::string text() const;
 };
 
+/// Returns the pod template of a workload, and sets `at` to its path. Returns null for other kinds.
+[[nodiscard]] const api::json::object* template_of(std::string_view kind, const api::json::object& body,
+                                                   std::string_view& at);
+
 /// What the object asks for and does not get; each thing once, at its first place.
 [[nodiscard]] std::vector<finding> missing_for(std::string_view kind, const api::json::object& body);
 

@@ -1,4 +1,5 @@
 #include "policies/diagnostics/why/settings.hpp"
+#include "policies/api/first_release.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/services/serving_hosts.hpp"
@@ -123,7 +124,7 @@ void refine_cluster_dns(const setting_context& at) {
   for (const corev1::node each : nodes) {
     // The first release always runs its DNS server, and does not report a port.
     const bool has_server = !each.annotations()[services::dns_port_annotation].empty() ||
-                            each.status().node_info().kubelet_version().ends_with("+troupe-0.1.0");
+                            api::troupe_version_of(each) == api::first_release;
     const bool has_proxy = each.annotations()[services::not_serving_annotation] != services::no_services;
     if (each.labels().contains("troupe.dev/hollow") || (has_server && has_proxy)) continue;
     at.found.text = fmt::format("it has no endpoints, so the pods of node/{} have no DNS server", each.name());

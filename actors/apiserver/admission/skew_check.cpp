@@ -1,0 +1,36 @@
+#include "actors/apiserver/admission/skew_check.hpp"
+#include "actors/framework/base/error.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::apiserver {
+
+task<std::string> skew_check::find_obstacle() {
+  if (env_.steady_now() < upgraded_until_) co_return std::string();
+  if (!stores_.first()) throw status_error{api::service_unavailable("the store is not available; retry in a moment")};
+  store::mvcc::range_request request;
+  request.keys = store::mvcc::key_range::prefix(std::string(policies::cluster::node_records_prefix));
+  request.skip_count = true;
+  const auto found = co_await stores_.range(stores_.first(), request);
+  std::vector<policies::cluster::node_record> hosts;
+  for (const auto& entry : found->kvs) {
+    auto host = policies::cluster::decode_node_record(*entry->value);
+    if (!host) co_return fmt::format("the version in {} is unreadable: {}", entry->key, host.error());
+    hosts.push_back(std::move(*host));
+  }
+  auto obstacle = policies::pipeline::skew_obstacle(hosts);
+  if (obstacle.empty()) upgraded_until_ = env_.steady_now() + std::chrono::seconds(2);
+  co_return obstacle;
+}
+
+task<> skew_check::admit(operation& op, std::string name, std::vector<policies::pipeline::newer_feature> features) {
+  const auto obstacle = co_await find_obstacle();
+  if (obstacle.empty()) co_return;
+  for (const auto& feature : features) {
+    if (feature.is_rejected)
+      throw status_error{api::forbidden(op.type->storage, name,
+                                        fmt::format("{} is not available, because {}", feature.name, obstacle))};
+    op.notes.warnings.push_back(fmt::format("{} may be ignored or dropped, because {}", feature.name, obstacle));
+  }
+}
+
+} // namespace troupe::actors::apiserver
