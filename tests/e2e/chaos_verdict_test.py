@@ -101,3 +101,8 @@ def test_redirects_and_pipes_do_not_hide_a_failure(c):
         fault = {"fault": "command", "command": "troupe kubectl exec web -- sh -c 'rm /tmp/shop; mkdir /tmp/shop'"}
         file = write_scenario(m, [fault], [{"http": "http://web/shop", "errorBudget": "99%"}])
         expect_in("did not recover", run_scenario(m, file, "--cluster", "dev", status=1)["checks"][0]["failure"])
+        after = {"http": "http://web/shop", "when": "after"}
+        file = write_scenario(m, [], [*BLIND, after, {**after, "status": 302, "name": "expected"}], run="10ms")
+        checks = {each["name"]: each for each in run_scenario(m, file, "--cluster", "dev", status=1)["checks"]}
+        expect(not checks.pop("expected").get("failure"), checks)
+        expect_in("set 'status: 302'", json.dumps(checks))

@@ -31,6 +31,9 @@ std::string response_error(const http::client_result<http::client_response>& res
   // An application that has lost its data often redirects to a setup or maintenance page.
   if (response->status >= 300 && has_served_page)
     return fmt::format("HTTP status {}, but the URL did not redirect before", response->status);
+  // This check has not seen the response from before the faults.
+  if (response->status >= 300 && status == 0 && api::bool_at(wanted, {"onlyAfter"}))
+    return fmt::format("HTTP status {0}; if the redirect is expected, set 'status: {0}'", response->status);
   has_served_page = response->status < 300;
   const auto expected = api::string_at(wanted, {"contains"});
   return response->body.find(expected) == std::string::npos ? fmt::format("the response lacks \"{}\"", expected) : "";
@@ -44,6 +47,7 @@ std::string prober_argument(const policies::chaos::app::check& wanted, const std
                                                 {"host", wanted.host},
                                                 {"status", wanted.status},
                                                 {"contains", wanted.contains},
+                                                {"onlyAfter", wanted.only_after},
                                                 {"everyMs", wanted.every_ms},
                                                 {"timeoutMs", wanted.timeout_ms}});
 }
