@@ -97,3 +97,10 @@ def test_ingresses_that_would_return_503_are_reported(k: Kubectl) -> None:
     expect_not_in("/far", report)
     expect_in("does not name a Secret in the namespace", report)
     expect_not_in("/good", report)
+
+
+def test_a_repeated_object_is_compared_with_its_first_definition(k: Kubectl) -> None:
+    first, elsewhere = config_map("repeated", value="1"), config_map("repeated", value="3")
+    elsewhere["metadata"]["namespace"] = "kube-public"
+    objects = manifest([first, config_map("repeated", value="2"), first, elsewhere])
+    expect_equal(imported(k, "-f", "-", "--check", stdin=objects).stdout.count("has another one"), 1)

@@ -15,6 +15,8 @@
 #include "tools/kubectl/command.hpp"
 #include "tools/options/command_error.hpp"
 #include <algorithm>
+#include <map>
+#include <span>
 #include <thread>
 
 namespace troupe::tools::kubectl::importing {
@@ -280,19 +282,44 @@ candidates gather(session& s, std::size_t& left_out) {
   return out;
 }
 
-/// It is among those that will be created, and are checked before.
-bool is_coming(const candidates& all, std::string_view kind, const std::string& ns, const std::string& name) {
-  return std::any_of(all.begin(), all.end(), [&](const candidate& each) {
-    return each.what.type.kind == kind && each.what.ns == ns && each.what.name == name && !each.exists &&
-           each.refusal.empty();
+/// Finds candidates without a scan of the whole import.
+class candidate_index {
+public:
+  explicit candidate_index(const candidates& all) {
+    for (const auto& each : all)
+      by_kind_[each.what.type.kind].push_back(&each);
+  }
+  [[nodiscard]] std::span<const candidate* const> of_kind(const std::string& kind) const {
+    const auto found = by_kind_.find(kind);
+    if (found == by_kind_.end()) return {};
+    return found->second;
+  }
+
+  /// Records a candidate that has passed its check, which also determines its namespace.
+  void accept(const item& what) { accepted_.try_emplace({what.ns, what.title()}, &what); }
+  /// Returns the first accepted definition of the same object, or null.
+  [[nodiscard]] const item* first_definition(const item& what) const {
+    const auto found = accepted_.find({what.ns, what.title()});
+    return what.name.empty() || found == accepted_.end() ? nullptr : found->second;
+  }
+
+private:
+  std::map<std::string, std::vector<const candidate*>> by_kind_;
+  std::map<std::pair<std::string, std::string>, const item*> accepted_;
+};
+
+/// Whether the import will create the object.
+bool is_coming(const candidate_index& all, const std::string& kind, const std::string& ns, const std::string& name) {
+  return std::ranges::any_of(all.of_kind(kind), [&](const candidate* each) {
+    return each->what.ns == ns && each->what.name == name && !each->exists && each->refusal.empty();
   });
 }
 
-std::optional<resource_type> coming_type(const candidates& all, const resource_type& wanted) {
-  for (const auto& each : all) {
-    const auto spec = each.what["spec"];
-    if (each.what.type.kind != "CustomResourceDefinition" || !each.refusal.empty() || spec["group"] != wanted.group ||
-        spec["names.kind"] != wanted.kind || !spec["versions"].item_with("name", wanted.version))
+std::optional<resource_type> coming_type(const candidate_index& all, const resource_type& wanted) {
+  for (const auto* each : all.of_kind("CustomResourceDefinition")) {
+    const auto spec = each->what["spec"];
+    if (!each->refusal.empty() || spec["group"] != wanted.group || spec["names.kind"] != wanted.kind ||
+        !spec["versions"].item_with("name", wanted.version))
       continue;
     return resource_type{wanted.group, wanted.version, spec["names.plural"].text(),
                          "",           wanted.kind,    spec["scope"] == "Namespaced"};
@@ -301,7 +328,7 @@ std::optional<resource_type> coming_type(const candidates& all, const resource_t
 }
 
 /// Lets the server judge the object. What it refers to and is not there yet is kept out of that.
-void rehearse(session& s, const candidates& all, const item& what) {
+void rehearse(session& s, const candidate_index& all, const item& what) {
   auto trial = what.object;
   const auto ns = is_coming(all, "Namespace", "", what.ns) ? "default" : what.ns;
   if (what.type.namespaced) place(trial, "metadata.namespace") = ns;
@@ -322,14 +349,15 @@ void rehearse(session& s, const candidates& all, const item& what) {
 }
 
 /// Returns the objects of a type that a namespace will have after the import.
-api::object_table future_objects(session& s, const candidates& all, const resource_type& type, const std::string& ns) {
+api::object_table future_objects(session& s, const candidate_index& all, const resource_type& type,
+                                 const std::string& ns) {
   api::object_table out;
   for (const auto& each : select_items(s, type, ns, ""))
     out.put(api::object::make(each.object.as_object()));
-  for (const auto& each : all) {
-    if (each.what.type.kind != type.kind || each.what.ns != ns || each.exists || !each.refusal.empty()) continue;
-    auto body = each.what.object.as_object();
-    if (const auto* plain = api::object_at(each.what.object, {"stringData"}))
+  for (const auto* each : all.of_kind(type.kind)) {
+    if (each->what.ns != ns || each->exists || !each->refusal.empty()) continue;
+    auto body = each->what.object.as_object();
+    if (const auto* plain = api::object_at(each->what.object, {"stringData"}))
       for (const auto& [key, value] : api::string_map(*plain))
         api::ensure_object(body, {"data"})[key] = troupe::text::encode_base64(value);
     out.put(api::object::make(std::move(body)));
@@ -338,7 +366,7 @@ api::object_table future_objects(session& s, const candidates& all, const resour
 }
 
 /// Adds the events that the proxy would report for this Ingress alone.
-void check_served_ingress(session& s, const candidates& all, const api::object_table& classes, candidate& one) {
+void check_served_ingress(session& s, const candidate_index& all, const api::object_table& classes, candidate& one) {
   namespace model = policies::ingress;
   const auto secrets = future_objects(s, all, builtin("v1", "Secret"), one.what.ns);
   api::object_table served;
@@ -354,7 +382,7 @@ void check_served_ingress(session& s, const candidates& all, const api::object_t
       one.remarks.push_back(message);
 }
 
-void check_ingress(session& s, const candidates& all, candidate& one) {
+void check_ingress(session& s, const candidate_index& all, candidate& one) {
   const auto classes = future_objects(s, all, builtin("networking.k8s.io/v1", "IngressClass", false), "");
   const auto ingress = api::object::make(one.what.object.as_object());
   const auto name = ingress_class_of(one.what.object);
@@ -371,7 +399,7 @@ void check_ingress(session& s, const candidates& all, candidate& one) {
 }
 
 /// Reports what the object needs from a class or a controller that this cluster may lack.
-void check_providers(session& s, const candidates& all, candidate& one) {
+void check_providers(session& s, const candidate_index& all, candidate& one) {
   const auto& what = one.what;
   const auto missing = [&](const std::string& api_version, const std::string& kind, const std::string& name) {
     return !is_coming(all, kind, "", name) &&
@@ -397,7 +425,7 @@ void check_data(session& s, candidate& claim) {
   claim.data = plan_volume_import(s, name, claim.original_volume);
 }
 
-void check(session& s, const candidates& all, candidate& one) {
+void check(session& s, const candidate_index& all, candidate& one) {
   auto& what = one.what;
   if (what.type.group == "kustomize.config.k8s.io" || (what.type.kind.empty() && has(what.source, "kustomization.y")))
     fail("it is a kustomization; import its directory with -k instead of -f");
@@ -408,14 +436,9 @@ void check(session& s, const candidates& all, candidate& one) {
   what.type = *type;
   what.ns = type->namespaced ? or_else(what.ns, s.ns()) : "";
   if (type->namespaced) place(what.object, "metadata.namespace") = what.ns;
-  for (const auto* earlier = all.data(); earlier != &one && !what.name.empty(); ++earlier)
-    if (const auto& other = earlier->what; other.name == what.name && other.ns == what.ns &&
-                                           other.title() == what.title() && earlier->refusal.empty() &&
-                                           other.object != what.object) {
-      one.remarks.push_back(
-          fmt::format("its definition in {} is ignored, because {} has another one", what.source, other.source));
-      break;
-    }
+  if (const auto* first = all.first_definition(what); first && first->object != what.object)
+    one.remarks.push_back(
+        fmt::format("its definition in {} is ignored, because {} has another one", what.source, first->source));
   if (what.type.group == "traefik.io" || what.type.group == "traefik.containo.us")
     one.remarks.emplace_back("it has no effect unless Traefik runs in this cluster");
   if (!served) return one.remarks.push_back("cannot be validated until its CRD is created");
@@ -523,9 +546,11 @@ void import_selected(session& s) {
   std::size_t left_out = 0;
   auto all = gather(s, left_out);
   std::ignore = s.types(true); // The verdicts must not rest on what an earlier command has seen.
+  candidate_index index(all);
   for (auto& each : all) {
     try {
-      check(s, all, each);
+      check(s, index, each);
+      index.accept(each.what);
     } catch (const failure& why) {
       if (why.bare || why.code == 401) throw;
       each.refusal = why.message;
