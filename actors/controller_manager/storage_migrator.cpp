@@ -7,6 +7,7 @@
 #include "actors/framework/health/problem_kind.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/controller_manager/storage_migration/storage_migration.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
@@ -42,7 +43,6 @@ private:
     object_handle object{};
     std::size_t page_size = 8;
     std::string fatal_error{}; ///< The next step writes it to the status.
-    unsigned failures = 0;
     caf::actor_clock::time_point retry_at{};
   };
 
@@ -69,6 +69,7 @@ private:
   apiserver::user identity_ = apiserver::component(policies::pipeline::migrator_user);
   /// By UID. Only the one running task erases entries, so its references stay valid.
   std::map<std::string, pending_migration> pending_;
+  policies::queueing::backoff<std::string> backoff_{std::chrono::milliseconds(250), std::chrono::seconds(32)};
   bool running_ = false;
 };
 
@@ -122,7 +123,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   try {
     const bool done = co_await step(work);
     migration_stalled.set(*self_, subject, "");
-    work.failures = 0;
+    backoff_.forget(uid);
     if (done) pending_.erase(uid);
     co_return;
   } catch (const migrations::failure& error) {
@@ -134,7 +135,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   }
   // The page may have been too large, and a retry should not rewrite the objects before the failing one each time.
   work.page_size = 1;
-  work.retry_at = self_->clock().now() + std::chrono::milliseconds(250LL << std::min(work.failures++, 7U));
+  work.retry_at = self_->clock().now() + backoff_.next(uid);
   try {
     co_await set_status(work, migrations::phase::stalled, failure.message, 0);
   } catch (const migrations::failure& error) {
@@ -181,7 +182,8 @@ task<bool> storage_migrator_state::migrate_page(pending_migration& work, const a
   if (page->ok()) {
     const auto progress = fmt::format("Objects rewritten: {}", position.objects);
     // A retry keeps the Stalled condition until its page is done.
-    if (work.failures == 0) co_await set_status(work, migrations::phase::running, progress, page->revision);
+    const bool is_retry = backoff_.failures(std::string(work.object->uid())) > 0;
+    if (!is_retry) co_await set_status(work, migrations::phase::running, progress, page->revision);
     std::size_t bytes = 0;
     for (const auto& object : page->items) {
       bytes += object->text_bytes();

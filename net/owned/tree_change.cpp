@@ -1,5 +1,6 @@
 #include "net/owned/tree_change.hpp"
 #include "net/owned/walk.hpp"
+#include "policies/text/varint.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <dirent.h>
@@ -19,14 +20,8 @@ constexpr std::array change_numbers{&tree_change::offset,  &tree_change::size,  
                                     &tree_change::user,    &tree_change::group,      &tree_change::device,
                                     &tree_change::seconds, &tree_change::nanoseconds};
 
-void put_varint(std::string& out, std::uint64_t number) {
-  for (; number >= 0x80; number >>= 7)
-    out += static_cast<char>(number | 0x80);
-  out += static_cast<char>(number);
-}
-
 void put_sized(std::string& out, std::string_view text) {
-  put_varint(out, text.size());
+  text::put_varint(out, text.size());
   out += text;
 }
 
@@ -37,18 +32,13 @@ std::string_view take_prefix(std::string_view& bytes, std::uint64_t size) {
   return prefix;
 }
 
-std::uint64_t take_varint(std::string_view& bytes) {
-  std::uint64_t number = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
-    const std::uint64_t byte = static_cast<unsigned char>(take_prefix(bytes, 1).front());
-    number |= (byte & 0x7f) << shift;
-    if (byte < 0x80) return number;
-  }
-  throw std::runtime_error("the stream of changes has an invalid number");
+std::uint64_t take_change_number(std::string_view& bytes) {
+  if (const auto number = text::take_varint(bytes)) return *number;
+  throw std::runtime_error("the stream of changes has a truncated or invalid number");
 }
 
 std::string take_sized(std::string_view& bytes) {
-  const auto size = take_varint(bytes);
+  const auto size = take_change_number(bytes);
   return std::string(take_prefix(bytes, size));
 }
 
@@ -60,9 +50,9 @@ void encode_change(std::string& out, const tree_change& change) {
   put_sized(out, change.name);
   put_sized(out, change.data);
   for (const auto number : change_numbers)
-    put_varint(out, static_cast<std::uint64_t>(change.*number));
+    text::put_varint(out, static_cast<std::uint64_t>(change.*number));
   if (change.type == tree_change::kind::write) out.append(change.digest.data(), change.digest.size());
-  put_varint(out, change.attributes.size());
+  text::put_varint(out, change.attributes.size());
   for (const auto& [name, value] : change.attributes) {
     put_sized(out, name);
     put_sized(out, value);
@@ -76,10 +66,10 @@ tree_change decode_change(std::string_view& bytes) {
   change.name = take_sized(bytes);
   change.data = take_sized(bytes);
   for (const auto number : change_numbers)
-    change.*number = static_cast<std::int64_t>(take_varint(bytes));
+    change.*number = static_cast<std::int64_t>(take_change_number(bytes));
   if (change.type == tree_change::kind::write)
     std::ranges::copy(take_prefix(bytes, change.digest.size()), change.digest.begin());
-  for (auto count = take_varint(bytes); count > 0; --count) {
+  for (auto count = take_change_number(bytes); count > 0; --count) {
     const auto name = take_sized(bytes);
     change.attributes[name] = take_sized(bytes);
   }

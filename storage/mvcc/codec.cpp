@@ -1,11 +1,9 @@
 #include "storage/mvcc/codec.hpp"
+#include "policies/text/varint.hpp"
 
 namespace troupe::storage::mvcc {
 
-void writer::number(std::uint64_t x) {
-  for (; x >= 0x80; x >>= 7) byte(static_cast<std::uint8_t>(x | 0x80));
-  byte(static_cast<std::uint8_t>(x));
-}
+void writer::number(std::uint64_t x) { troupe::text::put_varint(out_, x); }
 
 std::uint8_t reader::byte() {
   if (in_.empty()) {
@@ -18,13 +16,7 @@ std::uint8_t reader::byte() {
 }
 
 std::uint64_t reader::number() {
-  std::uint64_t x = 0;
-  for (int shift = 0; shift < 64; shift += 7) {
-    auto b = byte();
-    if (shift == 63 && b > 1) break; // More than 64 bits.
-    x |= std::uint64_t(b & 0x7f) << shift;
-    if ((b & 0x80) == 0) return ok_ ? x : 0;
-  }
+  if (const auto x = troupe::text::take_varint(in_)) return *x;
   fail();
   return 0;
 }

@@ -7,21 +7,9 @@ import json
 import pathlib
 import urllib.parse
 
+import extensions
 from cluster_test import beside
-from extensions import (
-    Document,
-    Request,
-    Server,
-    api_service,
-    backup,
-    configuration,
-    define,
-    definition,
-    local_service,
-    reviewed,
-    version,
-    webhook,
-)
+from extensions import Document, Request, Server, backup, define, definition, reviewed, version
 from harness import Kubectl, config_map, expect, expect_equal, expect_in, expect_not_in, wait_for
 from remote_things import failure
 
@@ -187,9 +175,10 @@ def test_authorization_and_static_admission(outer: Kubectl) -> None:
         cluster, k = beside(outer, folder, "guarded", *flags, runtime="hollow")
         try:
             # This webhook would fail the access reviews below, if it were called for them.
-            hook = webhook("reviews", server.client_config("/"), ["subjectaccessreviews"])
+            hook = extensions.webhook("reviews", server.client_config("/"), ["subjectaccessreviews"])
             hook["rules"][0]["apiGroups"] = ["authorization.k8s.io"]
-            expect_in("webhooks are not called", k.done("create", "-f", "-", stdin=configuration("Validating", hook)).stderr)
+            created = k.done("create", "-f", "-", stdin=extensions.configuration("Validating", hook))
+            expect_in("webhooks are not called", created.stderr)
             check_selectors(k, server)
             expect_in("keep.static.k8s.io", k.fails("delete", "validatingadmissionpolicy", "teams"))
             expect_equal(k.names("validatingadmissionpolicies"), ["teams"])
@@ -242,7 +231,7 @@ def test_garbage_collection_with_an_api_service(outer: Kubectl) -> None:
             maps = [config_map(name) for name in ("alive", "leaving", "deleted")]
             for each in maps:
                 each["metadata"] |= owner("example.com/v1", "Widget", each["metadata"]["name"], each["metadata"]["name"])
-            k.apply(*maps, local_service("widgets"), api_service("example.com", "v1", "widgets", server))
+            k.apply(*maps, extensions.local_service("widgets"), extensions.api_service("example.com", "v1", "widgets", server))
             wait_for("the collection", lambda: set(widgets.metadata) == {"alive"} and "deleted" not in k.names("configmaps"))
             for cascade in ("orphan", "foreground"):
                 uid = k.json("create", "configmap", cascade)["metadata"]["uid"]

@@ -4,6 +4,7 @@
 #include "policies/api/release.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/ip.hpp"
+#include "policies/text/varint.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -20,10 +21,7 @@ std::string health_request(std::string_view service) {
   std::string message;
   if (!service.empty()) {
     message = "\x0a";
-    auto size = service.size();
-    for (; size > 127; size >>= 7U)
-      message += static_cast<char>(0x80U | (size & 0x7fU));
-    message += static_cast<char>(size);
+    text::put_varint(message, service.size());
     message += service;
   }
   std::string prefix(net::rpc::prefix_bytes, '\0');

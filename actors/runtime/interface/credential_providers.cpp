@@ -15,12 +15,8 @@ namespace {
 constexpr std::size_t provider_cache_bytes_max = std::size_t{4} << 20;
 
 /// A provider's error output becomes a health problem, which must not show the token.
-std::string without_token(std::string output, const policies::oci::provider_token* sent) {
-  if (!sent || sent->token.empty()) return output;
-  constexpr std::string_view mask = "[redacted]";
-  for (auto at = output.find(sent->token); at != std::string::npos; at = output.find(sent->token, at + mask.size()))
-    output.replace(at, sent->token.size(), mask);
-  return output;
+std::string without_token(const std::string& output, const policies::oci::provider_token* sent) {
+  return !sent || sent->token.empty() ? output : text::replace_all(output, sent->token, "[redacted]");
 }
 
 } // namespace
