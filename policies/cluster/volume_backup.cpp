@@ -1,6 +1,6 @@
 #include "policies/cluster/volume_backup.hpp"
-#include "policies/api/pod_references.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/api/storage/pod_claim.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
@@ -12,12 +12,6 @@ namespace {
 
 std::string_view backup_choice_of(const api::object_ptr& object) {
   return object ? volumes::annotation(*object, "troupe.dev/backup") : std::string_view();
-}
-
-bool pod_mounts_claim(corev1::pod pod, const api::object& claim) {
-  bool found = false;
-  authorization::visit_claims(pod, [&](std::string_view name) { found = found || name == claim.name(); });
-  return found && pod.ns() == claim.ns();
 }
 
 bool is_hex_id(std::string_view id, std::size_t size) {
@@ -65,6 +59,13 @@ volume_selection select_volumes(const storage_objects& objects) {
   return out;
 }
 
+bool must_have_directory(const api::object& volume) {
+  const corev1::persistent_volume view(volume);
+  if (!volumes::is_local(volume) || volumes::is_moving(view)) return false;
+  return view.status().phase() == "Bound" ||
+         (!volume.deleting() && view.spec().persistent_volume_reclaim_policy() == "Retain");
+}
+
 std::vector<local_claim> consistency_group(const local_claim& first, std::vector<local_claim> candidates,
                                            const api::object_table& pods) {
   std::erase_if(candidates, [&](const local_claim& each) {
@@ -73,8 +74,10 @@ std::vector<local_claim> consistency_group(const local_claim& first, std::vector
   std::vector<local_claim> group{first};
   for (std::size_t i = 0; i < group.size(); ++i)
     for (const auto& pod : pods) {
-      if (!pod_mounts_claim(*pod, *group[i].claim)) continue;
-      const auto is_mounted = [&](const local_claim& each) { return pod_mounts_claim(*pod, *each.claim); };
+      if (!volumes::volume_for_claim(*pod, group[i].claim->ns(), group[i].claim->name())) continue;
+      const auto is_mounted = [&](const local_claim& each) {
+        return static_cast<bool>(volumes::volume_for_claim(*pod, each.claim->ns(), each.claim->name()));
+      };
       std::ranges::copy_if(candidates, std::back_inserter(group), is_mounted);
       std::erase_if(candidates, is_mounted);
     }
@@ -155,6 +158,15 @@ std::optional<repository_access> parse_repository_access(std::string_view method
   else
     return std::nullopt;
   return access;
+}
+
+bool job_may_access(std::string_view kind, const repository_access& access) {
+  using action = repository_access::action;
+  if (access.verb == action::read || access.verb == action::list) return true;
+  if (kind == "restore") return false;
+  // restic can rebuild its index from the data.
+  return access.verb != action::remove || kind == "prune" || access.file.starts_with("locks/") ||
+         access.file.starts_with("index/");
 }
 
 } // namespace troupe::policies::cluster

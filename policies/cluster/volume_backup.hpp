@@ -26,6 +26,9 @@ struct volume_selection {
 /// A PVC's annotation overrides that of its namespace, which overrides that of its StorageClass.
 [[nodiscard]] volume_selection select_volumes(const storage_objects& objects);
 
+/// Whether this is a local volume whose directory must exist, because it is neither moving nor being deleted.
+[[nodiscard]] bool must_have_directory(const api::object& volume);
+
 /// Returns `first` and the candidates on its node that share a pod with it, directly or through another candidate.
 [[nodiscard]] std::vector<local_claim> consistency_group(const local_claim& first, std::vector<local_claim> candidates,
                                                          const api::object_table& pods);
@@ -67,5 +70,7 @@ struct repository_access {
 /// `path` starts with the repository's number. Returns nothing for a request that restic does not need.
 [[nodiscard]] std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,
                                                                        std::string_view range);
+/// Whether a job of this kind ("backup", "restore" or "prune") may send the request.
+[[nodiscard]] bool job_may_access(std::string_view kind, const repository_access& access);
 
 } // namespace troupe::policies::cluster

@@ -11,6 +11,7 @@ import tarfile
 from fleet import Fleet
 from harness import config_map, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
+from volume_backups import claim
 
 RUNS = "hosts"
 
@@ -120,3 +121,25 @@ def test_the_bundle_has_no_secrets(c):
         for forbidden in (secret, encoded, login, payload, join_secret, "PRIVATE KEY", "client-key-data", *keys):
             expect_not_in(forbidden, "".join(files.values()))
         expect_in("already exists", host.call(c.troupe, "doctor", "--bundle", path).stderr)
+
+
+def test_lost_data_is_found_in_a_volume_without_a_pod(c):
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts, "embedded")
+        fleet.up(host)
+        k, unused = fleet.kubectl(host), claim("unused")
+        unused["metadata"]["annotations"] = {"volume.kubernetes.io/selected-node": host.name}
+        k.apply(unused)
+        k.run("wait", "pvc/unused", "--for=jsonpath={.status.phase}=Bound", "--timeout=90s")
+        volume = k.json("get", "pvc", "unused")["spec"]["volumeName"]
+
+        def check():
+            return results(doctor(c, host, "--skip", "host", "--skip", "pod-traffic")[1], "volumes")
+
+        expect_in("passed: ", check())
+        pathlib.Path(host.data, "volumes", volume).rmdir()
+        lost = f"failed: The directory of volume {volume} (PVC default/unused)"
+        expect_in(lost, check())
+        k.run("patch", "pv", volume, "-p", '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}')
+        k.run("delete", "pvc", "unused")
+        expect_in(lost, check())

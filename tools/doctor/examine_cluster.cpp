@@ -10,6 +10,7 @@
 #include "tools/doctor/checks.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/options/command_error.hpp"
+#include "tools/volume/command.hpp"
 #include <fmt/format.h>
 
 namespace troupe::tools::doctor {
@@ -62,6 +63,14 @@ rules::findings examine_clocks(api_client& cluster, const api::json::array& memb
   return rules::check_clocks(readings);
 }
 
+rules::findings examine_volumes(api_client& cluster, const api::json::array& nodes) try {
+  const auto result = volume::run_operation(cluster, "check", {});
+  return rules::check_volumes(api::list_at(result, {"items"}), nodes);
+} catch (const command_error& error) {
+  return {{"volumes", verdict::skipped, "Cannot check the local volumes",
+           "Run 'troupe volume list' with an administrator's kubeconfig.", error.what()}};
+}
+
 rules::finding examine_server(const joining::address& server, const std::string& ca_hash) {
   const auto address = joining::to_text(server);
   const auto response = fetch_cluster_info(server, ca_hash);
@@ -108,6 +117,7 @@ rules::findings examine_cluster(api_client& cluster) {
     rules::append(out, rules::check_conditions(api::list_at(*nodes, {"items"})));
     if (const auto placement = read("/troupe/v1/components", {"components"}))
       rules::append(out, rules::check_components(*placement, api::list_at(*nodes, {"items"})));
+    rules::append(out, examine_volumes(cluster, api::list_at(*nodes, {"items"})));
   }
   if (const auto members = read("/troupe/v1/nodes", {"versions", "clocks"})) {
     rules::append(out, rules::check_versions(api::list_at(*members, {"items"})));

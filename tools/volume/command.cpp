@@ -60,11 +60,15 @@ api::json::object run_operation(const cluster_choice& choice, const std::string&
   const auto cluster = connect_cluster(choice);
   const bool names_claim = !cell(request, "name").empty() || !cell(request, "claim").empty();
   if (names_claim && cell(request, "namespace").empty()) request["namespace"] = cluster->to().ns;
-  const auto path = "/troupe/v1/volumes/operations/" + cell(post_volume_request(*cluster, verb, request), "id");
+  return run_operation(*cluster, verb, request);
+}
+
+api::json::object run_operation(api_client& cluster, const std::string& verb, const api::json::object& request) {
+  const auto path = "/troupe/v1/volumes/operations/" + cell(post_volume_request(cluster, verb, request), "id");
   std::string shown;
   for (std::chrono::milliseconds delay(10);; delay = std::min(2 * delay, std::chrono::milliseconds(500))) {
     std::this_thread::sleep_for(delay);
-    const auto status = poll_volume_operation(*cluster, path);
+    const auto status = poll_volume_operation(cluster, path);
     if (status.contains("error")) throw command_error(cell(status, "error"));
     if (status.contains("done")) return api::object_or_empty(status, {"result"});
     if (const auto progress = cell(status, "progress"); std::exchange(shown, progress) != progress)

@@ -8,6 +8,8 @@ namespace troupe::tools::volume {
 /// `command_error` if it fails. A PVC's namespace defaults to that of the kubeconfig's context.
 [[nodiscard]] api::json::object run_operation(const cluster_choice& choice, const std::string& verb,
                                               api::json::object request);
+[[nodiscard]] api::json::object run_operation(api_client& cluster, const std::string& verb,
+                                              const api::json::object& request);
 
 /// Adds `list`, `backup` and `restore`.
 [[nodiscard]] command_runner declare_backups(CLI::App& parent);

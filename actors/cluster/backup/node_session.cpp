@@ -16,7 +16,8 @@ std::optional<std::string> access_repository(object_store& store, std::string_vi
     return command_error(fmt::format("denied the node's request {:?} {:?}", method.substr(0, 8), path.substr(0, 100)));
   };
   const auto access = policies::cluster::parse_repository_access(method, path, api::string_at(request, {"range"}));
-  if (!access || access->repository >= volumes.size()) throw denied();
+  if (!access || access->repository >= volumes.size() || !policies::cluster::job_may_access(kind, *access))
+    throw denied();
   const auto name = fmt::format("{}{}", api::string_at(volumes[access->repository], {"repository"}), access->file);
   if (access->verb == action::read) return store.read(name, access->offset, access->length);
   if (access->verb == action::list) {
@@ -25,10 +26,7 @@ std::optional<std::string> access_repository(object_store& store, std::string_vi
       files.push_back(api::json::object{{"name", file.substr(file.rfind('/') + 1)}, {"size", size}});
     return api::json::serialize(files);
   }
-  if (kind == "restore") throw denied();
   if (access->verb == action::remove) {
-    // restic can rebuild its index from the data.
-    if (kind != "prune" && !access->file.starts_with("locks/") && !access->file.starts_with("index/")) throw denied();
     store.remove(name);
   } else if (access->verb == action::write) {
     // No write can change an existing file.

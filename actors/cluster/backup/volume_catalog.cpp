@@ -182,4 +182,29 @@ task<api::json::object> list_volumes(volume_operation& operation, api::json::obj
   co_return result;
 }
 
+task<api::json::object> check_volumes(volume_operation& operation, api::json::object) {
+  const auto before = co_await list_table(operation.api_client(), volumes_path, "");
+  std::vector<local_claim> expected;
+  for (const auto& volume : before)
+    if (policies::cluster::must_have_directory(*volume)) expected.push_back({.volume = volume});
+  const auto sizes = co_await measure_volumes(operation, expected, 0);
+  // A move or a deletion may have started in the meantime.
+  const auto after = co_await list_table(operation.api_client(), volumes_path, "");
+  api::json::array items;
+  for (const auto& each : expected) {
+    const auto volume = after.find(each.volume->key());
+    const auto node = policies::volumes::node_of(*each.volume);
+    if (!volume || !policies::cluster::must_have_directory(*volume) || policies::volumes::node_of(*volume) != node)
+      continue;
+    const auto& size = sizes.at(policies::volumes::handle_of(*each.volume));
+    const auto claim = corev1::persistent_volume(*volume).spec().claim_ref();
+    api::json::object row{{"volume", volume->name()}, {"node", node}, {"missing", size == -1}};
+    if (claim) row["claim"] = fmt::format("{}/{}", claim.ns(), claim.name());
+    if (size.is_string()) row["error"] = size;
+    items.push_back(std::move(row));
+  }
+  api::json::object result{{"items", std::move(items)}};
+  co_return result;
+}
+
 } // namespace troupe::actors::backup

@@ -33,5 +33,7 @@ task<api::json::object> measure_volumes(const volume_operation& operation, std::
 task<api::json::object> list_volumes(volume_operation& operation, api::json::object request);
 task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request);
 task<api::json::object> restore_volumes(volume_operation& operation, api::json::object request);
+/// Checks that the directory of each local volume exists. It reads neither the files nor the backups.
+task<api::json::object> check_volumes(volume_operation& operation, api::json::object request);
 
 } // namespace troupe::actors::backup

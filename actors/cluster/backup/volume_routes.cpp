@@ -13,10 +13,8 @@ constexpr std::size_t operations_max = 16;
 
 operation_body body_of_verb(std::string_view verb) {
   const std::map<std::string_view, operation_body> bodies{
-      {"list", list_volumes},
-      {"backup", back_up_volumes},
-      {"restore", restore_volumes},
-      {"move", move_volumes},
+      {"list", list_volumes},       {"check", check_volumes}, {"backup", back_up_volumes},
+      {"restore", restore_volumes}, {"move", move_volumes},
   };
   const auto found = bodies.find(verb);
   return found == bodies.end() ? nullptr : found->second;

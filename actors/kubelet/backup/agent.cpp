@@ -20,15 +20,11 @@ struct volume_sizer_state {
   static inline const char* name = "volume_sizer";
 };
 
-api::json::value measure_volume(const std::string& path, std::chrono::steady_clock::time_point deadline) {
+api::json::value reported_volume_size(const std::string& path, std::chrono::steady_clock::time_point deadline) {
   if (!std::filesystem::exists(path)) return -1;
-  std::int64_t bytes = 0;
-  const auto has_time = [deadline] { return std::chrono::steady_clock::now() < deadline; };
-  unwrap(net::owned::directory(path).walk([&](const net::owned::entry& each) {
-    bytes += allocated_bytes(each.self.status());
-    return has_time();
-  }));
-  return has_time() ? api::json::value(bytes) : api::json::value();
+  const auto size = measure_volume(path, [deadline] { return std::chrono::steady_clock::now() < deadline; });
+  if (!size.error.empty()) throw std::runtime_error(size.error);
+  return size.complete ? api::json::value(size.bytes) : api::json::value();
 }
 
 volume_agent_actor::behavior_type volume_sizer(stateful<volume_sizer_state, volume_agent_actor::base>* self,
@@ -40,7 +36,7 @@ volume_agent_actor::behavior_type volume_sizer(stateful<volume_sizer_state, volu
     api::json::object sizes;
     for (const auto& handle : api::strings_at(request, {"handles"})) {
       try {
-        sizes[handle] = measure_volume(volume_path(home, handle), deadline);
+        sizes[handle] = reported_volume_size(volume_path(home, handle), deadline);
       } catch (const std::runtime_error& error) {
         sizes[handle] = text::valid_utf8(error.what());
       }

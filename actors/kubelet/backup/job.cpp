@@ -4,6 +4,7 @@
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
+#include "policies/api/storage/pod_claim.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
@@ -66,11 +67,9 @@ caf::behavior backup_job_actor(stateful<backup_job_state>* self, const volume_ag
 }
 
 bool uses_any_claim(corev1::pod pod, const api::json::array& volumes) {
-  for (const auto mounted : pod.spec().volumes())
-    for (const auto& volume : volumes)
-      if (pod.ns() == api::string_at(volume, {"namespace"}) &&
-          policies::node::claim_name_of(pod, mounted) == api::string_at(volume, {"name"}))
-        return true;
+  for (const auto& each : volumes)
+    if (policies::volumes::volume_for_claim(pod, api::string_at(each, {"namespace"}), api::string_at(each, {"name"})))
+      return true;
   return false;
 }
 

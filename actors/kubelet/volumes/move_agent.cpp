@@ -21,14 +21,10 @@ constexpr int measured_files_max = 50'000, read_steps_max = 512;
 
 api::json::object measure_for_move(const std::string& path) {
   if (!std::filesystem::is_directory(path)) throw command_error(path + " does not exist");
-  std::int64_t bytes = 0;
   int files = 0;
   // A pod can disturb the walk. The size is only an estimate, and the copy reports unreadable files.
-  const auto walked = net::owned::directory(path).walk([&](const net::owned::entry& entry) {
-    bytes += allocated_bytes(entry.self.status());
-    return ++files < measured_files_max;
-  });
-  return {{"bytes", bytes}, {"complete", walked.has_value() && files < measured_files_max}};
+  const auto size = measure_volume(path, [&] { return ++files < measured_files_max; });
+  return {{"bytes", size.bytes}, {"complete", size.complete}};
 }
 
 struct volume_transfer {

@@ -39,9 +39,16 @@ std::size_t copy_memory_bytes(const environment& env) {
   return env.memory()->share(16, 8 << 20, net::owned::tree_table_bytes_max);
 }
 
-std::int64_t allocated_bytes(const struct stat& status) {
-  const auto links = S_ISDIR(status.st_mode) ? 1 : static_cast<std::int64_t>(status.st_nlink);
-  return status.st_blocks * 512 / std::max<std::int64_t>(links, 1);
+volume_size measure_volume(const std::string& path, const std::function<bool()>& may_continue) {
+  volume_size size;
+  const auto walked = net::owned::directory(path).walk([&](const net::owned::entry& entry) {
+    const auto& status = entry.self.status();
+    const auto links = S_ISDIR(status.st_mode) ? 1 : static_cast<std::int64_t>(status.st_nlink);
+    size.bytes += status.st_blocks * 512 / std::max<std::int64_t>(links, 1);
+    size.complete = may_continue();
+    return size.complete;
+  });
+  return walked ? size : volume_size{size.bytes, false, walked.error()};
 }
 
 std::uintmax_t reserved_disk_bytes(const std::string& directory) {

@@ -8,8 +8,13 @@ namespace troupe::actors::kubelet {
 /// The limit for each table of a `tree_reader` or `tree_writer`.
 [[nodiscard]] std::size_t copy_memory_bytes(const environment& env);
 
-/// A file's share of the disk. Hard links divide it among themselves.
-[[nodiscard]] std::int64_t allocated_bytes(const struct stat& status);
+struct volume_size {
+  std::int64_t bytes{};
+  bool complete = true;
+  std::string error{}; ///< Why the walk failed, if it did
+};
+/// Adds up the allocated blocks until `may_continue` returns false. Hard links share the size of their file.
+[[nodiscard]] volume_size measure_volume(const std::string& path, const std::function<bool()>& may_continue);
 
 /// The free space that a copy must leave to the store and to other pods.
 [[nodiscard]] std::uintmax_t reserved_disk_bytes(const std::string& directory);

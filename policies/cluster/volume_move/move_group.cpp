@@ -1,5 +1,6 @@
 #include "policies/cluster/volume_move/move_group.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/api/storage/pod_claim.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -11,11 +12,8 @@ namespace {
 /// Returns the pod's entry for a PersistentVolume, if it has one.
 corev1::volume entry_for(corev1::pod pod, corev1::persistent_volume volume) {
   const auto claim = volume.spec().claim_ref();
-  if (claim.name().empty() || claim.ns() != pod.ns() || volume.status().phase() != "Bound") return {};
-  return pod.spec().volumes().find_if([&](corev1::volume each) {
-    return each.ephemeral() ? fmt::format("{}-{}", pod.name(), each.name()) == claim.name()
-                            : each.persistent_volume_claim().claim_name() == claim.name();
-  });
+  if (volume.status().phase() != "Bound") return {};
+  return volumes::volume_for_claim(pod, claim.ns(), claim.name());
 }
 
 /// Returns why the pod's replacement would not run on the target.

@@ -84,6 +84,29 @@ findings check_conditions(const api::json::array& nodes) {
                    fmt::format("{0} of {0} Nodes are Ready and report no problems", nodes.size()));
 }
 
+findings check_volumes(const api::json::array& items, const api::json::array& nodes) {
+  std::map<std::string_view, bool> is_hollow;
+  for (const auto& node : nodes)
+    is_hollow[api::string_at(node, {"metadata", "name"})] =
+        api::find(node, {"metadata", "labels", "troupe.dev/hollow"}) != nullptr;
+  findings out;
+  for (const auto& item : items) {
+    const auto node = api::string_at(item, {"node"}), error = api::string_at(item, {"error"});
+    const auto subject = fmt::format("volume {} (PVC {}) on {}", api::string_at(item, {"volume"}),
+                                     api::string_at(item, {"claim"}, "none"), node);
+    if (api::bool_at(item, {"missing"}))
+      out.push_back({"volumes", verdict::failed, fmt::format("The directory of {} is missing", subject),
+                     "Mount its disk. If the data is lost, run 'troupe volume restore', or delete the volume."});
+    else if (!is_hollow.contains(node))
+      out.push_back({"volumes", verdict::failed, fmt::format("The Node of {} does not exist", subject),
+                     "Join that host again, run 'troupe volume restore', or delete the volume."});
+    else if (!error.empty() && !is_hollow.at(node))
+      out.push_back({"volumes", verdict::skipped, "Cannot check " + subject, "Run 'troupe doctor' on that host.",
+                     std::string(error)});
+  }
+  return or_passed(std::move(out), "volumes", "No local volume has lost its directory");
+}
+
 findings check_versions(const api::json::array& members) {
   std::set<std::string_view> versions;
   for (const auto& member : members)

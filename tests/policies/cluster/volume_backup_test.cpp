@@ -88,6 +88,15 @@ TEST(volume_backup_index, a_restore_names_the_backups_that_it_leaves_out) {
   EXPECT_TRUE(restore_warnings(index, {data}, true).at(0).ends_with("--backup cccccccc"));
 }
 
+TEST(volume_backup_access, depends_on_the_kind_of_job) {
+  using action = repository_access::action;
+  EXPECT_TRUE(job_may_access("restore", {action::read, 0, "data/a"}));
+  EXPECT_FALSE(job_may_access("restore", {action::remove, 0, "locks/a"}));
+  EXPECT_TRUE(job_may_access("backup", {action::remove, 0, "locks/a"}));
+  EXPECT_FALSE(job_may_access("backup", {action::remove, 0, "data/a"}));
+  EXPECT_TRUE(job_may_access("prune", {action::remove, 0, "data/a"}));
+}
+
 TEST(volume_backup_index, accepts_only_its_own_names) {
   const std::string file = "index/shop/data/1700000000000000_u-1_0123abcd_42.json";
   const auto backup = volume_backup::parse(file).value();

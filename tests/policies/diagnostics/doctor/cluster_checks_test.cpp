@@ -6,6 +6,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
+TEST(doctor_cluster, distinguishes_lost_volumes_from_unchecked_ones) {
+  const auto nodes = api::json::parse(R"([{"metadata":{"name":"real"}},
+    {"metadata":{"name":"hollow","labels":{"troupe.dev/hollow":"true"}}}])");
+  const auto check = [&](const char* items) {
+    return verdicts(check_volumes(api::json::parse(items).as_array(), nodes.as_array()));
+  };
+  EXPECT_EQ(check(R"([{"node":"real"},{"node":"hollow","error":"no data"}])"), "volumes=passed");
+  EXPECT_EQ(check(R"([{"node":"real","missing":true}])"), "volumes=failed");
+  EXPECT_EQ(check(R"([{"node":"removed","error":"not connected"}])"), "volumes=failed");
+  EXPECT_EQ(check(R"([{"node":"real","error":"not connected"}])"), "volumes=skipped");
+}
+
 TEST(doctor_cluster, checks_links_leaders_and_sync_times) {
   const auto check = [](const std::string& nodes) {
     return verdicts(check_store(api::json::parse(R"({"nodes": [)" + nodes + "]}").as_object()));
