@@ -1,6 +1,7 @@
 #include "net/cri/client.hpp"
 #include "net/asio/guard.hpp"
 #include "net/cri/runtime.grpc.pb.h"
+#include <atomic>
 #include <grpc/support/log.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
@@ -16,6 +17,7 @@ using std::chrono::minutes;
 /// As kubelet has it: for one pod's worth of kernel and disk work on a busy machine.
 constexpr minutes usual_limit{2};
 constexpr int message_limit = 16 * 1024 * 1024;
+constexpr std::size_t streamed_list_bytes_max = std::size_t{256} << 20;
 
 std::shared_ptr<grpc::Channel> open(const std::string& endpoint) {
   gpr_set_log_function([](gpr_log_func_args*) {}); // Every failed attempt would be lines on standard error.
@@ -39,6 +41,36 @@ answer<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*
   return out;
 }
 
+/// Prefers the stream, which is not limited to the size of one message. A stream that fails returns no items, because
+/// the caller would treat the missing ones as deleted.
+template <class Stub, class Stream, class Request, class Response>
+answer<Response> list_all(Stub& stub, Stream stream,
+                          grpc::Status (Stub::*list)(grpc::ClientContext*, const Request&, Response*),
+                          const Request& request, std::atomic<bool>& has_stream) {
+  if (has_stream) {
+    grpc::ClientContext context;
+    context.set_deadline(std::chrono::system_clock::now() + usual_limit);
+    const auto reader = (stub.*stream)(&context, request);
+    Response all, batch;
+    std::size_t bytes = 0;
+    while (reader->Read(&batch)) {
+      bytes += batch.ByteSizeLong();
+      if (bytes > streamed_list_bytes_max)
+        context.TryCancel();
+      else
+        all.MergeFrom(batch);
+    }
+    const auto status = reader->Finish();
+    if (bytes > streamed_list_bytes_max)
+      return tl::unexpected(failure{grpc::StatusCode::RESOURCE_EXHAUSTED, "the runtime's list exceeds 256 MiB"});
+    if (status.ok()) return all;
+    if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return tl::unexpected(of(status));
+  }
+  auto response = ask(stub, list, request);
+  has_stream = !response.has_value(); // The runtime may be restarting for an upgrade.
+  return response;
+}
+
 } // namespace
 
 struct client::stubs {
@@ -48,6 +80,7 @@ struct client::stubs {
   std::shared_ptr<grpc::Channel> channel;
   runtime_stub runtime;
   image_stub images;
+  std::atomic<bool> streams_sandboxes{true}, streams_containers{true}, streams_images{true};
 };
 
 client::client(const std::string& endpoint) : stubs_(std::make_unique<stubs>(endpoint)) {}
@@ -78,7 +111,8 @@ answer<v1::PodSandboxStatusResponse> client::call(const v1::PodSandboxStatusRequ
   return ask(stubs_->runtime, &runtime_stub::PodSandboxStatus, r);
 }
 answer<v1::ListPodSandboxResponse> client::call(const v1::ListPodSandboxRequest& r) {
-  return ask(stubs_->runtime, &runtime_stub::ListPodSandbox, r);
+  return list_all(stubs_->runtime, &runtime_stub::StreamPodSandboxes, &runtime_stub::ListPodSandbox, r,
+                  stubs_->streams_sandboxes);
 }
 answer<v1::CreateContainerResponse> client::call(const v1::CreateContainerRequest& r) {
   return ask(stubs_->runtime, &runtime_stub::CreateContainer, r);
@@ -93,7 +127,8 @@ answer<v1::RemoveContainerResponse> client::call(const v1::RemoveContainerReques
   return ask(stubs_->runtime, &runtime_stub::RemoveContainer, r);
 }
 answer<v1::ListContainersResponse> client::call(const v1::ListContainersRequest& r) {
-  return ask(stubs_->runtime, &runtime_stub::ListContainers, r);
+  return list_all(stubs_->runtime, &runtime_stub::StreamContainers, &runtime_stub::ListContainers, r,
+                  stubs_->streams_containers);
 }
 answer<v1::ContainerStatusResponse> client::call(const v1::ContainerStatusRequest& r) {
   return ask(stubs_->runtime, &runtime_stub::ContainerStatus, r);
@@ -109,7 +144,7 @@ answer<v1::AttachResponse> client::call(const v1::AttachRequest& r) {
   return ask(stubs_->runtime, &runtime_stub::Attach, r);
 }
 answer<v1::ListImagesResponse> client::call(const v1::ListImagesRequest& r) {
-  return ask(stubs_->images, &image_stub::ListImages, r);
+  return list_all(stubs_->images, &image_stub::StreamImages, &image_stub::ListImages, r, stubs_->streams_images);
 }
 answer<v1::ImageStatusResponse> client::call(const v1::ImageStatusRequest& r) {
   return ask(stubs_->images, &image_stub::ImageStatus, r);

@@ -1,5 +1,6 @@
 #include "net/cri/client.hpp"
 #include "net/cri/runtime.grpc.pb.h"
+#include <atomic>
 #include <filesystem>
 #include <future>
 #include <grpcpp/security/server_credentials.h>
@@ -48,6 +49,56 @@ TEST(cri_client, reaches_a_runtime_that_starts_later_and_tells_silence_from_a_re
   }
   server->Shutdown();
   std::filesystem::remove(path);
+}
+
+struct cri_lists : testing::Test, v1::RuntimeService::Service {
+  void SetUp() override {
+    grpc::ServerBuilder builder;
+    builder.AddListeningPort(endpoint, grpc::InsecureServerCredentials()).RegisterService(this);
+    server = builder.BuildAndStart();
+    ASSERT_TRUE(server);
+  }
+  grpc::Status StreamContainers(grpc::ServerContext*, const v1::ListContainersRequest*,
+                                grpc::ServerWriter<v1::ListContainersResponse>* out) override {
+    ++streams;
+    v1::ListContainersResponse batch;
+    batch.add_containers()->set_id(std::string(std::size_t{1} << 20, 'a'));
+    for (int i = 0; i < batches; ++i)
+      out->Write(batch);
+    return {result.load(), ""};
+  }
+  grpc::Status ListContainers(grpc::ServerContext*, const v1::ListContainersRequest*,
+                              v1::ListContainersResponse* out) override {
+    out->add_containers()->set_id("listed");
+    return grpc::Status::OK;
+  }
+
+  std::string endpoint = "unix-abstract:troupe-cri-lists-" + std::to_string(::getpid());
+  std::atomic<int> streams{0}, batches{0};
+  std::atomic<grpc::StatusCode> result{grpc::StatusCode::OK};
+  std::unique_ptr<grpc::Server> server;
+};
+
+TEST_F(cri_lists, a_stream_can_exceed_the_message_limit) {
+  batches = 20;
+  EXPECT_EQ(client(endpoint).call(v1::ListContainersRequest{}).value().containers_size(), 20);
+}
+
+TEST_F(cri_lists, a_broken_stream_returns_no_items) {
+  batches = 1;
+  result = grpc::StatusCode::UNAVAILABLE;
+  const auto listed = client(endpoint).call(v1::ListContainersRequest{});
+  ASSERT_FALSE(listed);
+  EXPECT_TRUE(listed.error().is(code::unavailable));
+  EXPECT_EQ(streams, 1);
+}
+
+TEST_F(cri_lists, the_fallback_is_remembered) {
+  result = grpc::StatusCode::UNIMPLEMENTED;
+  client runtime_client(endpoint);
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(runtime_client.call(v1::ListContainersRequest{}).value().containers(0).id(), "listed");
+  EXPECT_EQ(streams, 1);
 }
 
 TEST(cri_client, can_be_destroyed_before_a_callback_returns) {
