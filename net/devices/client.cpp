@@ -9,8 +9,11 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/impl/client_unary_call.h>
 #include <grpcpp/security/credentials.h>
+#include <mutex>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <thread>
+#include <utility>
 
 namespace troupe::net::devices {
 
@@ -114,6 +117,59 @@ bool dra_client::listens() const {
   probe.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   return ::connect(probe.number(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 ||
          (errno != ECONNREFUSED && errno != ENOENT);
+}
+
+struct dra_health_stream::reader {
+  void publish(update next) {
+    std::unique_lock lock(mutex);
+    const bool was_empty = !std::exchange(pending, std::move(next)).report;
+    lock.unlock();
+    if (was_empty) on_update();
+  }
+
+  grpc::Status read(grpc::Channel& channel, const char* path, grpc::ClientContext& context) {
+    const std::unique_ptr<grpc::ClientReader<dra::HealthResponse>> stream(
+        grpc::internal::ClientReaderFactory<dra::HealthResponse>::Create(
+            &channel, {path, grpc::internal::RpcMethod::SERVER_STREAMING}, &context, dra::HealthRequest()));
+    dra::HealthResponse report;
+    while (stream->Read(&report))
+      publish({.report = report});
+    return stream->Finish();
+  }
+
+  void run(const std::string& socket) {
+    grpc::Status status(grpc::StatusCode::INTERNAL, "cannot read the stream");
+    const auto is_unsupported = [&] { return status.error_code() == grpc::StatusCode::UNIMPLEMENTED; };
+    guarded("devices", [&] {
+      const auto channel = open(socket);
+      status = read(*channel, "/v1.DRAResourceHealth/NodeWatchResources", stable);
+      if (is_unsupported()) status = read(*channel, "/v1alpha1.DRAResourceHealth/NodeWatchResources", alpha);
+    });
+    publish({{}, status.ok() ? "the driver closed the stream" : text_of(status), is_unsupported()});
+  }
+
+  std::function<void()> on_update;
+  grpc::ClientContext stable, alpha;
+  std::mutex mutex;
+  update pending;
+  std::thread thread;
+};
+
+dra_health_stream::dra_health_stream(const std::string& socket, std::function<void()> on_update)
+    : reader_(std::make_unique<reader>()) {
+  reader_->on_update = std::move(on_update);
+  reader_->thread = std::thread([this, socket] { guarded("devices", [&] { reader_->run(socket); }); });
+}
+
+dra_health_stream::~dra_health_stream() {
+  reader_->stable.TryCancel();
+  reader_->alpha.TryCancel();
+  reader_->thread.join();
+}
+
+dra_health_stream::update dra_health_stream::take() {
+  const std::lock_guard lock(reader_->mutex);
+  return std::exchange(reader_->pending, {});
 }
 
 } // namespace troupe::net::devices

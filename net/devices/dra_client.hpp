@@ -1,6 +1,7 @@
 #pragma once
 #include "net/devices/client.hpp"
 #include "net/devices/dra.pb.h"
+#include <optional>
 
 namespace troupe::net::devices {
 
@@ -15,6 +16,25 @@ struct dra_client {
   [[nodiscard]] answer<dra::UnprepareResponse> unprepare(const dra::Request& r) const;
   /// Whether somebody listens at the socket. Does not block.
   [[nodiscard]] bool listens() const;
+};
+
+/// Reads the device health of one DRA driver on its own thread, until the stream ends or this object is destroyed.
+class dra_health_stream {
+public:
+  struct update {
+    std::optional<dra::HealthResponse> report{}; ///< Only the newest report is kept.
+    std::string error{};                         ///< Not empty if the stream has ended
+    bool is_unsupported = false;                 ///< The driver does not have the optional service.
+  };
+
+  /// `on_update` runs on the stream's thread, at most once between two calls of `take`.
+  dra_health_stream(const std::string& socket, std::function<void()> on_update);
+  ~dra_health_stream();
+  [[nodiscard]] update take();
+
+private:
+  struct reader;
+  std::unique_ptr<reader> reader_;
 };
 
 } // namespace troupe::net::devices

@@ -278,6 +278,10 @@ task<> claims_state::greet(std::string socket) {
   if (!sockets.contains(socket)) co_return;
   if (!met.answered) silent.insert(socket);
   if (!met.name.empty()) {
+    // All sockets are probed again when any driver leaves. That must not interrupt the streams of the others.
+    if (const auto& old = drivers[met.name]; old.registration != socket || old.socket != met.driver.socket)
+      monitor->disconnect(met.name);
+    monitor->connect(met.name, met.driver.socket);
     drivers[met.name] = met.driver;
     spdlog::info("resource_claims: registered driver={}", met.name);
   }
@@ -312,7 +316,12 @@ void claims_state::look() {
       each.away_since = env->now();
     else if (env->now() - *each.away_since >= config.wipe_delay)
       start_task(wipe(driver_name));
+    if (each.away_since)
+      monitor->disconnect(driver_name);
+    else
+      monitor->connect(driver_name, each.socket);
   }
+  sync_health();
   arm();
 }
 
@@ -343,6 +352,8 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
   s.env = std::move(env);
   s.config = std::move(config);
   s.workers = std::make_unique<kubelet::task_workers>(self, s.env);
+  const auto on_update = [me = weak_handle<claims_actor>(self)] { me.notify(changed_atom::value); };
+  s.monitor = std::make_unique<health_monitor>(health::reporter(*self), on_update);
   s.load();
   s.api.bind(dependencies(self, dir), s.config.node, s.config.call_timeout);
   tell_state(self, [self] { return describe_claims(self->state); });
@@ -352,6 +363,11 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
         if (auto known = container.empty() ? grant_ptr{} : self->state.grant(*pod, container)) return known;
         return self->respond_with(self->state.prepare(pod, container));
       },
+      [self](watch_atom, const object_handle& pod, const caf::actor& subscriber) {
+        self->state.monitor->subscribe(pod, subscriber);
+        self->state.sync_health();
+      },
+      [self](changed_atom) { self->state.sync_health(); },
       [self](remove_atom, const std::string& pod) { return self->respond_with(self->state.release(pod)); },
       [self](list_atom, const std::vector<std::string>& living) {
         for (auto& [uid, claim] : self->state.held)

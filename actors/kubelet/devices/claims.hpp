@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/kubelet/devices/health_monitor.hpp"
 #include "actors/kubelet/resource_claims.hpp"
 #include "actors/kubelet/steps.hpp"
 #include "policies/api/devices/held_claim.hpp"
@@ -22,6 +23,8 @@ using claims_actor = kubelet::resource_claims_actor::extend<
     caf::replies_to<read_atom>::with<shared<held_claims>>,
     /// From who looks into the registry of plugins: a socket that is no driver's of volumes came, or a socket went.
     caf::reacts_to<offer_atom, std::string, bool>,
+    /// From the health stream of a driver.
+    caf::reacts_to<changed_atom>,
     /// Its own timer.
     caf::reacts_to<tick_atom>,
     /// From its workers.
@@ -54,12 +57,14 @@ struct claims_state {
   task<> release_orphan(std::string pod);
   task<> wipe(std::string driver_name);
   void arm();
+  void sync_health() const { monitor->sync(held, env->now()); }
 
   self_pointer self;
   environment_ptr env;
   claims_config config;
   kubelet::node_api_caller api{self->core()};
   std::unique_ptr<kubelet::task_workers> workers;
+  std::unique_ptr<health_monitor> monitor;
   std::map<std::string, held_claim> held; ///< by uid; the same as the files
   driver_map drivers;                     ///< that have registered, until their slices are removed
   std::set<std::string> sockets;          ///< that are in the registry

@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/pod/pod_session.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/kubelet/devices/claim_health.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
@@ -70,6 +71,7 @@ void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_han
   volumes_.check_kubelet_directory();
   sources_.watch();
   watch_device_health(context_);
+  resource_claims_.watch_health();
   if (volumes_.mounted() && !api::is_terminal(*context_.pod)) volumes_.refresh();
   sync();
 }
@@ -228,7 +230,7 @@ caf::behavior pod_state::handlers() {
       },
       [this](changed_atom, const shared<device_health>& update) {
         for (const auto& [container, resources] : update->containers)
-          context_.record_of(container).device_health = resources;
+          policies::devices::merge_resource_status(context_.record_of(container).device_health, resources);
         sync();
       },
       [this](event_atom, const shared<runtime::container_event>& event) { on_runtime_event(*event); },

@@ -23,6 +23,12 @@ bool pod_resource_claims::has_claims() const {
   return context_.config().resource_claims && policies::dra::has_claims(*context_.pod);
 }
 
+void pod_resource_claims::watch_health() const {
+  if (has_claims())
+    actors::notify(context_.config().resource_claims, watch_atom::value, context_.pod,
+                   context_.self->core().subscriber());
+}
+
 task<> pod_resource_claims::prepare() {
   if (!has_claims()) co_return;
   const auto& config = context_.config();
@@ -37,6 +43,7 @@ task<> pod_resource_claims::prepare() {
                           "Failed to prepare dynamic resources: " + user_text(error.cause()),
                           std::min<api::duration>(waited, prepare_backoff_max));
   }
+  watch_health();
 }
 
 bool pod_resource_claims::ensure_released() {

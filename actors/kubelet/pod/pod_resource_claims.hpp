@@ -10,6 +10,8 @@ class pod_resource_claims {
 public:
   pod_resource_claims(pod_context& context, pod_sandbox& sandbox) : context_(context), sandbox_(sandbox) {}
 
+  /// Subscribes the pod to the health of its prepared devices.
+  void watch_health() const;
   /// Throws `sandbox_failure`.
   task<> prepare();
   /// Returns true if the pod holds no claims. Otherwise unprepares them once nothing runs, and then syncs the pod. The

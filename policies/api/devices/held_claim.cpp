@@ -1,4 +1,5 @@
 #include "policies/api/devices/held_claim.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::dra {
@@ -13,6 +14,12 @@ std::set<std::string> names_at(const json::value& in, std::string_view member) {
 }
 
 } // namespace
+
+bool held_claim::prepared_device::serves(std::string_view wanted) const {
+  // Containers name a request, whichever of its alternatives was met.
+  const auto matches = [&](std::string_view request) { return request.substr(0, request.find('/')) == wanted; };
+  return wanted.empty() || requests.empty() || std::ranges::any_of(requests, matches);
+}
 
 json::object held_claim::document() const {
   json::object out{{"namespace", ns}, {"name", name}, {"uid", uid}, {"prepared", prepared}};
@@ -59,15 +66,9 @@ tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_cla
 
 std::set<std::string> cdi_devices_of(const std::vector<std::string_view>& requests, const held_claim& held) {
   std::set<std::string> out;
-  for (const auto wanted : requests) {
-    for (auto& each : held.devices) {
-      bool meant = wanted.empty() || each.requests.empty();
-      // Containers name a request, whichever of its alternatives was met.
-      for (std::string_view request : each.requests)
-        meant |= request.substr(0, request.find('/')) == wanted;
-      if (meant) out.insert(each.cdi_devices.begin(), each.cdi_devices.end());
-    }
-  }
+  for (const auto wanted : requests)
+    for (auto& each : held.devices)
+      if (each.serves(wanted)) out.insert(each.cdi_devices.begin(), each.cdi_devices.end());
   return out;
 }
 

@@ -11,6 +11,8 @@ struct held_claim {
     std::set<std::string> requests; ///< none: for all of them
     std::set<std::string> cdi_devices;
     std::string driver = {}, pool = {}, name = {}, share_id = {}; ///< Empty if an earlier release prepared the device
+    /// An empty name stands for the whole claim.
+    [[nodiscard]] bool serves(std::string_view wanted) const;
   };
   std::string ns, name, uid;
   std::set<std::string> drivers = {};

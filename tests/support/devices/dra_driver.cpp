@@ -6,6 +6,7 @@
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
+#include <thread>
 
 /// A driver of dynamic resource allocation: troupe_dra_driver NAME REGISTRY HOME CDI_DIRECTORY. It describes one CDI
 /// device for each claim, with the variable CLAIM and the node /dev/claimed, and refuses the claim "refused". What it
@@ -46,7 +47,10 @@ struct driver final : dra::DRAPlugin::Service, pluginregistration::Registration:
           << R"({"cdiVersion":"0.6.0","kind":")" << name << R"(/claim","devices":[{"name":")" << claim.uid()
           << R"(","containerEdits":{"env":["CLAIM=)" << claim.name()
           << R"("],"deviceNodes":[{"path":"/dev/claimed","hostPath":"/dev/null"}]}}]})";
-      entry.mutable_result()->add_devices()->add_cdi_device_ids(name + "/claim=" + claim.uid());
+      auto& device = *entry.mutable_result()->add_devices();
+      device.set_pool_name("pool");
+      device.set_device_name("device");
+      device.add_cdi_device_ids(name + "/claim=" + claim.uid());
       note("prepare " + claim.name());
     }
     return Status::OK;
@@ -56,6 +60,38 @@ struct driver final : dra::DRAPlugin::Service, pluginregistration::Registration:
       std::remove(description_of(claim.uid()).c_str());
       out->add_claims()->set_uid(claim.uid());
       note("unprepare " + claim.name());
+    }
+    return Status::OK;
+  }
+};
+
+/// Reports the first line of a file: "ok", or the message of an unhealthy device. Without the file, the method is
+/// unimplemented.
+struct health_service final : grpc::Service {
+  using writer = grpc::ServerWriter<dra::HealthResponse>;
+
+  void add(const char* path, const std::string& file) {
+    const auto handle = [file](health_service*, ServerContext* context, const dra::HealthRequest*, writer* out) {
+      return std::ifstream(file) ? follow(file, *context, *out) : Status(grpc::StatusCode::UNIMPLEMENTED, "");
+    };
+    using handler = grpc::internal::ServerStreamingHandler<health_service, dra::HealthRequest, dra::HealthResponse>;
+    AddMethod(new grpc::internal::RpcServiceMethod(path, grpc::internal::RpcMethod::SERVER_STREAMING,
+                                                   new handler(handle, this)));
+  }
+
+  static Status follow(const std::string& file, const ServerContext& context, writer& out) {
+    for (; !context.IsCancelled(); std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
+      std::ifstream in(file);
+      if (!in) break;
+      std::string line;
+      if (!std::getline(in, line)) continue;
+      dra::HealthResponse report;
+      auto& entry = *report.add_devices();
+      entry.mutable_device()->set_pool_name("pool");
+      entry.mutable_device()->set_device_name("device");
+      entry.set_health(line == "ok" ? dra::HealthResponse::HEALTHY : dra::HealthResponse::UNHEALTHY);
+      if (line != "ok") entry.set_message(line);
+      out.Write(report);
     }
     return Status::OK;
   }
@@ -73,7 +109,11 @@ int main(int argc, char** argv) {
   own.name = argv[1];
   own.home = argv[3];
   own.cdi_directory = argv[4];
+  health_service health;
+  health.add("/v1.DRAResourceHealth/NodeWatchResources", own.home + "/health-v1");
+  health.add("/v1alpha1.DRAResourceHealth/NodeWatchResources", own.home + "/health-v1alpha1");
   grpc::ServerBuilder builder;
+  builder.RegisterService(&health);
   for (auto& socket : {own.home + "/dra.sock", std::string(argv[2]) + "/dra.sock"})
     builder.AddListeningPort("unix://" + socket, grpc::InsecureServerCredentials());
   builder.RegisterService(static_cast<dra::DRAPlugin::Service*>(&own));
