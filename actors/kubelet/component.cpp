@@ -195,6 +195,7 @@ kubelet_config real_kubelet_config(const node_inputs& inputs) {
   }
   config.logs_dir = logs_dir_of(host);
   config.node_logs_dir = "/var/log";
+  config.pods_api_dir = host.data_dir + "/pods-api";
   config.seccomp_dir = host.data_dir + "/seccomp";
   config.abilities.kernel = config.facts.kernel;
   config.abilities.unsafe_sysctls =

@@ -3,6 +3,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "actors/kubelet/agent/pods_api.hpp"
 #include "actors/kubelet/device_plugins.hpp"
 #include "actors/kubelet/disk.hpp"
 #include "actors/kubelet/eviction_manager.hpp"
@@ -43,6 +44,7 @@ struct kubelet_config {
   std::string logs_dir;                ///< "<data dir>/logs/pods", as /var/log/pods; empty: no logs
   std::string node_logs_dir;           ///< Served as /logs; empty: nothing is served.
   std::string seccomp_dir;             ///< profiles of the type Localhost: "<data dir>/seccomp"
+  std::string pods_api_dir{};          ///< Empty if the node does not serve the Pods API
   std::string node_hosts;              ///< text of the node's /etc/hosts, for pods with host network
   std::vector<policies::health::problem> host_problems; ///< Only a restart can end these.
 
@@ -96,6 +98,7 @@ struct node_context {
   puller_actor puller;
   meter_actor meter;
   api::json::object allocatable; ///< of the node's status
+  pods_api_actor pods_api{};
   std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
   std::shared_ptr<probe_pauses> paused_probes = std::make_shared<probe_pauses>();

@@ -189,6 +189,10 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
     c.shutdown.runtime = c.runtime;
     self->spawn<caf::linked>(shutdown_manager, env, pod_control_actor(self), c.shutdown);
   }
+  if (!context.config.pods_api_dir.empty()) {
+    context.pods_api = spawn_pods_api(self->system(), context.config.pods_api_dir);
+    self->link_to(context.pods_api);
+  }
   auto status = node_rules::node_status(context.config.facts, {}, {}, {}, env->now());
   context.allocatable = status.at("allocatable").as_object();
   self->state.start(std::move(dir), std::make_shared<const node_context>(std::move(context)));

@@ -14,7 +14,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr std::array standard_entries{"pods", "plugins", "plugins_registry", "device-plugins", "pod-resources"};
+constexpr std::array standard_entries{"pods",           "plugins",       "plugins_registry",
+                                      "device-plugins", "pod-resources", "pods-api"};
 
 /// These exist even without pods, if Kubernetes' kubelet or a Troupe node keeps its data here.
 constexpr std::array other_kubelet_files{"config.yaml", "cpu_manager_state", "cluster.json"};

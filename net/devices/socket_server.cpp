@@ -16,6 +16,40 @@ namespace troupe::net::devices {
 
 namespace {
 
+constexpr std::size_t stream_backlog_bytes_max = std::size_t{8} << 20;
+
+std::string with_prefix(const std::string& message) {
+  std::string prefix(rpc::prefix_bytes, '\0');
+  rpc::write_prefix(prefix.data(), static_cast<std::uint32_t>(message.size()));
+  return prefix + message;
+}
+
+class streaming_call final : public rpc::callee, public socket_server::stream {
+public:
+  explicit streaming_call(std::shared_ptr<rpc::call> call) : call_(std::move(call)) {}
+
+  void send(const std::vector<std::string>& messages) override {
+    if (backlog_ > stream_backlog_bytes_max)
+      return finish({rpc::code::resource_exhausted, "the client reads the stream too slowly"});
+    std::string bytes;
+    for (const auto& message : messages)
+      bytes += with_prefix(message);
+    backlog_ += bytes.size();
+    if (!bytes.empty()) call_->send(std::move(bytes));
+  }
+  void finish(const rpc::status& status) override { call_->finish(status); }
+  [[nodiscard]] bool is_closed() const override { return call_->over(); }
+
+private:
+  // No streaming method has parameters, so the request is not read.
+  void received(std::string_view) override {}
+  void ended() override {}
+  void written() override { backlog_ = 0; }
+
+  std::shared_ptr<rpc::call> call_;
+  std::atomic<std::size_t> backlog_{0}; ///< The bytes sent since the client last caught up
+};
+
 class unary_call final : public rpc::callee {
 public:
   unary_call(std::shared_ptr<rpc::call> call, const socket_server::method& method)
@@ -25,9 +59,7 @@ public:
     if (std::exchange(has_request_, true)) return;
     method_.handle(std::string(message), [call = call_](const socket_server::response& response) {
       if (!response) return call->finish(response.error());
-      std::string prefix(rpc::prefix_bytes, '\0');
-      rpc::write_prefix(prefix.data(), static_cast<std::uint32_t>(response->size()));
-      call->finish_with(prefix + *response);
+      call->finish_with(with_prefix(*response));
     });
   }
   void ended() override {
@@ -80,7 +112,11 @@ private:
     return found == methods_.end() ? std::nullopt : std::optional(static_cast<int>(found - methods_.begin()));
   }
   [[nodiscard]] std::variant<answerer, rpc::status> open(int index, std::shared_ptr<rpc::call> call) override {
-    return answerer{std::make_shared<unary_call>(std::move(call), methods_.at(static_cast<std::size_t>(index))), true};
+    const auto& target = methods_.at(static_cast<std::size_t>(index));
+    if (!target.handle_stream) return answerer{std::make_shared<unary_call>(std::move(call), target), true};
+    const auto responses = std::make_shared<streaming_call>(std::move(call));
+    target.handle_stream(responses);
+    return answerer{responses, false};
   }
 
   void accept_all() const {

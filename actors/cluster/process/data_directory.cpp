@@ -80,7 +80,8 @@ tl::expected<void, std::string> close_to_others(const fs::path& path) {
 bool is_troupe_entry(const std::string& name) {
   constexpr std::string_view directories[] = {
       "certs.d", "device-plugins",   "dra",  "images",    "layers",  "logs",  "pki",     scheduled_backups_name,
-      "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes", "pod-resources"};
+      "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes", "pod-resources",
+      "pods-api"};
   constexpr std::string_view files[] = {"cluster.json",       "config.json",     "image-access.json",
                                         "image-imports.json", "kubeconfig",      "lock",
                                         "removed.json",       "clock",           reset_marker,

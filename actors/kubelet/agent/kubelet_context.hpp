@@ -37,6 +37,7 @@ public:
   directory::directory_actor host_directory;
   apiserver::apiserver_actor api_server; ///< Null while there is none
   bool adopted = false;                  ///< The list of pods has been matched with the runtime's inventory.
+  std::size_t starting_static_pods = 0;  ///< The pod manager does not have these yet.
 
 private:
   api::duration backoff_{};

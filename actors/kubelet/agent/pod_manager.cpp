@@ -317,6 +317,19 @@ void pod_manager::admit_pods() {
   for (auto* each : waiting)
     if (!each->actor && !decide_admission(*each)) needs_node = true;
   if (needs_node && context_.api_server && !reading_node_) start_task(read_node_for_admission());
+  publish_pods();
+}
+
+/// The first list waits for all pod sources, because clients of the Pods API treat a missing pod as deleted.
+void pod_manager::publish_pods() {
+  if (!context_.ctx->pods_api || !context_.adopted || (!has_published_ && context_.starting_static_pods > 0)) return;
+  has_published_ = true;
+  pod_list known;
+  for (const auto& each : finished_.all())
+    known.push_back(each.second);
+  for (const auto& each : pods_)
+    known.push_back(each.second.pod);
+  actors::notify(context_.ctx->pods_api, list_atom::value, share(std::move(known)));
 }
 
 void pod_manager::subscribe_to_trust_bundles(const entry& pod) {

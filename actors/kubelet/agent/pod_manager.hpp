@@ -16,6 +16,7 @@ public:
   /// Forgets the pods that have changed; the kubelet adds those again that remain. Returns whether any may be gone.
   [[nodiscard]] bool forget_changed(const informer::update& update);
   [[nodiscard]] bool contains(const std::string& uid) const { return by_uid_.contains(uid); }
+  [[nodiscard]] const std::map<std::string, object_handle>& all() const { return by_uid_; }
   /// Returns null if the request is for another pod.
   [[nodiscard]] object_handle find(const streams::request& request) const;
 
@@ -79,6 +80,7 @@ private:
   void start_pod_actor(entry& target, const std::optional<policies::node::refusal>& rejection,
                        runtime::inventory existing = {});
   void subscribe_to_trust_bundles(const entry& pod);
+  void publish_pods();
   task<> restart_actor(std::string uid);
 
   std::optional<policies::node::refusal> check_host(corev1::pod pod);
@@ -98,6 +100,7 @@ private:
   caf::actor trust_bundles_;            ///< Null until a pod mounts a ClusterTrustBundle
   std::uint64_t restarts_ = 0;
   bool reading_node_ = false;
+  bool has_published_ = false;
 };
 
 } // namespace troupe::actors::kubelet

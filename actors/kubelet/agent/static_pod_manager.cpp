@@ -68,15 +68,17 @@ void static_pod_manager::sync(const api::object_key& key) {
 
 task<> static_pod_manager::start(api::object_key key) {
   entries_[key].starting = true;
+  ++context_.starting_static_pods;
   const auto existing = co_await context_.cri().list().or_error();
   auto& s = entries_[key];
   s.starting = false;
+  --context_.starting_static_pods;
   if (!existing) co_return context_.retry_later();
   if (s.wanted && !s.running) {
     s.running = s.wanted;
     pods_.add(s.running, *existing);
-    pods_.admit_pods();
   }
+  pods_.admit_pods();
   co_await sync_mirror(key);
 }
 

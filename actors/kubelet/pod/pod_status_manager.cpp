@@ -1,6 +1,7 @@
 #include "actors/kubelet/pod/pod_status_manager.hpp"
 #include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
@@ -59,6 +60,10 @@ api::time_point last_image_change(corev1::pod pod, const node::pod_record& recor
 
 void pod_status_manager::report() {
   checkpoint_status();
+  if (const auto& pods_api = context_.ctx->pods_api) {
+    observed_status observed{context_.pod, node::pod_status(*context_.pod, context_.record, context_.now())};
+    actors::notify(pods_api, status_atom::value, share(std::move(observed)));
+  }
   if (writing_ || context_.gone) return;
   const auto phase = node::pod_phase(*context_.pod, context_.record);
   const bool ended = phase == "Succeeded" || phase == "Failed";
