@@ -3,9 +3,11 @@
 #include "net/process/fd.hpp"
 #include "net/rpc/server.hpp"
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <spdlog/spdlog.h>
+#include <stdexcept>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -96,12 +98,6 @@ public:
         ::bind(listener_.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
         ::stat(path.c_str(), &bound_) != 0 || ::listen(listener_.number(), SOMAXCONN) != 0)
       return tl::unexpected("listen on " + path + ": " + std::strerror(errno));
-    rpc::server_config config;
-    config.where.listens = false;
-    config.where.name = "devices";
-    auto server = rpc::server::start(config, *this);
-    if (!server) return tl::unexpected(server.error());
-    server_ = std::move(*server);
     acceptor_ = std::thread([this] { accept_all(); });
     return {};
   }
@@ -119,11 +115,27 @@ private:
     return answerer{responses, false};
   }
 
-  void accept_all() const {
+  /// The server and its thread start with the first client, because most nodes never have one.
+  void serve(int client) {
+    if (!server_) {
+      rpc::server_config config;
+      config.where.listens = false;
+      config.where.name = "devices";
+      auto started = rpc::server::start(config, *this);
+      if (!started) {
+        ::close(client);
+        throw std::runtime_error(started.error());
+      }
+      server_ = std::move(*started);
+    }
+    server_->adopt(client);
+  }
+
+  void accept_all() {
     for (;;) {
       if (const int client = ::accept4(listener_.number(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
           client >= 0) {
-        guarded("devices", [&] { server_->adopt(client); });
+        guarded("devices", [&] { serve(client); });
       } else if (errno == EINVAL) {
         return;
       } else if (errno != EINTR && errno != ECONNABORTED) {
