@@ -19,6 +19,12 @@ template <class Wanted> bool any_member(const json::value& value, Wanted wanted)
 
 bool sctp(const json::value& value) { return text_of(value) == "SCTP"; }
 
+bool is_mount_option(const json::value& value) { return text_of(value) == "MountOption"; }
+
+/// Many charts set empty options.
+bool has_selinux_label(const json::value& value) { return value.is_object() && !value.get_object().empty(); }
+constexpr std::string_view no_selinux_labels = "SELinux labels are not applied to containers or volumes";
+
 /// A volume has a name and one source.
 bool unknown_source(const json::value& value) {
   constexpr std::string_view known[] = {
@@ -40,6 +46,14 @@ constexpr missing table[] = {
      "mounts it",
      "any type except `configMap`, `csi`, `downwardAPI`, `emptyDir`, `ephemeral`, `hostPath`, `image`, `iscsi`, "
      "`nfs`, `persistentVolumeClaim`, `projected` and `secret`"},
+    {"Pod", "spec.securityContext.seLinuxOptions", has_selinux_label, no_selinux_labels,
+     "applies them on hosts with SELinux", ""},
+    {"Pod", "spec.containers[].securityContext.seLinuxOptions", has_selinux_label, no_selinux_labels,
+     "applies them on hosts with SELinux", ""},
+    {"Pod", "spec.initContainers[].securityContext.seLinuxOptions", has_selinux_label, no_selinux_labels,
+     "applies them on hosts with SELinux", ""},
+    {"Pod", "spec.securityContext.seLinuxChangePolicy", is_mount_option,
+     "volumes are not mounted with an SELinux context", "mounts them with `-o context`", "`MountOption`"},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},

@@ -38,6 +38,13 @@ TEST(missing, defaults_and_what_works_are_no_wishes) {
   EXPECT_EQ(told("ConfigMap", "{}"), texts{});
 }
 
+TEST(missing, selinux_settings_get_a_warning_unless_they_are_empty) {
+  EXPECT_THAT(told("Pod", R"({"spec": {"securityContext": {"seLinuxOptions": {}, "seLinuxChangePolicy": "MountOption"},
+    "containers": [{"securityContext": {"seLinuxOptions": {"level": "s0"}}}]}})"),
+              ElementsAre(StartsWith("spec.containers[0].securityContext.seLinuxOptions: SELinux labels are not"),
+                          StartsWith("spec.securityContext.seLinuxChangePolicy: volumes are not mounted")));
+}
+
 TEST(missing, a_thing_is_told_once_at_its_first_place) {
   EXPECT_THAT(told("Pod", R"({"spec": {"volumes": [{"name": "a", "emptyDir": {}}, {"name": "b", "cephfs": {}},
     {"name": "c", "cephfs": {}}]}})"),
