@@ -29,7 +29,7 @@ class Driver:
 
 
 @contextlib.contextmanager
-def driver(k: Kubectl) -> Iterator[Driver]:
+def driver(k: Kubectl, health_version: str = "") -> Iterator[Driver]:
     program = pathlib.Path(k.cluster.troupe).parent / "tests/support/devices/troupe_dra_driver"
     if not program.exists():
         raise Skipped(f"{program} is not built (target troupe_drivers)")
@@ -37,6 +37,8 @@ def driver(k: Kubectl) -> Iterator[Driver]:
     for folder in (registry, CDI):
         folder.mkdir(exist_ok=True)
     with k.folder() as home:
+        if health_version:
+            pathlib.Path(home, f"health-{health_version}").write_text("ok")
         running = Driver(subprocess.Popen([str(program), DRIVER, str(registry), home, str(CDI)]), home)
         try:
             yield running
@@ -119,6 +121,32 @@ def test_a_device_goes_from_pod_to_pod(k: Kubectl) -> None:
         wait_for("the free claim", lambda: not k.json("get", "resourceclaim", "own").get("status"))
         k.run("delete", "resourceclaim", "own")
         wait_for("the end of the pod's claim", lambda: not k.names("resourceclaims"))
+
+
+def test_the_pod_status_shows_device_health(k: Kubectl) -> None:
+    def shows(**health: str) -> None:
+        def matches() -> bool:
+            status = k.json("get", "pod", "watched")["status"]["containerStatuses"][0].get("allocatedResourcesStatus")
+            expect_equal(status, [{"name": "claim:thing", "resources": [{"resourceID": f"{DRIVER}/claim={uid}", **health}]}])
+            return True
+
+        wait_for(f"the health {health}", matches)
+
+    offer(k)
+    k.apply(claim("watched", wanting()))
+    uid = k.json("get", "resourceclaim", "watched")["metadata"]["uid"]
+    for version in ("v1", "v1alpha1"):
+        with driver(k, version) as things:
+            wait_for("its registration", things.calls)
+            k.apply(user("watched", resourceClaimName="watched"))
+            k.ready("watched")
+            shows(health="Healthy")
+            (things.home / f"health-{version}").write_text("too hot")
+            shows(health="Unhealthy", message="too hot")
+            (things.home / f"health-{version}").unlink()
+            shows(health="Unknown")
+            k.run("delete", "pod", "watched")
+    k.run("delete", "resourceclaim", "watched")
 
 
 def test_pods_share_a_claim(k: Kubectl) -> None:
