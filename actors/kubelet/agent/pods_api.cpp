@@ -1,6 +1,7 @@
 #include "actors/kubelet/agent/pods_api.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/devices/socket_server.hpp"

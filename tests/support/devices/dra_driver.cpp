@@ -1,12 +1,14 @@
 #include "net/csi/registration.grpc.pb.h"
 #include "net/devices/dra.grpc.pb.h"
+#include "net/process/fd.hpp"
 #include <csignal>
 #include <cstdio>
 #include <fstream>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
-#include <thread>
+#include <poll.h>
+#include <sys/inotify.h>
 
 /// A driver of dynamic resource allocation: troupe_dra_driver NAME REGISTRY HOME CDI_DIRECTORY. It describes one CDI
 /// device for each claim, with the variable CLAIM and the node /dev/claimed, and refuses the claim "refused". What it
@@ -80,7 +82,10 @@ struct health_service final : grpc::Service {
   }
 
   static Status follow(const std::string& file, const ServerContext& context, writer& out) {
-    for (; !context.IsCancelled(); std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
+    while (!context.IsCancelled()) {
+      troupe::net::process::fd changes;
+      changes.reset(inotify_init1(IN_CLOEXEC));
+      inotify_add_watch(changes.number(), file.c_str(), IN_CLOSE_WRITE | IN_ATTRIB);
       std::ifstream in(file);
       if (!in) break;
       std::string line;
@@ -92,6 +97,9 @@ struct health_service final : grpc::Service {
       entry.set_health(line == "ok" ? dra::HealthResponse::HEALTHY : dra::HealthResponse::UNHEALTHY);
       if (line != "ok") entry.set_message(line);
       out.Write(report);
+      constexpr int report_interval_ms = 1000;
+      pollfd changed{changes.number(), POLLIN, 0};
+      poll(&changed, 1, report_interval_ms);
     }
     return Status::OK;
   }
