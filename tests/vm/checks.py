@@ -11,7 +11,6 @@ from machine import Machine, MachineFailure
 
 KUBECTL = "export KUBECONFIG=/var/lib/troupe/kubeconfig\n"
 ASK = KUBECTL + "kubectl exec deploy/web -- wget -qO- http://web.default.svc.cluster.local/"
-# Process ids with the time of their start: equal texts are the same processes.
 # What every pod needs: names of the cluster, services, the API server. Each question has a connection of its own.
 REACH = (
     KUBECTL
@@ -56,6 +55,35 @@ SECOND_HOST = """set -e; ip netns add second
 ip link add first type veth peer name eth0 netns second; ip addr add 10.88.0.1/24 dev first; ip link set first up
 ip -n second addr add 10.88.0.2/24 dev eth0; ip -n second link set eth0 up; ip -n second link set lo up
 ip -n second route add default via 10.88.0.1"""
+CLAIM = """apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: %s}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Mi}}}
+---
+"""
+# At any instant, the first volume has as many lines as the second, or one more.
+WRITER = """apiVersion: v1
+kind: Pod
+metadata: {name: writer, annotations: {troupe.dev/backup-freeze-timeout: 5m}}
+spec:
+  terminationGracePeriodSeconds: 1
+  volumes: [{name: a, persistentVolumeClaim: {claimName: a}}, {name: b, persistentVolumeClaim: {claimName: b}}]
+  containers:
+  - name: c
+    image: docker.io/library/troupe-sample:1
+    command: [sh, -c, "while :; do echo x >>/a/log; echo x >>/b/log; usleep 100000; done"]
+    volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]
+"""
+# Starts a backup, and stops the node as soon as the pod is frozen. The loop starts no processes, because that is slow.
+STOP_NODE_DURING_FREEZE = """node=$(cat $(dirname $KUBECONFIG)/lock)
+troupe volume backup a & backup=$!
+until [[ $(<"$cgroup/cgroup.events") = *"frozen 1"* ]]; do
+  kill -0 $backup || { echo "the backup ended without a freeze"; exit 1; }
+done
+trap 'kill -CONT $node || true' EXIT
+kill -STOP $node
+"""
+# The PIDs of the sample's containers, with their start times because PIDs are reused.
 PODS = "for p in $(pgrep -f '^.*sh /bin/serve'); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done | sort"
 
 
@@ -80,6 +108,46 @@ def lonely(m: Machine, name: str, command: str, shared: bool = False) -> None:
     text = LONELY % (name, str(shared).lower(), command)
     m.run(KUBECTL + f"kubectl apply -f - <<'END'\n{text}END")
     m.wait_for(KUBECTL + f"kubectl wait --for=condition=Ready pod/{name} --timeout=60s")
+
+
+def service_property(m: Machine, name: str) -> str:
+    return m.run(f"systemctl show -P {name} troupe").strip()
+
+
+def volume_path(m: Machine, cluster: str, claim: str) -> str:
+    name = f"$(kubectl get pvc {claim} -o jsonpath={{.spec.volumeName}})"
+    return m.run(cluster + f"echo $(dirname $KUBECONFIG)/volumes/{name}").strip()
+
+
+@contextlib.contextmanager
+def writer_pod(m: Machine, cluster: str) -> Iterator[str]:
+    """Yields a script prefix that sets $cgroup to the pod's cgroup, and $log to a file that the pod appends to."""
+    m.run(cluster + f"kubectl apply -f - <<'END'\n{CLAIM % 'a'}{CLAIM % 'b'}{WRITER}END")
+    try:
+        m.wait_for(cluster + "kubectl wait --for=condition=Ready pod/writer --timeout=60s")
+        path = volume_path(m, cluster, "a")
+        m.run(f"cd {path} && seq 2000 | xargs touch")  # These files prolong the freeze.
+        cgroup = m.run("dirname $(cut -d: -f3 /proc/$(pgrep -of '>>/a/log')/cgroup)").strip()
+        yield cluster + f"set -e; cgroup=/sys/fs/cgroup{cgroup} log={path}/log\n"
+    finally:
+        m.wait_for(cluster + "kubectl delete pod writer --ignore-not-found && kubectl delete pvc --all")
+        m.wait_for(cluster + 'test -z "$(kubectl get pv -o name)"', 300)
+
+
+def expect_thawed(m: Machine, writer: str) -> None:
+    """Waits for less than the pod's freeze timeout, after which the pod would thaw anyway."""
+    lines = int(m.run(writer + "wc -l <$log"))
+    m.wait_for(writer + f"grep -x 'frozen 0' $cgroup/cgroup.events && test $(wc -l <$log) -gt {lines}", 120)
+
+
+def expect_freeze_during_backup(m: Machine, writer: str) -> None:
+    while_frozen = """lines=$(wc -l <$log)
+systemctl daemon-reload
+grep -x 'frozen 1' $cgroup/cgroup.events
+test $(wc -l <$log) = $lines
+kill -CONT $node; wait $backup"""
+    m.run(writer + STOP_NODE_DURING_FREEZE + while_frozen, 1800)
+    expect_thawed(m, writer)
 
 
 def check_install(m: Machine) -> None:
@@ -114,11 +182,13 @@ def check_control_groups(m: Machine) -> None:
     expect("sleep 9999" in together and "pause" in together, f"not one process namespace: {together}")
     group = m.run("cut -d: -f3 /proc/$(pgrep -f '^sleep 9999')/cgroup").strip()
     expect(m.run(f"cat /sys/fs/cgroup{group}/memory.oom.group") == "1\n", "a part of a container may be killed alone")
+    metrics = KUBECTL + "kubectl get --raw /api/v1/nodes/debian/proxy/metrics/cadvisor"
+    m.wait_for(metrics + " | grep '^container_pressure_cpu_waiting_seconds_total.*shared.*} [0.]*[1-9]'", 120)
     m.run(KUBECTL + "kubectl delete pod shared")
 
 
 def check_workloads_have_qos_weights_and_cannot_exhaust_the_node(m: Machine) -> None:
-    node = m.run("systemctl show -P MainPID troupe").strip()
+    node = service_property(m, "MainPID")
     expect(m.run(f"cat /proc/{node}/oom_score_adj") == "-999\n", "the node lacks the kubelet's OOM score")
     before = pods(m)
     lonely(m, "greedy", "sleep 7777; true")
@@ -129,7 +199,7 @@ def check_workloads_have_qos_weights_and_cannot_exhaust_the_node(m: Machine) -> 
     expect(m.run("cat /sys/fs/cgroup/kubepods-*/memory.max") != "max\n", "pods have no common memory limit")
     m.call(KUBECTL + "kubectl exec greedy -- sh -c 'for i in 1 2 3 4; do dd if=/dev/zero of=/dev/null bs=900M & done; wait'")
     m.wait_for(KUBECTL + "kubectl get pod greedy -o json | grep -E 'OOMKilled|Evicted'", 300)
-    expect(m.run("systemctl show -P MainPID troupe").strip() == node, "the node was killed")
+    expect(service_property(m, "MainPID") == node, "the node was killed")
     m.run(KUBECTL + "kubectl delete pod greedy")
     expect(pods(m) == before, "other pods were evicted too")
     m.wait_for(KUBECTL + "kubectl wait --for=condition=MemoryPressure=False node --all --timeout=60s")
@@ -183,20 +253,65 @@ def check_restart_leaves_pods_alone(m: Machine) -> None:
 
 
 def check_upgrade_leaves_pods_alone(m: Machine) -> None:
-    before, main = pods(m), m.run("systemctl show -P MainPID troupe")
+    before, main = pods(m), service_property(m, "MainPID")
     m.run("apt-get install -y --reinstall /mnt/troupe.deb", 3600)
     m.wait_for("systemctl is-active troupe")
-    expect(m.run("systemctl show -P MainPID troupe") != main, "the old program runs on")
+    expect(service_property(m, "MainPID") != main, "the old program runs on")
     sample_answers(m)
     expect(pods(m) == before, "pods were restarted")
 
 
 def check_upgrade_command(m: Machine) -> None:
-    before, main = pods(m), m.run("systemctl show -P MainPID troupe").strip()
+    before, main = pods(m), service_property(m, "MainPID")
     m.run("cp /usr/bin/troupe /root/next && echo another build >>/root/next && troupe upgrade /root/next --timeout 15m", 1800)
     m.run(f"systemctl is-active troupe && cmp /root/next /proc/{main}/exe")
     sample_answers(m)
     expect(pods(m) == before, "pods were restarted")
+
+
+def check_watchdog_restarts_only_a_node_that_hangs(m: Machine) -> None:
+    m.wait_for("systemctl show -P WatchdogUSec troupe | grep -x 2min", 120)
+    expect(service_property(m, "NRestarts") == "0", "systemd restarted the node in an earlier check")
+    before, timeout = pods(m), 30
+    m.run(f"echo TROUPE_WATCHDOG_SECONDS={timeout} >>/etc/default/troupe; systemctl restart troupe", 1800)
+    try:
+        armed = f"systemctl show -P WatchdogUSec troupe | grep -x {timeout}s"
+        m.wait_for(armed, 120)
+        main = service_property(m, "MainPID")
+        # A node that wrongly detects a hang is restarted after twice the timeout.
+        end = int(service_property(m, "WatchdogTimestampMonotonic")) + 3 * timeout * 10**6
+        m.run("systemctl daemon-reload")
+        m.wait_for(f"test $(systemctl show -P WatchdogTimestampMonotonic troupe) -gt {end}")
+        expect(service_property(m, "MainPID") == main, "systemd restarted a healthy node")
+
+        m.run(f"kill -STOP {main}")
+        m.wait_for(f"test ! -e /proc/{main} && systemctl is-active troupe")
+        m.run("journalctl -b -u troupe | grep 'Watchdog timeout'")
+        m.wait_for(armed, 120)
+        sample_answers(m)
+        expect(service_property(m, "NRestarts") == "1", "systemd did not restart the node exactly once")
+        expect(pods(m) == before, "pods were restarted")
+    finally:
+        m.run("sed -i /^TROUPE_WATCHDOG/d /etc/default/troupe; systemctl restart troupe", 1800)
+
+
+def check_volume_backup_freezes_and_thaws_the_pod(m: Machine) -> None:
+    with writer_pod(m, KUBECTL) as writer:
+        expect_freeze_during_backup(m, writer)
+        m.run("troupe volume restore a --to copy-a && troupe volume restore b --to copy-b", 1800)
+        a, b = (int(m.run(f"wc -l <{volume_path(m, KUBECTL, claim)}/log")) for claim in ("copy-a", "copy-b"))
+        expect(b > 0 and a - b in (0, 1), f"the volumes are from different times: they have {a} and {b} lines")
+
+        # The service stays stopped, because a node that starts also thaws the pod.
+        crash = "grep -x 'frozen 1' $cgroup/cgroup.events; kill -KILL $node; systemctl stop troupe; ! wait $backup"
+        try:
+            m.run(writer + STOP_NODE_DURING_FREEZE + crash, 1800)
+            expect_thawed(m, writer)
+        finally:
+            m.run("systemctl start troupe", 1800)
+        sample_answers(m)
+        restarts = m.run(KUBECTL + "kubectl get pod writer -o jsonpath={..restartCount}")
+        expect(restarts == "0", f"the pod was restarted {restarts} times")
 
 
 def check_doctor(m: Machine) -> None:
@@ -274,6 +389,8 @@ def check_containerd_with_the_systemd_cgroup_driver(m: Machine) -> None:
         m.wait_for(cluster + usage + " | grep '^container_memory_working_set_bytes.*limited.*} [1-9]'", 120)
         m.run(cluster + "kubectl delete pod limited")
         m.wait_for(f"test ! -e {pod}", 120)
+        with writer_pod(m, cluster) as writer:
+            expect_freeze_during_backup(m, writer)
         m.run(cluster + f"kubectl apply -f - <<'END'\n{LIMITED}END")
         m.wait_for(cluster + "kubectl wait --for=condition=Ready pod/limited --timeout=60s", 300)
     expect(m.run(slices) == "", f"left behind: {m.run(slices)}")
@@ -339,7 +456,9 @@ def check_purge_leaves_nothing(m: Machine) -> None:
     expect("store" in m.run("ls /var/lib/troupe"), "removal takes what the user stored")
     m.run("apt-get purge -y troupe", 1800)
     left = m.run(
-        "ls -d /var/lib/troupe /run/troupe-* /etc/default/troupe /sys/fs/cgroup/troupe* 2>/dev/null; nft list tables | grep troupe; "
+        "ls -d /var/lib/troupe /run/troupe-* /etc/default/troupe /sys/fs/cgroup/{troupe,kubepods}* 2>/dev/null; "
+        "find /var/lib/troupe /var/log/pods /var/log/containers -mindepth 1 2>/dev/null; "
+        "grep /var/lib/kubelet /proc/mounts; pgrep -a troupe; nft list tables | grep troupe; "
         "ls /etc/cni/net.d | grep troupe; ip -o link | grep -E 'cni|tr-'; true"
     )
     expect(left == "", f"left behind: {left}")

@@ -75,6 +75,7 @@ class Machine:
         self._put("etc/fstab", "/dev/vda / ext4 defaults 0 1\nshare /mnt 9p trans=virtio,version=9p2000.L 0 0\n")
         self._put("etc/hostname", "debian\n")
         self._put("etc/hosts", "127.0.0.1 localhost\n127.0.1.1 debian\n")
+        self._put("etc/resolv.conf", "nameserver 127.0.0.1\n")  # debootstrap copies the host's file.
         self._put("etc/systemd/network/lan.network", "[Match]\nName=en* eth*\n[Network]\nDHCP=ipv4\n")
         self._put("etc/systemd/system/orders.service", AGENT_UNIT)
         self._put("usr/local/sbin/orders", AGENT).chmod(0o755)
