@@ -60,7 +60,9 @@ def test_pods_are_served_with_and_without_the_api_server(c):
         fleet.load_image(worker)
         k, here = fleet.kubectl(server), {"nodeName": worker.name, "restartPolicy": "Never"}
         spec = here | {"volumes": [{"name": "v", "hostPath": {"path": str(signals)}}]}
-        k.apply(pod("job", "until [ -e /v/exit ]; do sleep 0.1; done", spec=spec, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
+        k.apply(
+            pod("job", "until [ -e /v/exit ]; do sleep 0.1; done", spec=spec, volumeMounts=[{"name": "v", "mountPath": "/v"}])
+        )
         k.ready("job")
 
         uid = k.json("get", "pod", "job")["metadata"]["uid"].encode()

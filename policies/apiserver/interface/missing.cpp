@@ -143,7 +143,7 @@ std::string finding::text() const { return fmt::format("{}: {}", at, what->here)
 std::vector<finding> missing_for(std::string_view kind, const json::object& body) {
   std::vector<finding> out;
   for (auto& f : every_place(kind, body))
-    if (!is_among(out, *f.what)) out.push_back(std::move(f));
+    if (!f.what->warning_only && !is_among(out, *f.what)) out.push_back(std::move(f));
   return out;
 }
 

@@ -18,9 +18,10 @@ struct missing {
   /// Member names from the object down, with "[]" for the elements of a list: "spec.containers[].volumeDevices".
   std::string_view path;
   condition when;
-  std::string_view here;  ///< what happens: the end of a sentence that begins with the field
-  std::string_view there; ///< what Kubernetes does
-  std::string_view only;  ///< the condition in words, for the documentation: "`Strict`"
+  std::string_view here;     ///< what happens: the end of a sentence that begins with the field
+  std::string_view there;    ///< what Kubernetes does
+  std::string_view only;     ///< the condition in words, for the documentation: "`Strict`"
+  bool warning_only = false; ///< `missing_for` omits the field, because Kubernetes ignores it on many hosts too.
 };
 
 /// In the order of the documentation: by kind.
