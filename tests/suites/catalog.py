@@ -31,7 +31,7 @@ MODULES = {
     },
     "chaos": {"chaos_harness": 3, "chaos_harness_nodes": 3, "chaos_healing": 2},
     "crash": {"multi_host_failure": 5, "power": 5, "damage": 15, "exactly_once": 15, "real_images": 30, "volume_move_faults": 10},
-    "soak": {"leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 25, "soak": 125},
+    "soak": {"leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 10, "soak": 125},
 }
 
 
