@@ -10,6 +10,7 @@ ABSENT, ANY = "<absent>", ".*"
 CONTAINER, STATUS = r"container \S+", r"status\.(initC|c)ontainerStatuses\.[^.]+"
 UNLIMITED = r"\['(-1|max.*|\d{19})']"
 FINISHED = "status.phase=(Succeeded|Failed)"
+UNREGISTERED = r'MountVolume.SetUp failed for volume "[^"]+" : object "[^"]+"/"[^"]+" not registered'
 
 
 class Moved(NamedTuple):
@@ -88,6 +89,8 @@ KNOWN = [
     Accepted("node.status.nodeInfo.runningInUserNamespace", ANY, ABSENT),
     # Test setup: on a busy machine, containerd can lose the connection to the shim of a container that it is stopping.
     Accepted("event Warning FailedKillPod pod", ABSENT, '.*: ttrpc: closed"'),
+    # Test setup: the kubelet can retry a mount of a deleted pod after it has stopped watching the pod's Secrets and ConfigMaps.
+    Edited("event Warning FailedMount pod", rf"{UNREGISTERED} \| | \| {UNREGISTERED}"),
     # Test setup: Troupe's node also runs the control plane and DNS, and containerd has a pause image and a second handler.
     Accepted("node.metadata.labels.node-role.kubernetes.io/control-plane", "", ABSENT),
     Accepted("node.metadata.annotations.troupe.dev/(dns-port|not-serving)", ANY, ANY),
