@@ -1,6 +1,7 @@
 #include "actors/kubelet/csi/driver_registry.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/problem_kind.hpp"
+#include "net/csi/client.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <spdlog/spdlog.h>
@@ -58,14 +59,13 @@ bool driver_registry::scan() {
   }
   for (auto& socket : left)
     start_task(unregister(socket));
-  if (!api_) return false;
   // Deleting a Node deletes its CSINode, and the kubelet then recreates only the Node.
-  const bool repeats_writes = ++scans_ % looks_between_entries == 0;
+  const bool repeats_writes = api_ && ++scans_ % looks_between_entries == 0;
   if (repeats_writes)
     for (auto& [driver_name, d] : drivers_)
       start_task(run_periodic(self_, write_node_objects(d), driver_name));
   for (auto& [driver_name, d] : drivers_)
-    if (auto& next = limits_[driver_name].next_check; next <= env_.now()) {
+    if (auto& next = limits_[driver_name].next_check; api_ && next <= env_.now()) {
       next = env_.now() + limit_check_interval;
       start_task(run_periodic(self_, check_limit(d), "csidrivers/" + driver_name));
     }
@@ -80,6 +80,22 @@ bool driver_registry::scan() {
 }
 
 task<> driver_registry::register_plugin(std::string socket) {
+  // CSI drivers wait for the API server. Other plugins do not, or a running DRA driver would lose its ResourceSlices.
+  if (!api_) {
+    bool is_other_plugin = false;
+    const auto read_type = [&] {
+      net::csi::client plugin(socket);
+      const auto info = plugin.call(net::csi::registration::InfoRequest{});
+      is_other_plugin = info && info->type() != "CSIPlugin";
+    };
+    co_await workers_.run(socket, read_type);
+    sockets_[socket].busy = false;
+    sockets_[socket].registered = is_other_plugin;
+    if (!is_other_plugin) co_return;
+    plugin_registration_failed.set(self_, socket, "");
+    if (config_.others) config_.others(socket, true);
+    co_return;
+  }
   auto registration = kubelet::error_of(register_driver(socket));
   const auto problem = co_await registration;
   auto& each = sockets_[socket];

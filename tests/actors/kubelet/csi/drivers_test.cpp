@@ -1,6 +1,7 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "world.hpp"
+#include "tests/support/devices/plugin.hpp"
 
 namespace troupe::actors::csi {
 namespace {
@@ -215,6 +216,29 @@ TEST_F(drivers_test, a_file_system_follows_its_volume) {
   EXPECT_TRUE(status().conditions().empty());
   EXPECT_EQ(ask(1, kubelet::grow_atom::value, outdated), "");
   EXPECT_EQ(std::ranges::count(driver->calls(), "expand vol-1 2147483648"), 2);
+}
+
+TEST_F(drivers_test, only_csi_drivers_wait_for_the_api_server) {
+  end();
+  driver.reset();
+  begin_driver();
+  const support::device_plugin other({"example.com/thing", home + "/plugins_registry", ""}, {});
+  actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::strong_actor_ptr());
+  const auto found = std::make_shared<std::vector<std::string>>();
+  const auto record = [found](const std::string& socket, bool) { found->push_back(socket); };
+  int registrations = 0;
+  on_call = [&](const std::string& verb) {
+    if (verb == "node_info") ++registrations;
+    return 0;
+  };
+  plugin = sys.spawn(drivers, env, dir, drivers_config{.node = "n1", .home = home, .others = record});
+  advance(3);
+  EXPECT_EQ(*found, std::vector<std::string>{other.socket()});
+  EXPECT_EQ(registrations, 0);
+  actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(api));
+  advance(2);
+  EXPECT_EQ(found->size(), 1U);
+  EXPECT_EQ(registrations, 1);
 }
 
 TEST_F(drivers_test, the_directories_that_drivers_mount_exist_from_the_start) {
