@@ -90,6 +90,8 @@ findings check_volumes(const api::json::array& items, const api::json::array& no
     is_hollow[api::string_at(node, {"metadata", "name"})] =
         api::find(node, {"metadata", "labels", "troupe.dev/hollow"}) != nullptr;
   findings out;
+  // All volumes of an unreachable node have the same error, so they share one finding.
+  std::map<std::pair<std::string_view, std::string_view>, std::vector<std::string>> unchecked;
   for (const auto& item : items) {
     const auto node = api::string_at(item, {"node"}), error = api::string_at(item, {"error"});
     const auto subject = fmt::format("volume {} (PVC {}) on {}", api::string_at(item, {"volume"}),
@@ -101,8 +103,13 @@ findings check_volumes(const api::json::array& items, const api::json::array& no
       out.push_back({"volumes", verdict::failed, fmt::format("The Node of {} does not exist", subject),
                      "Join that host again, run 'troupe volume restore', or delete the volume."});
     else if (!error.empty() && !is_hollow.at(node))
-      out.push_back({"volumes", verdict::skipped, "Cannot check " + subject, "Run 'troupe doctor' on that host.",
-                     std::string(error)});
+      unchecked[{node, error}].push_back(subject);
+  }
+  for (const auto& [key, volumes] : unchecked) {
+    const auto subject =
+        volumes.size() == 1 ? volumes.front() : fmt::format("{} volumes on {}", volumes.size(), key.first);
+    out.push_back({"volumes", verdict::skipped, "Cannot check " + subject,
+                   "Correct this error on that host, and run 'troupe doctor' again.", std::string(key.second)});
   }
   return or_passed(std::move(out), "volumes", "No local volume has lost its directory");
 }

@@ -14,6 +14,8 @@ TEST(doctor_cluster, distinguishes_lost_volumes_from_unchecked_ones) {
   };
   EXPECT_EQ(check(R"([{"node":"real"},{"node":"hollow","error":"no data"}])"), "volumes=passed");
   EXPECT_EQ(check(R"([{"node":"real","missing":true}])"), "volumes=failed");
+  EXPECT_EQ(check(R"([{"node":"real","error":"a"},{"node":"real","error":"b"},{"node":"real","error":"a"}])"),
+            "volumes=skipped volumes=skipped");
   EXPECT_EQ(check(R"([{"node":"removed","error":"not connected"}])"), "volumes=failed");
   EXPECT_EQ(check(R"([{"node":"real","error":"not connected"}])"), "volumes=skipped");
 }
