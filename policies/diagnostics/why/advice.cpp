@@ -97,6 +97,10 @@ constexpr advice_rule advice_rules[] = {
     {"InvalidImageName", "", depth::cause, "Correct the image name: [REGISTRY/]NAME[:TAG], in lowercase."},
     {"FailedToRetrieveImagePullSecret", "", depth::cause,
      "Create the Secret with 'kubectl create secret docker-registry', or correct imagePullSecrets."},
+    {"FailedToRetrieveImagePullToken", "", depth::cause,
+     "Check that the ServiceAccount exists, and that the group system:nodes has the verb "
+     "request-serviceaccounts-token-audience for the credential provider's audience."},
+    {"DeviceUnhealthy", "", depth::cause, "Check the device and its driver on the pod's node."},
     {"CreateContainerConfigError", "RunAsNonRoot", depth::cause,
      "Set a numeric runAsUser other than 0, or use an image that does not run as root."},
     {"CreateContainerConfigError", "DevicePlugin", depth::cause, "Check that the device plugin runs on the node."},

@@ -150,6 +150,21 @@ bool check_container(findings& out, corev1::container_status status) {
   return true;
 }
 
+void check_device_health(findings& out) {
+  const auto status = corev1::pod(out.subject.object).status();
+  for (const auto list : {status.init_container_statuses(), status.container_statuses()})
+    for (const auto container : list) {
+      if (container.state().terminated().reason() == "Completed") continue;
+      for (const auto allocated : container.allocated_resources_status())
+        for (const auto device : allocated.resources())
+          if (device.health() == "Unhealthy")
+            out.add(
+                "DeviceUnhealthy",
+                fmt::format("its device {} ({}) is unhealthy: {}", device.resource_id(), allocated.name(),
+                            or_default(api::string_at(device.document(), {"message"}), "the driver gives no reason")));
+    }
+}
+
 void check_probe_ports(findings& out) {
   for (const auto container : corev1::pod(out.subject.object).spec().containers())
     for (const auto probe : {container.startup_probe(), container.readiness_probe()}) {
@@ -263,6 +278,7 @@ void check_pod(findings& out) {
   for (const auto list : {status.init_container_statuses(), status.container_statuses()})
     for (const auto container : list)
       explained = check_container(out, container) || explained;
+  check_device_health(out);
   check_config(out);
   check_certificate_refresh(out);
   check_dependencies(out);
@@ -280,10 +296,12 @@ void check_pod(findings& out) {
               log_source{std::string(container.name())});
   check_post_start(out);
   for (const corev1::event event : out.subject.events)
-    if (event.reason() == "FailedToRetrieveImagePullSecret" &&
-        std::ranges::any_of(status.container_statuses(), waits_for_image))
+    if ((event.reason() == "FailedToRetrieveImagePullSecret" || event.reason() == "FailedToRetrieveImagePullToken") &&
+        (status.init_container_statuses().find_if(waits_for_image) ||
+         status.container_statuses().find_if(waits_for_image)))
       out.add(event.reason(), std::string(event.message()));
-  std::vector<std::string_view> outdated{"FailedScheduling", "FailedToRetrieveImagePullSecret", "CertificateExpired",
+  std::vector<std::string_view> outdated{"FailedScheduling", "FailedToRetrieveImagePullSecret",
+                                         "FailedToRetrieveImagePullToken", "CertificateExpired",
                                          "CertificateOverdueForRefresh"};
   if (pod.deleting()) outdated.emplace_back("Unhealthy");
   // These failures are over once a container runs.

@@ -29,6 +29,24 @@ TEST(pod_rules, recent_restarts_of_a_ready_pod_are_a_problem) {
   EXPECT_THAT(api.cause("pod/oom"), testing::HasSubstr("OOMKilled"));
 }
 
+TEST(pod_rules, an_unhealthy_device_of_a_ready_pod_is_a_problem) {
+  fake_api api;
+  api.add("Pod", "p", R"("status": {"conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": [
+    {"name": "app", "ready": true, "allocatedResourcesStatus": [{"name": "claim:gpu", "resources": [
+    {"resourceID": "a", "health": "Unknown"}, {"resourceID": "b", "health": "Unhealthy", "message": "hot"}]}]}]})");
+  EXPECT_EQ(api.cause("pod/p"), "pod/p DeviceUnhealthy: its device b (claim:gpu) is unhealthy: hot");
+}
+
+TEST(pod_rules, a_denied_token_explains_a_failed_pull) {
+  fake_api api;
+  api.add("Node", "n", R"("status": {"conditions": [{"type": "Ready", "status": "True"}]})");
+  api.add("Pod", "p", R"("spec": {"nodeName": "n"}, "status": {"initContainerStatuses": [
+    {"name": "app", "state": {"waiting": {"reason": "ImagePullBackOff"}}}]})");
+  api.add("Event", "a", R"("type": "Warning", )" + probe_event("FailedToRetrieveImagePullToken", "denied", "11:58"));
+  api.add("Event", "b", R"("type": "Warning", )" + probe_event("Failed", "Failed to pull image", "11:59"));
+  EXPECT_EQ(api.cause("pod/p"), "pod/p FailedToRetrieveImagePullToken: denied");
+}
+
 TEST(pod_rules, an_expired_pod_certificate_is_a_problem_until_it_is_refreshed) {
   fake_api api;
   api.add("Pod", "p", restarted(1, "11:00"));
