@@ -52,6 +52,8 @@ constexpr missing table[] = {
      "applies them on hosts with SELinux", "", true},
     {"Pod", "spec.initContainers[].securityContext.seLinuxOptions", has_selinux_label, no_selinux_labels,
      "applies them on hosts with SELinux", "", true},
+    {"Pod", "spec.ephemeralContainers[].securityContext.seLinuxOptions", has_selinux_label, no_selinux_labels,
+     "applies them on hosts with SELinux", "", true},
     {"Pod", "spec.securityContext.seLinuxChangePolicy", is_mount_option,
      "volumes are not mounted with an SELinux context", "mounts them with `-o context`", "`MountOption`", true},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},

@@ -43,6 +43,9 @@ TEST(missing, selinux_settings_get_a_warning_unless_they_are_empty) {
     "containers": [{"securityContext": {"seLinuxOptions": {"level": "s0"}}}]}})"),
               ElementsAre(StartsWith("spec.containers[0].securityContext.seLinuxOptions: SELinux labels are not"),
                           StartsWith("spec.securityContext.seLinuxChangePolicy: volumes are not mounted")));
+  EXPECT_THAT(told("Pod", R"({"spec": {"ephemeralContainers": [
+    {"securityContext": {"seLinuxOptions": {"level": "s0"}}}]}})"),
+              ElementsAre(StartsWith("spec.ephemeralContainers[0]")));
   const auto labeled = parsed(R"({"spec": {"securityContext": {"seLinuxOptions": {"type": "spc_t"}}}})");
   EXPECT_TRUE(missing_for("Pod", labeled).empty()) << "such a pod can be healthy";
 }
