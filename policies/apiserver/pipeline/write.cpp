@@ -134,7 +134,8 @@ void advise(const write_context& ctx, const json::object& body, const json::obje
     add(warnings::on_update(kind.warn, body, *old));
   else if (ctx.subresource == "status")
     add(warnings::about_status(type, body));
-  if (ctx.subresource.empty() || ctx.subresource == "ephemeralcontainers") add(coverage::told_on_write(type.kind, body, old));
+  if (ctx.subresource.empty() || ctx.subresource == "ephemeralcontainers")
+    add(coverage::told_on_write(type.kind, body, old));
 }
 
 api::result<void> begin_create(const write_context& ctx, json::object& metadata) {
