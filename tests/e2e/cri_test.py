@@ -16,7 +16,9 @@ def in_containerd(k, work):
     """Does `work` with a client of a cluster whose node uses a containerd of its own."""
     if os.geteuid() != 0:
         raise Skipped("running containers needs root")
-    with k.folder() as folder, Containerd(os.path.join(folder, "containerd")) as runtime:
+    # These tests expect Debian's containerd 1.6, but the `peers` suite runs with containerd 2 first on the PATH.
+    path = f"/usr/sbin:/usr/bin:{os.environ['PATH']}"
+    with k.folder() as folder, Containerd(os.path.join(folder, "containerd"), path) as runtime:
         cluster = Cluster(k.cluster.troupe, folder, "cri", runtime.endpoint)
         cluster.start()
         try:

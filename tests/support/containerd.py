@@ -76,7 +76,9 @@ def pause_image() -> bytes:
 class Containerd:
     """Runs while the block does, and takes its mounts and processes with it."""
 
-    def __init__(self, folder: str) -> None:
+    def __init__(self, folder: str, path: str = "") -> None:
+        """`path` replaces the PATH on which containerd, ctr and runc are found."""
+        self.env = os.environ | {"PATH": path} if path else None
         self.folder = pathlib.Path(folder).resolve()
         self.socket = self.folder / "containerd.sock"
         self.endpoint = f"unix://{self.socket}"
@@ -87,7 +89,7 @@ class Containerd:
         config = self.folder / "config.toml"
         config.write_text(CONFIG.format(folder=self.folder, image=PAUSE_IMAGE))
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen(["containerd", "--config", str(config)], stdout=log, stderr=log)
+            self.process = subprocess.Popen(["containerd", "--config", str(config)], stdout=log, stderr=log, env=self.env)
         until = time.monotonic() + 60
         while self.ctr("version").returncode != 0:
             if time.monotonic() > until or self.process.poll() is not None:
@@ -102,7 +104,7 @@ class Containerd:
 
     def ctr(self, *args: str) -> subprocess.CompletedProcess[str]:
         command = ["ctr", "--address", str(self.socket), "--namespace", "k8s.io", *args]
-        return subprocess.run(command, capture_output=True, text=True, timeout=120)
+        return subprocess.run(command, capture_output=True, text=True, timeout=120, env=self.env)
 
     def __enter__(self) -> "Containerd":
         self.start()
