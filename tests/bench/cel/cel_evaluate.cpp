@@ -1,7 +1,9 @@
 // Answers each line of JSON on standard input with one on standard output, for conformance.py and definitions.py.
 //   in:  {"expression": "x + 1", "variables": {"x": {"type": {"kind": "int"}, "value": 2}}, "strict": true, "checked":
 //   true} out: {"refused": "..."} or {"type": "int", "estimate": 2} with "error", or with "value" and "kind"
+#include "actors/framework/base/time_zones.hpp"
 #include "policies/api/cel/cel.hpp"
+#include "policies/api/cel/time_zones.hpp"
 #include "policies/api/json.hpp"
 #include <fmt/format.h>
 #include <iostream>
@@ -59,6 +61,7 @@ json::object answer(const json::value& question) {
 } // namespace
 
 int main() {
+  cel::set_time_zone_loader(troupe::actors::load_time_zone);
   json::parse_options how;
   how.max_depth = 256;
   for (std::string line; std::getline(std::cin, line);)

@@ -25,7 +25,6 @@ REASONS = {
     "protobuf messages": PROTOBUF,
     "containers, custom functions": r"'container'|'function'|abstract_type",
     "names in backquotes": r"^fields/quoted_map_fields",
-    "time zones by name": r"^timestamps/timestamp_selectors_tz",
     "Kubernetes differs": r"^string_ext/(format/|value_errors/\w*indexof)|ipv4_\w*equals_ipv6|is_ip_cidr_compile_error"
     r"|^optionals/optionals/map_(null_entry_no_such_key|present_key_invalid_field)",
 }
