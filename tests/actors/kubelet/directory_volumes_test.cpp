@@ -96,9 +96,10 @@ TEST_F(directory_volumes_test, punching_holes_changes_neither_content_nor_time) 
   const auto modified = fs::last_write_time(path) - std::chrono::hours(1);
   fs::last_write_time(path, modified);
   punch_zero_blocks(home);
-  struct stat status{};
-  ASSERT_EQ(::stat(path.c_str(), &status), 0);
-  EXPECT_LT(allocated_bytes(status), 1 << 20);
+  const auto size = measure_volume(home, [] { return true; });
+  ASSERT_TRUE(size.complete) << size.error;
+  EXPECT_GT(size.bytes, 0);
+  EXPECT_LT(size.bytes, 1 << 20);
   EXPECT_TRUE(fs::last_write_time(path) == modified);
   std::string found;
   std::getline(std::ifstream(path), found);

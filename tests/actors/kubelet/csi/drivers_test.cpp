@@ -1,7 +1,7 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "policies/api/storage/driver_volume.hpp"
-#include "world.hpp"
 #include "tests/support/devices/plugin.hpp"
+#include "world.hpp"
 
 namespace troupe::actors::csi {
 namespace {
