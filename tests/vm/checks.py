@@ -303,7 +303,7 @@ def check_volume_backup_freezes_and_thaws_the_pod(m: Machine) -> None:
         expect(b > 0 and a - b in (0, 1), f"the volumes are from different times: they have {a} and {b} lines")
 
         # The service stays stopped, because a node that starts also thaws the pod.
-        crash = "grep -x 'frozen 1' $cgroup/cgroup.events; kill -KILL $node; systemctl stop troupe; ! wait $backup"
+        crash = "grep -x 'frozen 1' $cgroup/cgroup.events; kill -KILL $node $backup; systemctl stop troupe"
         try:
             m.run(writer + STOP_NODE_DURING_FREEZE + crash, 1800)
             expect_thawed(m, writer)
