@@ -41,8 +41,8 @@ TEST(missing, defaults_and_what_works_are_no_wishes) {
 TEST(missing, selinux_settings_get_a_warning_unless_they_are_empty) {
   EXPECT_THAT(told("Pod", R"({"spec": {"securityContext": {"seLinuxOptions": {}, "seLinuxChangePolicy": "MountOption"},
     "containers": [{"securityContext": {"seLinuxOptions": {"level": "s0"}}}]}})"),
-              ElementsAre(StartsWith("spec.containers[0].securityContext.seLinuxOptions: SELinux labels are not"),
-                          StartsWith("spec.securityContext.seLinuxChangePolicy: volumes are not mounted")));
+              ElementsAre(StartsWith("spec.securityContext.seLinuxChangePolicy: volumes are not mounted"),
+                          StartsWith("spec.containers[0].securityContext.seLinuxOptions: SELinux labels are not")));
   EXPECT_THAT(told("Pod", R"({"spec": {"ephemeralContainers": [
     {"securityContext": {"seLinuxOptions": {"level": "s0"}}}]}})"),
               ElementsAre(StartsWith("spec.ephemeralContainers[0]")));
