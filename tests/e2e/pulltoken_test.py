@@ -1,12 +1,13 @@
 """An image credential provider that exchanges ServiceAccount tokens for the login of a registry on loopback."""
 
+import contextlib
 import json
 import os
 import pathlib
 
 from cluster import Cluster, sample_image
 from harness import Kubectl, Skipped, expect_equal, pod, wait_for
-from image_test import Registry, told, waiting
+from image_test import Registry, events_of, told, waiting
 
 RUNS = "clusters"
 API = "credentialprovider.kubelet.k8s.io/v1"
@@ -88,16 +89,40 @@ def check_pulls(k, image, log):
     expect_equal([each["serviceAccountAnnotations"] for each in requests()], [{"password": "secret"}, {"password": "wrong"}])
 
 
-def test_credentials_and_images_are_private_to_a_service_account(k):
+@contextlib.contextmanager
+def node_with_provider(k, private):
+    """Yields a client, an image that matches the provider, and the provider's binary."""
     if os.geteuid() != 0:
         raise Skipped("running containers needs root")
-    with k.folder() as directory, Registry(directory, private=True) as registry:
+    with k.folder() as directory, Registry(directory, private=private) as registry:
         sample_image(directory)
         cluster = Cluster(k.cluster.troupe, directory, "providers", "embedded", *install_provider(directory, registry))
         cluster.start()
         try:
             own = Kubectl(k.binary, k.minor, cluster, directory, "default")
             create_accounts(own)
-            check_pulls(own, registry.push(own, "team/web:1"), pathlib.Path(directory, "exchange.log"))
+            yield own, registry.push(own, "team/web:1"), pathlib.Path(directory, "exchange")
         finally:
             cluster.stop()
+
+
+def test_credentials_and_images_are_private_to_a_service_account(k):
+    with node_with_provider(k, private=True) as (own, image, provider):
+        check_pulls(own, image, provider.with_suffix(".log"))
+
+
+def test_a_failed_pull_names_the_failed_provider_but_hides_its_output(k):
+    with node_with_provider(k, private=True) as (own, image, provider):
+        provider.write_text("#!/bin/sh\necho confidential >&2\nexit 1\n")
+        own.apply(pod("web", image=image, spec={"serviceAccountName": "team"}))
+        told(own, "web", "credential provider exchange failed")
+        assert "confidential" not in events_of(own, "web")
+
+
+def test_a_pull_continues_after_a_provider_times_out(k):
+    if not os.environ.get("TROUPE_NIGHTLY"):
+        raise Skipped("waits for a timeout of one minute; set TROUPE_NIGHTLY=1")
+    with node_with_provider(k, private=False) as (own, image, provider):
+        provider.write_text("#!/bin/sh\nexec sleep 300\n")
+        own.apply(pod("web", image=image, imagePullPolicy="Always", spec={"serviceAccountName": "team"}))
+        wait_for("the pull", lambda: "Successfully pulled" in events_of(own, "web"), 100)

@@ -29,6 +29,15 @@ std::string key_of(const pull_order& order) {
   return out;
 }
 
+/// The pod's owner reads this error, so it omits the providers' output.
+caf::error with_failed_providers(const caf::error& error, const std::vector<std::string>& providers) {
+  if (providers.empty()) return error;
+  auto message = user_text(error);
+  for (const auto& provider : providers)
+    message += "; credential provider " + provider + " failed";
+  return make_error(errc::runtime_failed, message + " (see `troupe inspect problems`)");
+}
+
 } // namespace
 
 void puller_state::begin(const environment& e) {
@@ -99,10 +108,13 @@ task<> puller_state::run(std::string key) {
   const auto order = running.at(key).order;
   const auto image = order->image;
   auto logins = order->logins;
+  std::vector<std::string> failed_providers;
   if (files) {
-    const auto own = co_await self->request(files, file_timeout, read_atom::value, order).or_error();
+    // Each credential provider has its own timeout, after which the pull continues without it.
+    const auto own = co_await self->request(files, config.pull_timeout, read_atom::value, order).or_error();
     if (!own) co_return finish(key, {}, own.error());
     logins.insert(logins.end(), (*own)->items.begin(), (*own)->items.end());
+    failed_providers = (*own)->failed_providers;
   }
   if (files && !logins.empty()) {
     access.begun(image);
@@ -118,7 +130,7 @@ task<> puller_state::run(std::string key) {
     access.failed(image);
     save();
   }
-  if (!pulled) co_return finish(key, {}, pulled.error());
+  if (!pulled) co_return finish(key, {}, with_failed_providers(pulled.error(), failed_providers));
   const auto& info = **pulled;
   const auto by = static_cast<std::size_t>(info.opened_by);
   access.pulled(image, info.id, info.opened_by >= 0 && by < logins.size() ? std::optional(logins[by]) : std::nullopt);

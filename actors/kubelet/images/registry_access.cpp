@@ -39,9 +39,11 @@ found_logins registry_access_state::logins(const pull_order& order) {
     problems.record(registry_credentials_invalid.about(file, error));
   runtime::node_logins provided{.logins = std::move(all)};
   if (auto ref = oci::parse_reference(order.image)) providers.add_logins(ref->name(), env->now(), provided, account);
-  for (const auto& [provider, error] : provided.errors)
-    problems.record(credential_provider_failed.about(provider, error));
   found_logins out;
+  for (const auto& [provider, error] : provided.errors) {
+    problems.record(credential_provider_failed.about(provider, error));
+    out.failed_providers.push_back(provider);
+  }
   for (const auto& login : oci::logins_for(std::move(provided.logins), order.image)) {
     auto& added = out.items.emplace_back();
     if (login.source == runtime::credential_providers::account_source)

@@ -24,6 +24,7 @@ struct pull_order {
 
 struct found_logins {
   std::vector<policies::node::pull_login> items{};
+  std::vector<std::string> failed_providers{};
 };
 
 /// Credential providers that have `tokenAttributes`.
