@@ -20,12 +20,6 @@ namespace {
 
 constexpr std::size_t stream_backlog_bytes_max = std::size_t{8} << 20;
 
-std::string with_prefix(const std::string& message) {
-  std::string prefix(rpc::prefix_bytes, '\0');
-  rpc::write_prefix(prefix.data(), static_cast<std::uint32_t>(message.size()));
-  return prefix + message;
-}
-
 class streaming_call final : public rpc::callee, public socket_server::stream {
 public:
   explicit streaming_call(std::shared_ptr<rpc::call> call) : call_(std::move(call)) {}
@@ -35,7 +29,7 @@ public:
       return finish({rpc::code::resource_exhausted, "the client reads the stream too slowly"});
     std::string bytes;
     for (const auto& message : messages)
-      bytes += with_prefix(message);
+      bytes += rpc::prefixed(message);
     backlog_ += bytes.size();
     if (!bytes.empty()) call_->send(std::move(bytes));
   }
@@ -61,7 +55,7 @@ public:
     if (std::exchange(has_request_, true)) return;
     method_.handle(std::string(message), [call = call_](const socket_server::response& response) {
       if (!response) return call->finish(response.error());
-      call->finish_with(with_prefix(*response));
+      call->finish_with(rpc::prefixed(*response));
     });
   }
   void ended() override {

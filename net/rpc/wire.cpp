@@ -21,6 +21,13 @@ void write_prefix(char* into, std::uint32_t message_bytes) noexcept {
   for (int i = 4; i > 0; --i, message_bytes >>= 8) into[i] = static_cast<char>(message_bytes);
 }
 
+std::string prefixed(std::string_view message) {
+  std::string out(prefix_bytes, '\0');
+  write_prefix(out.data(), static_cast<std::uint32_t>(message.size()));
+  out += message;
+  return out;
+}
+
 message_reader::verdict message_reader::judge() const noexcept {
   auto rest = std::string_view(bytes_).substr(at_);
   if (rest.empty()) return verdict::good;

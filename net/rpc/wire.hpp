@@ -12,6 +12,7 @@ inline constexpr std::size_t prefix_bytes = 5; ///< of a message: a flag for com
 
 /// Writes the prefix of an uncompressed message.
 void write_prefix(char* into, std::uint32_t message_bytes) noexcept;
+[[nodiscard]] std::string prefixed(std::string_view message);
 
 /// Messages out of the bytes of a request.
 class message_reader {

@@ -24,9 +24,7 @@ std::string health_request(std::string_view service) {
     text::put_varint(message, service.size());
     message += service;
   }
-  std::string prefix(net::rpc::prefix_bytes, '\0');
-  net::rpc::write_prefix(prefix.data(), static_cast<std::uint32_t>(message.size()));
-  return prefix + message;
+  return net::rpc::prefixed(message);
 }
 
 /// The status in a HealthCheckResponse, which has one small number: 1 is SERVING.

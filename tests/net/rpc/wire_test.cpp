@@ -7,12 +7,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::string prefixed(std::string_view message) {
-  std::string out(prefix_bytes, '\0');
-  write_prefix(out.data(), static_cast<std::uint32_t>(message.size()));
-  return out.append(message);
-}
-
 TEST(rpc_wire, the_prefix_is_a_flag_and_the_length_in_network_order) {
   EXPECT_EQ(prefixed(std::string(258, 'x')).substr(0, 5), std::string("\0\0\0\1\2", 5));
 }
