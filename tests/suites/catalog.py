@@ -144,7 +144,7 @@ def crash() -> Iterator[Step]:
 def scaling() -> Iterator[Step]:
     """The steps divide the fields by the first letter of their kind."""
     for letters in ("ABC", "D", "EFGHIJKLMNO", "P", "QR", "STUVWXYZ"):
-        yield gtest(f"scaling-{letters}", "release", "policies_scaling_test", "*", 25, TROUPE_LISTS=f"^[{letters}]")
+        yield gtest(f"scaling-{letters}", "release", "policies_scaling_test", "*", 5, TROUPE_LISTS=f"^[{letters}]")
 
 
 def sources() -> Iterator[Step]:
