@@ -164,6 +164,7 @@ outcome run(const command& what) {
   }
   fd in_r(in[0]), in_w(in[1]), out_r(out[0]), out_w(out[1]), err_r(err[0]), err_w(err[1]);
   launch l{.argv = what.argv, .env = what.env, .files = {{in[0], 0}, {out[1], 1}, {err[1], 2}}};
+  l.new_session = what.kills_group;
   auto started = start(l);
   if (!started) {
     result.err = started.error();
@@ -182,7 +183,7 @@ outcome run(const command& what) {
     if (left.count() <= 0) {
       if (ended) break;
       result.timed_out = true;
-      kill(started->pid, SIGKILL);
+      kill(what.kills_group ? -started->pid : started->pid, SIGKILL);
       deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
       continue;
     }

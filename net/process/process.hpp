@@ -42,6 +42,7 @@ struct command {
   std::string_view input;
   std::chrono::milliseconds limit{30'000};
   std::size_t output_limit = 4 * 1024 * 1024; ///< of each stream; what is more is dropped
+  bool kills_group = false; ///< The command gets its own session, and a timeout also kills its child processes.
 };
 struct outcome {
   int code = -1; ///< exit code, 128 + signal, or -1 if it did not start

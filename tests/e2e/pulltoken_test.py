@@ -4,9 +4,11 @@ import contextlib
 import json
 import os
 import pathlib
+import select
+import signal
 
 from cluster import Cluster, sample_image
-from harness import Kubectl, Skipped, expect_equal, pod, wait_for
+from harness import Kubectl, Skipped, expect_equal, pod, run_command, wait_for
 from image_test import Registry, events_of, told, waiting
 
 RUNS = "clusters"
@@ -119,10 +121,31 @@ def test_a_failed_pull_names_the_failed_provider_but_hides_its_output(k):
         assert "confidential" not in events_of(own, "web")
 
 
-def test_a_pull_continues_after_a_provider_times_out(k):
-    if not os.environ.get("TROUPE_NIGHTLY"):
-        raise Skipped("waits for a timeout of one minute; set TROUPE_NIGHTLY=1")
-    with node_with_provider(k, private=False) as (own, image, provider):
-        provider.write_text("#!/bin/sh\nexec sleep 300\n")
-        own.apply(pod("web", image=image, imagePullPolicy="Always", spec={"serviceAccountName": "team"}))
-        wait_for("the pull", lambda: "Successfully pulled" in events_of(own, "web"), 100)
+def test_a_missing_provider_is_reported_at_startup(k):
+    with node_with_provider(k, private=False) as (own, _, provider):
+        own.cluster.stop(purge=False)
+        provider.unlink()
+        own.cluster.start()
+        command = [k.cluster.troupe, "inspect", "problems", "--kubeconfig", own.cluster.kubeconfig]
+        wait_for("the problem", lambda: "CredentialProviderMissing" in run_command(command).stdout, 30)
+
+
+def test_a_hanging_provider_delays_only_matching_images(k):
+    """With TROUPE_NIGHTLY=1, the provider times out. Otherwise the test ends it."""
+    with node_with_provider(k, private=False) as (own, image, provider), k.folder() as other, Registry(other) as public:
+        pid_file = provider.with_suffix(".pid")
+        pid_file.touch()
+        provider.write_text(f"#!/bin/sh\nsleep 300 &\necho $! >>{pid_file}\nwait\n")
+        for name in ("team", "other"):
+            own.apply(pod(name, image=image, imagePullPolicy="Always", spec={"serviceAccountName": name}))
+        wait_for("the provider", pid_file.read_text)
+        child = os.pidfd_open(int(pid_file.read_text()))
+        own.apply(pod("unrelated", image=public.push(own, "web:1"), imagePullPolicy="Always"))
+        own.ready("unrelated", seconds=45)
+        if os.environ.get("TROUPE_NIGHTLY") != "1":
+            provider.unlink()
+            signal.pidfd_send_signal(child, signal.SIGKILL)
+        own.ready("team", "other")
+        expect_equal(len(pid_file.read_text().split()), 1)
+        wait_for("the exit of the provider's child", lambda: select.select([child], [], [], 0)[0], 10)
+        os.close(child)

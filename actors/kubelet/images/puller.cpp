@@ -38,23 +38,39 @@ caf::error with_failed_providers(const caf::error& error, const std::vector<std:
   return make_error(errc::runtime_failed, message + " (see `troupe inspect problems`)");
 }
 
+/// The puller fails with the helper, and the helper stops with the puller.
+template <class Handle> Handle owned_by(puller_state::self_pointer owner, Handle helper) {
+  fail_with(helper, owner->address());
+  owner->attach_functor([helper] { caf::anon_send_exit(helper, caf::exit_reason::user_shutdown); });
+  return helper;
+}
+
 } // namespace
 
 void puller_state::begin(const environment& e) {
   if (config.registries.data_dir.empty()) return;
-  files = spawn_blocking(self->system(), e, registry_access, env, config.registries);
-  fail_with(files, self->address());
-  self->attach_functor([helper = files] { caf::anon_send_exit(helper, caf::exit_reason::user_shutdown); });
+  files = owned_by(self, spawn_blocking(self->system(), e, registry_access, config.registries));
   // Nobody may be told about images before their record is known.
   self->request(files, config.pull_timeout, load_atom::value)
       .await([this](const shared<registry_startup>& loaded) {
                access = node::image_access::parse(loaded->image_access);
-               providers = loaded->providers;
+               for (const auto& each : loaded->providers) {
+                 const auto runner = spawn_provider_runner(self->system(), env, each, config.registries.providers_dir);
+                 providers.push_back({each, owned_by(self, runner)});
+               }
              },
              [this](caf::error& error) {
                spdlog::error("kubelet: no_record_of_images error=\"{}\"", text_of(error));
                access = node::image_access::parse("");
              });
+}
+
+std::vector<puller_state::provider_entry> puller_state::providers_for(const std::string& image) const {
+  std::vector<provider_entry> matching;
+  if (const auto ref = policies::oci::parse_reference(image))
+    for (const auto& provider : providers)
+      if (policies::oci::knows_image(provider.config, ref->name())) matching.push_back(provider);
+  return matching;
 }
 
 caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& order) {
@@ -108,13 +124,20 @@ task<> puller_state::run(std::string key) {
   const auto order = running.at(key).order;
   const auto image = order->image;
   auto logins = order->logins;
-  std::vector<std::string> failed_providers;
   if (files) {
-    // Each credential provider has its own timeout, after which the pull continues without it.
-    const auto own = co_await self->request(files, config.pull_timeout, read_atom::value, order).or_error();
+    const auto own = co_await self->request(files, file_timeout, read_atom::value, order).or_error();
     if (!own) co_return finish(key, {}, own.error());
     logins.insert(logins.end(), (*own)->items.begin(), (*own)->items.end());
-    failed_providers = (*own)->failed_providers;
+  }
+  std::vector<std::string> failed_providers;
+  const auto matching = providers_for(image);
+  for (const auto& provider : matching) {
+    // The runner enforces the provider's own timeout.
+    const auto found = co_await self->request(provider.runner, config.pull_timeout, read_atom::value, order).or_error();
+    if (found)
+      logins.insert(logins.end(), (*found)->items.begin(), (*found)->items.end());
+    else
+      failed_providers.push_back(provider.config.name);
   }
   if (files && !logins.empty()) {
     access.begun(image);
@@ -216,9 +239,8 @@ puller_actor::behavior_type puller(puller_state::self_pointer self, environment_
       },
       [self](list_atom, const std::string& image) {
         token_providers matching;
-        if (const auto ref = policies::oci::parse_reference(image))
-          for (const auto& provider : self->state.providers.items)
-            if (policies::oci::knows_image(provider, ref->name())) matching.items.push_back(provider);
+        for (const auto& provider : self->state.providers_for(image))
+          if (provider.config.token) matching.items.push_back(provider.config);
         return share(std::move(matching));
       },
       [self](stats_atom, const std::string& image) { return self->state.watch(image); },

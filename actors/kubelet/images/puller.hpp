@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/kubelet/images/registry_access.hpp"
+#include "actors/kubelet/images/provider_runner.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_access.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -53,8 +53,13 @@ struct puller_state {
     std::string image;
     response_promise<runtime::pull_progress> answer;
   };
+  struct provider_entry {
+    policies::oci::credential_provider config;
+    provider_runner_actor runner;
+  };
 
   void begin(const environment& e);
+  [[nodiscard]] std::vector<provider_entry> providers_for(const std::string& image) const;
   caf::result<shared<pulled_image>> pull(const shared<pull_order>& order);
   void cancel(const std::string& pod_uid);
   void next();
@@ -72,7 +77,7 @@ struct puller_state {
   puller_config config;
   registry_access_actor files; ///< null without a data directory
   policies::node::image_access access;
-  token_providers providers{}; ///< A copy, because `files` blocks while a provider runs.
+  std::vector<provider_entry> providers;
   std::map<std::string, pull_job> running;            ///< by image and users
   std::deque<std::pair<std::string, pull_job>> queue; ///< keys that are not running, each once
   std::map<std::uint64_t, watcher> watchers;

@@ -5,7 +5,6 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
-#include "policies/api/image_reference.hpp"
 #include "policies/kubelet/images/image_access.hpp"
 #include <unistd.h>
 
@@ -15,8 +14,6 @@ namespace {
 
 constexpr health::problem_kind credential_providers_invalid{"CredentialProvidersInvalid",
                                                             "Correct the file and restart the node."};
-constexpr health::problem_kind credential_provider_failed{"CredentialProviderFailed",
-                                                          "Check the provider's binary and configuration."};
 constexpr health::problem_kind registry_credentials_invalid{
     "RegistryCredentialsInvalid", "Correct the file. The next pull reads it again.", {}, true};
 constexpr health::problem_kind registry_settings_not_saved{"RegistrySettingsNotSaved",
@@ -33,18 +30,16 @@ namespace files = runtime::files;
 
 /// Files are read at each pull: logging in with docker or podman counts at once.
 found_logins registry_access_state::logins(const pull_order& order) {
-  const auto& account = order.account;
   auto [all, errors] = runtime::registry_settings(config.data_dir).read_logins(config.auth_file);
   for (const auto& [file, error] : errors)
     problems.record(registry_credentials_invalid.about(file, error));
-  runtime::node_logins provided{.logins = std::move(all)};
-  if (auto ref = oci::parse_reference(order.image)) providers.add_logins(ref->name(), env->now(), provided, account);
+  return matching_logins(std::move(all), order);
+}
+
+found_logins matching_logins(std::vector<oci::registry_login> all, const pull_order& order) {
+  const auto& account = order.account;
   found_logins out;
-  for (const auto& [provider, error] : provided.errors) {
-    problems.record(credential_provider_failed.about(provider, error));
-    out.failed_providers.push_back(provider);
-  }
-  for (const auto& login : oci::logins_for(std::move(provided.logins), order.image)) {
+  for (const auto& login : oci::logins_for(std::move(all), order.image)) {
     auto& added = out.items.emplace_back();
     if (login.source == runtime::credential_providers::account_source)
       added = policies::node::account_login(account.ns, account.name, account.uid);
@@ -55,13 +50,12 @@ found_logins registry_access_state::logins(const pull_order& order) {
 }
 
 registry_access_actor::behavior_type registry_access(stateful<registry_access_state, registry_access_actor::base>* self,
-                                                     environment_ptr env, registry_access_config config) {
+                                                     registry_access_config config) {
   auto& s = self->state;
-  s.env = std::move(env);
   s.config = std::move(config);
   s.problems = health::reporter(*self);
   if (auto loaded = runtime::credential_providers::load(s.config.providers_file, s.config.providers_dir))
-    s.providers = std::move(*loaded);
+    s.providers = loaded->all();
   else
     credential_providers_invalid.set(s.problems, s.config.providers_file, loaded.error());
   using runtime::registry_settings;
@@ -71,10 +65,7 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
     if (const auto saved = registry_settings(s.config.data_dir).record(setting, path); !saved)
       registry_settings_not_saved.set(s.problems, setting, saved.error());
   auto record = s.config.data_dir + "/image-access.json";
-  tell_state(self, [self] {
-    auto& now = self->state;
-    return api::json::object{{"providers", now.providers.all().size()}, {"answersKept", now.providers.cached()}};
-  });
+  tell_state(self, [self] { return api::json::object{{"providers", self->state.providers.size()}}; });
   return {
       [self](read_atom, const shared<pull_order>& order) { return share(self->state.logins(*order)); },
       [self, record](load_atom) {
@@ -82,8 +73,7 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
         const bool is_new = ::access(record.c_str(), F_OK) != 0 && errno == ENOENT;
         registry_startup out;
         out.image_access = is_new ? image_access().text() : files::read(record).value_or("");
-        for (const auto& provider : self->state.providers.all())
-          if (provider.token) out.providers.items.push_back(provider);
+        out.providers = self->state.providers;
         if (image_access::parse(out.image_access).incomplete())
           image_access_lost.set(*self, record,
                                 "the file was damaged, so pods must pull images again and cannot use imported ones");

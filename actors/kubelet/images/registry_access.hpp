@@ -24,8 +24,9 @@ struct pull_order {
 
 struct found_logins {
   std::vector<policies::node::pull_login> items{};
-  std::vector<std::string> failed_providers{};
 };
+
+[[nodiscard]] found_logins matching_logins(std::vector<policies::oci::registry_login> all, const pull_order& order);
 
 /// Credential providers that have `tokenAttributes`.
 struct token_providers {
@@ -35,13 +36,13 @@ struct token_providers {
 /// What the puller needs before it handles its first request.
 struct registry_startup {
   std::string image_access{};
-  token_providers providers{};
+  std::vector<policies::oci::credential_provider> providers{};
 };
 
 /// What the node itself knows about registries; blocks.
 using registry_access_actor = caf::typed_actor<
     /// Users of the registry of an image, for pods whose own Secrets do not open it: from `config.json` in the data
-    /// directory, docker's files of root, and programs of the node.
+    /// directory and docker's files of root.
     caf::replies_to<read_atom, shared<pull_order>>::with<shared<found_logins>>,
     /// The record of who may use which image (policies/kubelet/images/image_access), and its next version.
     caf::replies_to<load_atom>::with<shared<registry_startup>>, caf::reacts_to<write_atom, std::string>>;
@@ -58,14 +59,13 @@ struct registry_access_state {
 
   [[nodiscard]] found_logins logins(const pull_order& order);
 
-  environment_ptr env;
   registry_access_config config;
   health::reporter problems;
-  runtime::credential_providers providers;
+  std::vector<policies::oci::credential_provider> providers;
 };
-/// `spawn_blocking(system, *env, registry_access, env, config)`.
+/// `spawn_blocking(system, *env, registry_access, config)`.
 registry_access_actor::behavior_type registry_access(stateful<registry_access_state, registry_access_actor::base>* self,
-                                                     environment_ptr env, registry_access_config config);
+                                                     registry_access_config config);
 
 } // namespace troupe::actors::kubelet
 

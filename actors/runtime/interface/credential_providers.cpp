@@ -13,6 +13,9 @@ namespace troupe::actors::runtime {
 namespace {
 
 constexpr std::size_t provider_cache_bytes_max = std::size_t{4} << 20;
+constexpr std::chrono::seconds provider_timeout{60};
+/// Without this, each queued pull would wait for another timeout.
+constexpr std::chrono::seconds provider_timeout_backoff{30};
 
 /// A provider's error output becomes a health problem, which must not show the token.
 std::string without_token(const std::string& output, const policies::oci::provider_token* sent) {
@@ -23,17 +26,14 @@ std::string without_token(const std::string& output, const policies::oci::provid
 
 tl::expected<credential_providers, std::string> credential_providers::load(const std::string& file,
                                                                            const std::string& directory) {
-  credential_providers out;
-  if (file.empty()) return out;
+  if (file.empty()) return credential_providers();
   const auto content = files::read(file);
   if (!content) return tl::unexpected(std::string("the file cannot be read"));
   const auto document = policies::documents::read_object(*content);
   if (!document) return tl::unexpected(document.error());
   auto found = policies::oci::parse_credential_providers(*document);
   if (!found) return tl::unexpected(found.error());
-  out.directory_ = directory;
-  out.providers_ = std::move(*found);
-  return out;
+  return credential_providers(std::move(*found), directory);
 }
 
 tl::expected<policies::oci::provider_answer, std::string>
@@ -44,6 +44,9 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
   for (const auto& scope : {image, image.substr(0, image.find('/')), std::string()})
     if (const auto known = cache_.find({provider.name, scope, owner}); known != cache_.end())
       return known->second.response;
+  // The second comparison ends the backoff if the clock has stepped back.
+  if (const auto until = backoff_until_[provider.name]; now < until && until - now <= provider_timeout_backoff * 2)
+    return tl::unexpected(std::string("the credential provider timed out for an earlier pull"));
   net::process::command invocation{.argv = {directory_ + "/" + provider.name}};
   invocation.argv.insert(invocation.argv.end(), provider.args.begin(), provider.args.end());
   for (auto** variable = ::environ; variable && *variable; ++variable)
@@ -55,9 +58,14 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
   }
   const auto input = policies::oci::provider_request(provider, image, sent);
   invocation.input = input;
-  invocation.limit = std::chrono::minutes(1);
+  invocation.limit = provider_timeout;
+  invocation.kills_group = true;
   const auto done = net::process::run(invocation);
-  if (done.timed_out) return tl::unexpected(std::string("the credential provider timed out"));
+  if (done.timed_out) {
+    backoff_until_[provider.name] = now + provider_timeout + provider_timeout_backoff;
+    return tl::unexpected(std::string("the credential provider timed out"));
+  }
+  if (done.code < 0) return tl::unexpected("the credential provider did not start: " + done.err);
   if (!done.ok()) {
     const auto output = without_token(done.err, sent);
     return tl::unexpected(fmt::format("exit code {}: {}", done.code, text::trim(text::first_bytes(output, 500))));

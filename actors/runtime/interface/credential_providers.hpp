@@ -12,6 +12,10 @@ public:
   /// The `source` of logins that a provider has issued for a ServiceAccount.
   static constexpr std::size_t account_source = 1;
 
+  credential_providers() = default;
+  credential_providers(std::vector<policies::oci::credential_provider> providers, std::string directory)
+      : directory_(std::move(directory)), providers_(std::move(providers)) {}
+
   /// `file` is a CredentialProviderConfig, and `directory` has the binaries. An empty `file` means no providers.
   [[nodiscard]] static tl::expected<credential_providers, std::string> load(const std::string& file,
                                                                             const std::string& directory);
@@ -39,6 +43,7 @@ private:
   std::string directory_;
   std::vector<policies::oci::credential_provider> providers_;
   std::map<cache_key, cache_entry> cache_;
+  std::map<std::string, api::time_point> backoff_until_; ///< By the name of a provider that has timed out
 };
 
 } // namespace troupe::actors::runtime
