@@ -77,7 +77,7 @@ def unowned_calls():
     # Each exception permits one call in one file.
     allowed = {
         ("net/process/background.cpp", "::kill(-pid_,"): "is below net/owned, and signals the group of its unreaped child",
-        ("net/process/process.cpp", "kill(started->pid,"): "is below net/owned, and signals its unreaped child",
+        ("net/process/process.cpp", "kill(what.kills_group"): "is below net/owned, and signals its unreaped child or its group",
         ("storage/engine/directory.cpp", "fs::permissions(path,"): "cannot include net/; the directory is a verified store",
         ("storage/engine/directory.cpp", "fs::remove_all(entry"): "cannot include net/; the store is locked and incomplete",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(path,"): "cannot include net/; the database is volatile",
