@@ -12,12 +12,13 @@ from collections import Counter
 from collections.abc import Iterator
 from urllib.parse import unquote
 
+from source_tree import SOURCE_DIRECTORIES
+
 FENCE = re.compile(r"\s*(```|~~~)")
 HEADING = re.compile(r"#{1,6} +(.*)")
 INLINE_CODE = re.compile(r"`[^`]*`")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)")
 URL = re.compile(r"[a-z][a-z0-9+.-]*:")
-SOURCE_DIRECTORIES = ("actors", "docs", "net", "policies", "storage", "tests", "tools")
 
 
 def prose(page: pathlib.Path) -> Iterator[tuple[int, str]]:

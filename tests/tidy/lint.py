@@ -1,15 +1,16 @@
-"""Linters, formatters and type checkers for files that are newer than these checks; older ones are left alone.
+"""Linters, formatters and type checkers for all files except the older ones in tests/tidy/exempt_files.
 
   python3 tests/tidy/lint.py text                clang-format, ruff, mypy, eslint, prettier, tsc and vitest; needs no build
-  python3 tests/tidy/lint.py compiled [COMMIT]   clang-tidy on the files changed since COMMIT; needs build/release
-  python3 tests/tidy/lint.py record              like `compiled`; if it passes, writes HEAD to tests/tidy/checked_commit
+  python3 tests/tidy/lint.py compiled [COMMIT]   clang-tidy on the files that changed; needs build/release
+  python3 tests/tidy/lint.py record              like `compiled`; if it passes, updates tests/tidy/checked_files
 
-COMMIT defaults to the one in tests/tidy/checked_commit, because a fresh clone cannot tell where a submission began. If that
-commit is not an ancestor of HEAD, or with TROUPE_NIGHTLY=1, clang-tidy checks all files.
+A file has changed if it differs from COMMIT, or by default, if tests/tidy/checked_files lacks its digest. The two lists replace
+the Git history, which shallow clones and source archives lack. With TROUPE_NIGHTLY=1, clang-tidy checks all files.
 
 Prints the number of checks that passed, or what they found.
 """
 
+import hashlib
 import json
 import os
 import pathlib
@@ -20,11 +21,12 @@ import sys
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
-CHECKED_SINCE = "028f0dd"  # Files of this commit are older.
+from source_tree import source_files
+
 RUFF, MYPY = "ruff==0.17.8", "mypy==2.5.0"
 root = pathlib.Path(__file__).resolve().parents[2]
 build = root / "build/release"
-checked_commit = root / "tests/tidy/checked_commit"
+EXEMPT, CHECKED = "tests/tidy/exempt_files", "tests/tidy/checked_files"
 
 
 def run(*command: str | pathlib.Path, folder: pathlib.Path | None = None) -> tuple[bool, str]:
@@ -35,35 +37,29 @@ def run(*command: str | pathlib.Path, folder: pathlib.Path | None = None) -> tup
     return done.returncode == 0, done.stdout + done.stderr
 
 
-def listed(*command: str) -> set[str]:
-    ok, out = run("git", *command)
-    if not ok:
-        sys.exit(f"git {' '.join(command)} failed: {out.strip()}\nThe linters need a clone with the full history.")
-    return set(out.splitlines())
-
-
-def older_files() -> set[str]:
-    """Returns the current paths of the files that are exempt. A file keeps its exemption when it moves."""
-    older = listed("ls-tree", "-r", "--name-only", CHECKED_SINCE)
-    renames = ("--find-renames", "-l0", "--diff-filter=R", "--name-status")
-    _, committed = run("git", "log", "--reverse", "--format=", *renames, f"{CHECKED_SINCE}..HEAD")
-    _, staged = run("git", "diff", *renames, "HEAD")
-    for line in (committed + staged).splitlines():
-        status, *paths = line.split("\t")
-        if status.startswith("R") and paths[0] in older:
-            older.add(paths[1])
-    return older
+def entries(file: str) -> set[str]:
+    return {line for line in (root / file).read_text().splitlines() if not line.startswith("#")}
 
 
 def new_files() -> list[str]:
-    if not (root / ".git").exists():
-        print("skipped: the C++ and Python linters need the Git history, which this tree lacks", file=sys.stderr)
-        return []
-    return sorted(f for f in listed("ls-files") - older_files() if (root / f).is_file())
+    files, exempt = set(source_files(root)), entries(EXEMPT)
+    # A stale entry would exempt a later file of the same name.
+    if missing := sorted(exempt - files):
+        sys.exit(f"{EXEMPT} lists files that do not exist; rename or delete these entries: {' '.join(missing)}")
+    return sorted(files - exempt)
+
+
+def cpp_files(files: list[str]) -> list[str]:
+    return [f for f in files if f.endswith((".cpp", ".hpp"))]
+
+
+def digest(file: str) -> str:
+    return hashlib.sha256(file.encode() + b"\0" + (root / file).read_bytes()).hexdigest()[:12]
 
 
 def is_source(file: str) -> bool:
-    return not file.startswith("tests/") or file.startswith(("tests/bench/", "tests/suites/", "tests/support/", "tests/tidy/"))
+    test_tools = "tests/bench/", "tests/fresh/", "tests/suites/", "tests/support/", "tests/tidy/"
+    return not file.startswith("tests/") or file.startswith(test_tools)
 
 
 def python_tools() -> pathlib.Path:
@@ -93,7 +89,7 @@ def page_tools() -> pathlib.Path:
 
 
 def text_checks(files: list[str]) -> list[tuple[bool, str]]:
-    cpp = [f for f in files if f.endswith((".cpp", ".hpp"))]
+    cpp = cpp_files(files)
     python = [f for f in files if f.endswith(".py")]
     results = [run("clang-format-19", "--dry-run", "--Werror", *cpp)] if cpp else []
     if python:
@@ -112,18 +108,21 @@ def text_checks(files: list[str]) -> list[tuple[bool, str]]:
     return results
 
 
-def changed_files(files: list[str], base: str) -> list[str]:
+def changed_files(files: list[str], base: str | None) -> list[str]:
     """Selects the C++ files for clang-tidy, and reports the rule that selected them."""
-    selected = {f for f in files if f.endswith((".cpp", ".hpp"))}
-    if not selected:
-        return []
+    selected = set(cpp_files(files))
     if os.environ.get("TROUPE_NIGHTLY"):
         rule = "(all, because TROUPE_NIGHTLY is set)"
-    elif not run("git", "merge-base", "--is-ancestor", base, "HEAD")[0]:
-        rule = f"(all, because {base} is not an ancestor of HEAD)"
-    else:
-        selected &= listed("diff", "--name-only", base)
+    elif base:
+        ok, out = run("git", "diff", "--name-only", base, "--")
+        if not ok:
+            sys.exit(f"cannot compare the files with {base}: {out.strip()}\nFetch that commit, or omit it.")
+        selected &= set(out.splitlines())
         rule = f"that changed since {base}"
+    else:
+        checked = entries(CHECKED)
+        selected = {f for f in selected if digest(f) not in checked}
+        rule = f"that are not in {CHECKED}"
     print(f"clang-tidy checks {len(selected)} files {rule}", file=sys.stderr)
     if len(selected) > 100:
         print("To shorten later runs, run `python3 tests/tidy/lint.py record` and commit the result.", file=sys.stderr)
@@ -132,7 +131,7 @@ def changed_files(files: list[str], base: str) -> list[str]:
 
 def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
     """Checks many files as one unit, because most of the time goes into the headers that they share."""
-    changed = changed_files(files, sys.argv[2] if len(sys.argv) > 2 else checked_commit.read_text().strip())
+    changed = changed_files(files, sys.argv[2] if len(sys.argv) > 2 else None)
     commands = json.loads((build / "compile_commands.json").read_text())
     defines = {f.partition("=")[0]: f for c in commands for f in shlex.split(c["command"]) if f.startswith("-D")}
     flags = ["-std=c++20", "-w", f"-I{root}", f"-isystem{build}/generated", *defines.values()]
@@ -155,12 +154,14 @@ def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
 
 
 def recorded_checks(files: list[str]) -> list[tuple[bool, str]]:
-    if len(sys.argv) > 2 or listed("diff", "--name-only", "HEAD"):
-        sys.exit("`record` takes no argument and needs a clean tree; commit your changes first")
-    (head,) = listed("rev-parse", "HEAD")
+    if len(sys.argv) > 2:
+        sys.exit("`record` takes no argument")
+    # A file that is edited while clang-tidy runs must not be recorded as checked.
+    lines = ["# Digests of the files that passed clang-tidy. `python3 tests/tidy/lint.py record` writes this file."]
+    lines += map(digest, cpp_files(files))
     results = compiled_checks(files)
     if all(ok for ok, _ in results):
-        checked_commit.write_text(head + "\n")
+        (root / CHECKED).write_text("\n".join(lines) + "\n")
     return results
 
 

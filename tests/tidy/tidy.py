@@ -5,16 +5,13 @@ Prints the number of rules that hold, or what breaks them.
 import doctest
 import pathlib
 import re
-import subprocess
 import sys
 
 import actor_rules
+from source_tree import source_files
 
 root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".").resolve()
-tracked = subprocess.run(["git", "-C", root, "ls-files"], capture_output=True, text=True).stdout.split("\n")
-if not any(tracked):  # A tree without its history, as from an archive.
-    tracked = [str(p.relative_to(root)) for p in root.rglob("*") if p.is_file() and "build" not in p.relative_to(root).parts[:1]]
-files = [f for f in tracked if f and (root / f).is_file()]
+files = source_files(root)
 cpp = [f for f in files if f.endswith((".cpp", ".hpp"))]
 text = {f: (root / f).read_text(errors="replace") for f in cpp}
 problems = []
