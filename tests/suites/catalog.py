@@ -161,6 +161,19 @@ def vm() -> Iterator[Step]:
     yield Step("vm", command, 40, "summary", (("tools/packages", "vm"), *build("release", "deb")))
 
 
+def fresh() -> Iterator[Step]:
+    """The steps also cover each kind of checkout. The default run already covers the tests in a full clone."""
+    for release, command, checkout, minutes in (
+        ("12", "tools/quickstart", "archive", 30),
+        ("13", "tools/quickstart", "full", 30),
+        ("12", "tests/run", "shallow", 90),
+        ("13", "tests/run", "archive", 90),
+    ):
+        name = f"fresh-debian-{release}-{'tests' if command == 'tests/run' else 'quickstart'}"
+        run = sys.executable, "-B", "tests/fresh/run.py", f"--checkout={checkout}", release, command
+        yield Step(name, run, minutes, setup=(("tools/packages", "run", "vm"),))
+
+
 def suites() -> dict[str, list[Step]]:
     """`nightly` runs them in this order, with the longest suite last."""
     return {
@@ -170,6 +183,7 @@ def suites() -> dict[str, list[Step]]:
         "chaos": list(end_to_end(MODULES["chaos"])),
         "crash": list(crash()),
         "vm": list(vm()),
+        "fresh": list(fresh()),
         "sources": list(sources()),
         "scaling": list(scaling()),
         "soak": list(end_to_end(MODULES["soak"])),

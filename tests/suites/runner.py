@@ -97,7 +97,7 @@ class Runner:
     def record(self, step: Step, result: Result, seconds: float) -> None:
         self.progress.save(step, result)
         lines = self.progress.log(step).read_text(errors="replace").splitlines()
-        details = lines[-40:] if result.failed else [line for line in lines if re.match(r"skipped |\[  SKIPPED", line)]
+        details = lines[-40:] if result.failed else [line for line in lines if re.match(r"skipped |\[  SKIPPED|cold time ", line)]
         print(f"{result.status:8}{step.name} ({seconds:.0f} s)", *details, sep="\n        ", flush=True)
 
 
