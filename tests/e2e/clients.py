@@ -4,6 +4,15 @@ import pathlib
 import os
 import shutil
 import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/fresh"))
+import debian_packages
+
+# The tests need an old and a recent kubectl, and each Debian release has only one of them.
+DEBIAN_CLIENTS = (("bookworm", "kubernetes-client", range(0, 21)), ("trixie", "kubectl", range(32, 1000)))
 
 
 def minor_of(binary, home):
@@ -24,24 +33,17 @@ def on_this_machine():
     return list(dict.fromkeys(str(f) for f in found))
 
 
-def debian_package(home):
-    """Debian's kubectl unpacked below `home`, and None; or None and why not. What the machine has installed stays as it is."""
-    if not shutil.which("apt-get") or not shutil.which("dpkg"):
-        return None, "this machine has no apt"
-    folder = pathlib.Path(home, "debian-kubectl")
-    folder.mkdir()
-    # apt drops its rights for downloads, and its user must be able to write here.
-    folder.chmod(0o777)
-    try:
-        got = subprocess.run(["apt-get", "-q", "download", "kubernetes-client"], cwd=folder, capture_output=True, text=True, timeout=90)
-    except subprocess.TimeoutExpired:
-        return None, "apt-get download took too long"
-    packages = list(folder.glob("*.deb"))
-    if not packages:
-        lines = [line for line in got.stderr.splitlines() if line.startswith("E:")] or ["apt-get download brought nothing"]
-        return None, lines[0]
-    subprocess.run(["dpkg", "-x", str(packages[0]), str(folder)], check=True, capture_output=True)
-    return str(folder / "usr/bin/kubectl"), None
+def debian_client(codename, package, home):
+    """Copies the kubectl of a Debian release into `home`, which other users can read. The download stays in build/."""
+    cached = ROOT / "build/kubectl" / f"kubectl-{codename}"
+    if not cached.exists():
+        cached.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=cached.parent) as unpacked:
+            debian_packages.unpack(codename, package, pathlib.Path(unpacked))
+            pathlib.Path(unpacked, "usr/bin/kubectl").replace(cached)
+    directory = pathlib.Path(home, f"debian-{codename}")
+    directory.mkdir()
+    return str(shutil.copy(cached, directory / "kubectl"))
 
 
 def find(home):
@@ -52,10 +54,12 @@ def find(home):
             found.setdefault(minor_of(binary, home), binary)
         except (ValueError, KeyError, OSError, subprocess.SubprocessError) as e:
             notes.append(f"{binary} does not tell its version: {e}")
-    if not any(minor <= 20 for minor in found):
-        binary, why = debian_package(home)
-        if binary:
+    for codename, package, minors in DEBIAN_CLIENTS:
+        if any(minor in minors for minor in found):
+            continue
+        try:
+            binary = debian_client(codename, package, home)
             found.setdefault(minor_of(binary, home), binary)
-        else:
-            notes.append(f"Debian's kubectl (kubernetes-client) is skipped: {why}")
+        except (debian_packages.Unavailable, ValueError, KeyError, OSError, subprocess.SubprocessError) as e:
+            notes.append(f"the kubectl of Debian {codename} is unavailable: {e}")
     return sorted(found.items()), notes
