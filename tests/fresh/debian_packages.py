@@ -24,7 +24,7 @@ def apt_get(directory: pathlib.Path, *arguments: str) -> None:
         raise Unavailable(next((line for line in done.stderr.splitlines() if line.startswith("E:")), done.stderr))
 
 
-def private_lists(directory: pathlib.Path, codename: str) -> list[str]:
+def private_lists(directory: pathlib.Path, codename: str, architecture: str = "") -> list[str]:
     """Downloads the package list of a release, and returns the options with which apt uses it."""
     (directory / "lists/partial").mkdir(parents=True)
     (directory / "sources.list").write_text(f"deb [signed-by={KEYRING} target=Packages] {mirrors.debian_mirror()} {codename} main\n")
@@ -36,6 +36,8 @@ def private_lists(directory: pathlib.Path, codename: str) -> list[str]:
         "Dir::Cache": directory,
     }
     options = [f"--option={name}={value}" for name, value in settings.items()]
+    if architecture:
+        options += [f"--option=APT::{name}={architecture}" for name in ("Architecture", "Architectures")]
     apt_get(directory, *options, "--error-on=any", "update")
     return options
 
