@@ -157,8 +157,10 @@ def sources() -> Iterator[Step]:
 
 
 def vm() -> Iterator[Step]:
-    command = sys.executable, "tests/vm/run.py", "--package=build/release"
-    yield Step("vm", command, 40, "summary", (("tools/packages", "vm"), *build("release", "deb")))
+    for run, minutes in (("tarball", 15), ("image", 10), ("arm64-4k", 10), ("arm64-16k", 10), ("package", 40)):
+        release = "tools/release", f"--arch={'arm64' if run.startswith('arm64') else 'amd64'}"
+        command = sys.executable, "tests/vm/run.py", run
+        yield Step(f"vm-{run}", command, minutes, "summary", (("tools/packages", "vm"), release))
 
 
 def fresh() -> Iterator[Step]:
