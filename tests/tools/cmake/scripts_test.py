@@ -92,6 +92,17 @@ class BuildScripts(unittest.TestCase):
         }
         self.assertEqual(self.run_script("../../tests/support/count.py", files, ".").stdout, "1 3 suite.bad crashed cut\n")
 
+    def test_skipped_cases_are_listed_with_their_reasons(self):
+        cases = [{"result": "SKIPPED"}, {"status": "NOTRUN"}, {"result": "SKIPPED"}]
+        log = "1/2 Test: other\nb.cpp:1: Skipped\nno IPv6\n2/2 Test: net\na.cpp:7: Skipped\nneeds root: mounts\n"
+        files = {
+            "test-results/net.json": json.dumps({"testsuites": [{"testsuite": cases}]}),
+            "Testing/Temporary/LastTest.log": log,
+        }
+        output = self.run_script("../../tests/support/count.py", files, ".", "/dev/null", "/dev/stderr")
+        reasons = [line.removeprefix("1 GoogleTest: ") for line in output.stderr.splitlines()]
+        self.assertEqual((output.stdout, reasons), ("0 0\n", ["needs root", "disabled", "no reason was given"]))
+
 
 if __name__ == "__main__":
     result = unittest.main(exit=False, verbosity=0).result
