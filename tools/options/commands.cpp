@@ -60,6 +60,13 @@ constexpr std::size_t help_indent = 30, help_width = 100;
 
 class readable_help : public CLI::Formatter {
 public:
+  /// CLI11 2.1 ends the help of a command without a footer with an empty line, and 2.4 does not.
+  std::string make_help(const CLI::App* command, std::string name, CLI::AppFormatMode mode) const override {
+    auto text = CLI::Formatter::make_help(command, std::move(name), mode);
+    if (mode != CLI::AppFormatMode::Sub && text.ends_with("\n\n")) text.pop_back();
+    return text;
+  }
+
   std::string make_option(const CLI::Option* option, bool /*positional*/) const override {
     const auto described = describe_option(*option);
     std::string out, line = "  " + option_synopsis(described) + " ";

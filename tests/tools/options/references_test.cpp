@@ -107,7 +107,7 @@ TEST(references, help_wraps_descriptions_and_hides_parser_internals) {
             "  --count int                 Number of times that the whole scenario runs, one run after another.\n"
             "                              Allowed: 1 to 100. Default: 3.\n"
             "  --a-flag-with-a-very-long-name\n"
-            "                              Short.\n\n");
+            "                              Short.\n");
 }
 
 } // namespace
