@@ -16,7 +16,7 @@ def in_containerd(k, work):
     """Does `work` with a client of a cluster whose node uses a containerd of its own."""
     if os.geteuid() != 0:
         raise Skipped("running containers needs root")
-    # These tests expect Debian's containerd 1.6, but the `peers` suite runs with containerd 2 first on the PATH.
+    # These tests expect Debian's containerd 1, but the `peers` suite runs with containerd 2 first on the PATH.
     path = f"/usr/sbin:/usr/bin:{os.environ['PATH']}"
     with k.folder() as folder, Containerd(os.path.join(folder, "containerd"), path) as runtime:
         cluster = Cluster(k.cluster.troupe, folder, "cri", runtime.endpoint)
@@ -34,7 +34,8 @@ def test_pods_live_in_containerd(k):
         c.apply(pod("web", "echo $WORD; exec serve", env=[{"name": "WORD", "value": "hello"}]))
         c.apply(pod("ends", "echo bye > /dev/termination-log; exit 3", spec={"restartPolicy": "Never"}))
         c.ready("web")
-        expect_in("containerd://1.6", c.run("get", "nodes", "-o", "wide"))
+        server_version = runtime.ctr("version").stdout.partition("Server:")[2].split()[1]
+        expect_in(f"containerd://{server_version}", c.run("get", "nodes", "-o", "wide"))
         # Nodes are measured alike, whatever runs their pods. Only this cluster's own node knows its administrator.
         port = c.json("get", "nodes")["items"][0]["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
         user = c.json("config", "view", "--raw")["users"][0]["user"]

@@ -7,6 +7,7 @@ To build them ahead of time, for tests that run with TROUPE_IMAGES=DIR:
 
 import pathlib
 import re
+import resource
 import shutil
 import sys
 import tempfile
@@ -53,6 +54,10 @@ def unpack_layers(context: pathlib.Path) -> None:
     for layer, names in wanted.items():
         for name in names if layer == "base" else names - wanted["base"]:
             run("dpkg-deb", "--extract", next(context.glob(f"{name}_*.deb")), context / layer)
+    # Debian 13's packages have all files in /usr, and expect these links from base-files.
+    for name in ("bin", "lib", "lib64"):
+        if not (context / "base" / name).exists():
+            (context / "base" / name).symlink_to(f"usr/{name}")
 
 
 def build(layout: pathlib.Path) -> pathlib.Path:
@@ -61,8 +66,11 @@ def build(layout: pathlib.Path) -> pathlib.Path:
         unpack_layers(context)
         # Buildah's mounts end with its mount namespace.
         buildah = ["unshare", "--mount", "buildah", f"--root={work}/root", f"--runroot={work}/run", "--storage-driver=overlay"]
+        # Debian 13's buildah otherwise raises these limits, which needs CAP_SYS_RESOURCE.
+        limits = {"nofile": resource.RLIMIT_NOFILE, "nproc": resource.RLIMIT_NPROC}
+        options = ["--ulimit={}={}:{}".format(name, *resource.getrlimit(limit)) for name, limit in limits.items()]
         for image in IMAGES:
-            run(*buildah, "build", "--layers", "--isolation=chroot", f"--target={image}", f"--tag={image}", context)
+            run(*buildah, "build", "--layers", "--isolation=chroot", *options, f"--target={image}", f"--tag={image}", context)
             run(
                 *buildah,
                 "push",

@@ -27,7 +27,8 @@ def apt_get(directory: pathlib.Path, *arguments: str) -> None:
 def private_lists(directory: pathlib.Path, codename: str, architecture: str = "") -> list[str]:
     """Downloads the package list of a release, and returns the options with which apt uses it."""
     (directory / "lists/partial").mkdir(parents=True)
-    (directory / "sources.list").write_text(f"deb [signed-by={KEYRING} target=Packages] {mirrors.debian_mirror()} {codename} main\n")
+    source = f"deb [signed-by={KEYRING} target=Packages] {mirrors.debian_mirror()} {codename} main\n"
+    (directory / "sources.list").write_text(source)
     settings = {
         "Dir::Etc::SourceList": directory / "sources.list",
         "Dir::Etc::SourceParts": "/dev/null",

@@ -41,7 +41,7 @@ def apt_options() -> str:
 def copy_settings(root: pathlib.Path) -> None:
     """The root's ca-certificates package builds its own /etc/ssl/certs, which then includes the host's local CAs."""
     named = [value for value in environment().values() if value.startswith("/") and not value.startswith("/etc/ssl/certs")]
-    for path in map(pathlib.Path, (*FILES, *named, *LOCAL_CERTIFICATES.rglob("*.crt"))):
+    for path in (*map(pathlib.Path, (*FILES, *named)), *LOCAL_CERTIFICATES.rglob("*.crt")):
         if path.is_file():
             copy = root / path.relative_to("/")
             copy.parent.mkdir(parents=True, exist_ok=True)

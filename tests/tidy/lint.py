@@ -135,6 +135,8 @@ def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
     commands = json.loads((build / "compile_commands.json").read_text())
     defines = {f.partition("=")[0]: f for c in commands for f in shlex.split(c["command"]) if f.startswith("-D")}
     flags = ["-std=c++20", "-w", f"-I{root}", f"-isystem{build}/generated", *defines.values()]
+    # Clang 20 and later reject the compile-time checks of fmt 10's format strings. The compilers still run them.
+    flags.append("-DFMT_CONSTEVAL=")
     headers = "--header-filter=(" + "|".join(f.replace(".", "[.]") for f in changed) + ")$"
 
     groups: dict[str, list[str]] = defaultdict(list)

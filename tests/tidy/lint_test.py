@@ -11,7 +11,7 @@ from unittest import mock
 import lint
 
 sys.path.append(str(lint.root / "tests/fresh"))
-import checkouts  # noqa: E402
+import checkouts  # type: ignore[import-not-found]  # noqa: E402
 
 FILES = ["net/a.cpp", "net/b.cpp", "net/c.hpp"]
 OLD = "net/old.cpp"

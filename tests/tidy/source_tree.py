@@ -13,7 +13,8 @@ def tracked_files(root: pathlib.Path) -> list[str]:
     # Git would also find a repository above an unpacked archive.
     if not (root / ".git").exists() or not shutil.which("git"):
         return []
-    return subprocess.run(["git", "-C", root, "ls-files", "-z"], capture_output=True, text=True, check=False).stdout.split("\0")[:-1]
+    listing = subprocess.run(["git", "-C", root, "ls-files", "-z"], capture_output=True, text=True, check=False)
+    return listing.stdout.split("\0")[:-1]
 
 
 def source_files(root: pathlib.Path) -> list[str]:
