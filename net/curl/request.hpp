@@ -19,12 +19,6 @@ struct body_stream {
   std::function<tl::expected<std::size_t, std::string>(char* to, std::size_t max)> read;
 };
 
-/// AWS Signature Version 4.
-struct aws_signature {
-  std::string scope; ///< such as "aws:amz:us-east-1:s3"
-  std::string access_key, secret_key;
-};
-
 struct request {
   std::string method = "GET";
   http::url url;
@@ -32,7 +26,6 @@ struct request {
   std::shared_ptr<const std::string> body{};         ///< may be null
   std::chrono::milliseconds connect_timeout{30'000}; ///< includes the name lookup, the proxy and the TLS handshake
   std::optional<body_stream> stream{};               ///< instead of `body`
-  std::optional<aws_signature> signature{};
 };
 
 struct response_head {

@@ -80,8 +80,8 @@ CURLcode transfer::add_headers() {
     }
     if (!append(line)) return CURLE_OUT_OF_MEMORY;
   }
-  // libcurl before 8.1 would sign the header that this line removes.
-  return request_.signature || append("Expect:") ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+  // "Expect: 100-continue" costs a round trip, which pays off only if it lets the server reject a large upload early.
+  return request_.stream || append("Expect:") ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
 CURLcode transfer::configure(CURLSH* cache) {
@@ -152,11 +152,6 @@ CURLcode transfer::configure_content() {
     set(CURLOPT_READFUNCTION, &on_upload);
     set(CURLOPT_READDATA, this);
     set(CURLOPT_FRESH_CONNECT, 1L); // The stream cannot be sent again if an idle connection turns out to be closed.
-  }
-  if (request_.signature) {
-    set(CURLOPT_AWS_SIGV4, request_.signature->scope.c_str());
-    set(CURLOPT_USERNAME, request_.signature->access_key.c_str());
-    set(CURLOPT_PASSWORD, request_.signature->secret_key.c_str());
   }
   return code;
 }

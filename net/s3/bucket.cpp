@@ -1,7 +1,10 @@
 #include "net/s3/bucket.hpp"
 #include "net/certificates/digest.hpp"
+#include "net/s3/signature.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <charconv>
 #include <fmt/format.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
@@ -13,13 +16,41 @@ namespace {
 constexpr std::size_t response_bytes_max = 4 << 20;
 constexpr std::chrono::seconds response_timeout{60};
 
+/// Returns the character that a reference such as "amp", "#43" or "#x2B" stands for, or 0.
+char32_t referenced_character(std::string_view reference) {
+  constexpr std::pair<std::string_view, char32_t> named[] = {
+      {"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}};
+  for (const auto& [name, character] : named)
+    if (reference == name) return character;
+  if (!reference.starts_with('#')) return 0;
+  const bool hexadecimal = reference.starts_with("#x");
+  const auto* end = reference.data() + reference.size();
+  std::uint32_t number = 0;
+  const auto parsed = std::from_chars(reference.data() + (hexadecimal ? 2 : 1), end, number, hexadecimal ? 16 : 10);
+  return parsed.ptr == end && number <= 0x10FFFF ? number : 0;
+}
+
+std::string unescape_xml(std::string_view content) {
+  constexpr std::size_t reference_size_max = 12;
+  std::string out;
+  for (auto at = content.find('&'); at != std::string_view::npos; at = content.find('&')) {
+    out += content.substr(0, at);
+    content.remove_prefix(at + 1);
+    const auto end = content.substr(0, reference_size_max).find(';');
+    const auto character = end == std::string_view::npos ? U'\0' : referenced_character(content.substr(0, end));
+    text::append_utf8(out, character != 0 ? character : U'&');
+    if (character != 0) content.remove_prefix(end + 1);
+  }
+  return out.append(content);
+}
+
 /// Returns the content of each element with this name. S3 writes the elements that we read without attributes.
-std::vector<std::string_view> elements(std::string_view xml, std::string_view name) {
+std::vector<std::string> elements(std::string_view xml, std::string_view name) {
   const auto open = fmt::format("<{}>", name);
-  std::vector<std::string_view> out;
+  std::vector<std::string> out;
   for (auto at = xml.find(open); at != std::string_view::npos; at = xml.find(open)) {
     xml.remove_prefix(at + open.size());
-    out.push_back(xml.substr(0, xml.find('<')));
+    out.push_back(unescape_xml(xml.substr(0, xml.find('<'))));
   }
   return out;
 }
@@ -32,7 +63,7 @@ std::string error_text(int status, std::string_view body) {
 }
 
 bool is_retryable_response(int status, std::string_view body) {
-  for (const auto code : elements(body, "Code"))
+  for (const auto& code : elements(body, "Code"))
     if (code == "RequestTimeout" || code == "SlowDown" || code == "BadDigest" || code.starts_with("Throttl"))
       return true;
   return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
@@ -67,7 +98,8 @@ outcome<std::string> content_md5(const curl::body_stream& content) {
 
 struct bucket::operation {
   std::string method = "GET";
-  std::string target{}; ///< Follows the bucket's name in the URL
+  std::string path{}; ///< Follows the bucket's name in the URL
+  http::query_parameters query{};
   std::string sha256 = certificates::sha256("");
   std::string md5{}, range{};
   body_opener open{};
@@ -93,24 +125,22 @@ outcome<void> bucket::send(const operation& call) {
 outcome<void> bucket::send_once(const operation& call) {
   status_ = 0;
   retryable_ = false;
-  const auto address = fmt::format("{}/{}{}", config_.location.endpoint, config_.location.bucket, call.target);
+  const auto path = "/" + config_.location.bucket + call.path;
   const auto failed = [&](std::string_view reason) {
-    return tl::unexpected(fmt::format("{} {}: {}", call.method, address.substr(0, address.find('?')), reason));
+    return tl::unexpected(fmt::format("{} {}{}: {}", call.method, config_.location.endpoint, path, reason));
   };
-  const auto url = http::parse_url(address);
-  if (!url) return failed("invalid URL");
-  const auto& keys = config_.credentials;
-  curl::request request{.method = call.method, .url = *url};
-  request.fields.set("x-amz-content-sha256", call.sha256);
-  if (!keys.session_token.empty()) request.fields.set("x-amz-security-token", keys.session_token);
-  if (!call.range.empty()) request.fields.set("range", call.range);
-  if (!call.md5.empty()) request.fields.set("content-md5", call.md5);
+  const auto server = http::parse_url(config_.location.endpoint);
+  if (!server) return failed("invalid URL");
+  http::headers fields;
+  if (!call.range.empty()) fields.set("range", call.range);
+  if (!call.md5.empty()) fields.set("content-md5", call.md5);
+  auto request = sign({call.method, *server, path, call.query, std::move(fields), call.sha256}, config_.credentials,
+                      config_.region, std::chrono::system_clock::now());
   if (call.open) {
     auto content = call.open();
     if (!content) return failed(content.error());
     request.stream = std::move(*content);
   }
-  request.signature = {fmt::format("aws:amz:{}:s3", config_.region), keys.access_key, keys.secret_key};
   const auto head = session_.send(std::move(request));
   if (!head) return failed(note_failure(head.error()));
   status_ = head->status;
@@ -140,9 +170,9 @@ outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::st
   std::map<std::string, std::uint64_t> out;
   std::string continuation;
   for (std::size_t page = 0; page < listed_objects_max / 100 && out.size() <= listed_objects_max; ++page) {
-    // The signature needs sorted parameters, and libcurl before 8.3 does not sort them.
-    const auto query = fmt::format("?{}list-type=2&prefix={}", continuation, http::percent_encode(folder + prefix));
-    const auto body = download({.target = query}, response_bytes_max, response_timeout);
+    http::query_parameters query{{"list-type", "2"}, {"prefix", folder + prefix}};
+    if (page > 0) query.emplace_back("continuation-token", continuation);
+    const auto body = download({.query = std::move(query)}, response_bytes_max, response_timeout);
     if (!body) return tl::unexpected(body.error());
     if (body->find("ListBucketResult") == std::string::npos)
       return tl::unexpected(config_.location.endpoint + " did not return an S3 object list; check the URL and port");
@@ -154,7 +184,7 @@ outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::st
     if (body->find("<IsTruncated>true<") == std::string::npos) return out;
     const auto token = elements(*body, "NextContinuationToken");
     if (token.empty()) return tl::unexpected<std::string>("list the bucket: the server does not support ListObjectsV2");
-    continuation = fmt::format("continuation-token={}&", http::percent_encode(token.front()));
+    continuation = token.front();
   }
   return tl::unexpected(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
 }
@@ -174,8 +204,7 @@ outcome<std::optional<std::string>> bucket::get_range(const std::string& name, s
   std::string range;
   if (offset > 0 || length > 0)
     range = fmt::format("bytes={}-{}", offset, length > 0 ? std::to_string(offset + length - 1) : "");
-  auto body =
-      download({.target = "/" + config_.location.folder + name, .range = range}, bytes_max, 5 * response_timeout);
+  auto body = download({.path = "/" + config_.location.folder + name, .range = range}, bytes_max, 5 * response_timeout);
   if (status_ == 404) return std::optional<std::string>();
   if (!body) return tl::unexpected(body.error());
   // A server may ignore the range.
@@ -188,11 +217,11 @@ outcome<void> bucket::put(const std::string& name, const body_opener& open, cons
   const auto md5 = open().and_then(content_md5);
   if (!md5) return tl::unexpected(fmt::format("read {}: {}", name, md5.error()));
   return send(
-      {.method = "PUT", .target = "/" + config_.location.folder + name, .sha256 = sha256, .md5 = *md5, .open = open});
+      {.method = "PUT", .path = "/" + config_.location.folder + name, .sha256 = sha256, .md5 = *md5, .open = open});
 }
 
 outcome<void> bucket::get(const std::string& name, const body_reader& consume) {
-  return send({.target = "/" + config_.location.folder + name, .consume = consume});
+  return send({.path = "/" + config_.location.folder + name, .consume = consume});
 }
 
 outcome<std::size_t> bucket::read(std::span<char> into) {
@@ -200,7 +229,7 @@ outcome<std::size_t> bucket::read(std::span<char> into) {
 }
 
 outcome<void> bucket::remove(const std::string& name) {
-  return send({.method = "DELETE", .target = "/" + config_.location.folder + name});
+  return send({.method = "DELETE", .path = "/" + config_.location.folder + name});
 }
 
 } // namespace troupe::net::s3

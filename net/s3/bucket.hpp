@@ -17,9 +17,8 @@ struct bucket_config {
   policies::cluster::s3_credentials credentials;
 };
 
-/// A blocking client for one folder of an S3-compatible bucket. Names are relative to the folder, and must not contain
-/// characters that need escaping in a URL or in XML. As in the standard mode of the AWS SDKs, a request gets three
-/// attempts if the server is busy or the connection fails.
+/// A blocking client for one folder of an S3-compatible bucket. Names are relative to the folder. As in the standard
+/// mode of the AWS SDKs, a request gets three attempts if the server is busy or the connection fails.
 class bucket {
 public:
   /// Opens the content of an upload at its start.
