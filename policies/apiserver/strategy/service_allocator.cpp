@@ -90,7 +90,7 @@ private:
     if (before.health_port && now.health_port && api::int_at(spec_, {"healthCheckNodePort"}) == 0)
       copy(was, {"healthCheckNodePort"});
     if (before.health_port && !now.health_port) drop_if_same(was, "healthCheckNodePort");
-    auto type = api::string_at(spec_, {"type"});
+    const std::string type(api::string_at(spec_, {"type"})); // Erasing a member moves another one.
     if (type != "LoadBalancer")
       for (auto name : {"allocateLoadBalancerNodePorts", "loadBalancerClass"})
         drop_if_same(was, name);
@@ -98,7 +98,6 @@ private:
     bool reachable =
         type == "LoadBalancer" || type == "NodePort" || (type == "ClusterIP" && external && !external->empty());
     if (!reachable) drop_if_same(was, "externalTrafficPolicy");
-    if (type != "LoadBalancer") api::set_at(body_, {"status", "loadBalancer"}, json::object{});
   }
 
   bool blank(std::string_view name) const { return api::string_at(spec_, {name}).empty(); }
@@ -184,7 +183,8 @@ private:
     const auto has_address = [&](const network::subnet& cidr) {
       return cidr.contains(*address) && *address != cidr.base && (address->v6 || *address != cidr.last());
     };
-    const auto shown = json::serialize(spec_["clusterIPs"]);
+    // In Boost 1.81, `operator[]` can reallocate even if the key exists, and the caller holds views into the spec.
+    const auto shown = json::serialize(api::list_at(spec_, {"clusterIPs"}));
     if (std::ranges::none_of(cidrs, has_address))
       fail("spec.clusterIPs", shown,
            fmt::format("failed to allocate IP {0}: the provided IP ({0}) is not in the valid range. The range of "
@@ -286,6 +286,9 @@ private:
 api::result<void> allocate_service(json::object& body, const json::object* old, const service_allocations& held,
                                    const service_network& network, const random_source& random,
                                    const address_rules& rules) {
+  // This comes first, because a new member of `body` would invalidate the allocation's reference to the spec.
+  if (old && api::string_at(body, {"spec", "type"}) != "LoadBalancer")
+    api::set_at(body, {"status", "loadBalancer"}, json::object{});
   return allocation(body, old, held, network, random).run(rules);
 }
 

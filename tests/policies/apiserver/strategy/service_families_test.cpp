@@ -1,4 +1,5 @@
 #include "policies/apiserver/strategy/service_families.hpp"
+#include <cstring>
 #include <gtest/gtest.h>
 
 namespace troupe::policies::strategy {
@@ -6,10 +7,20 @@ namespace {
 
 constexpr std::string_view ipv4_only = "10.96.0.0/30", ipv6_first = "fd00::/126,10.96.0.0/30";
 
+/// Overwrites released memory, so that a reference into a reallocated object gives wrong results with any allocator.
+class poisoning_resource : public boost::container::pmr::memory_resource {
+  void* do_allocate(std::size_t size, std::size_t alignment) override { return blocks_.allocate(size, alignment); }
+  void do_deallocate(void* block, std::size_t size, std::size_t) override { std::memset(block, 0xA5, size); }
+  [[nodiscard]] bool do_is_equal(const memory_resource& other) const noexcept override { return this == &other; }
+
+  api::json::monotonic_resource blocks_;
+};
+
 /// Allocates a Service, and returns its spec or the error.
 std::string allocated_spec(std::string_view cidrs, const std::string& spec, const std::string& old_spec = {}) {
   const auto service_of = [](const std::string& text) { return api::json::object{{"spec", api::json::parse(text)}}; };
-  auto body = service_of(spec);
+  poisoning_resource memory;
+  api::json::object body(service_of(spec), &memory);
   const auto old = service_of(old_spec.empty() ? "{}" : old_spec);
   const auto network = service_network::parse(cidrs).value_or(service_network{});
   const auto done = allocate_service(body, old_spec.empty() ? nullptr : &old, {}, network, [] { return 0U; });
@@ -43,6 +54,16 @@ TEST(service_families, an_update_adds_or_releases_the_secondary_address) {
 TEST(service_families, a_service_from_before_the_second_family_keeps_one_address) {
   const auto before = allocated_spec("fd00::/126", R"({"ipFamilyPolicy":"PreferDualStack"})");
   EXPECT_EQ(allocated_spec(ipv6_first, before, before), before);
+}
+
+TEST(service_families, the_result_does_not_depend_on_when_the_spec_is_reallocated) {
+  std::string padding;
+  for (int count = 0; count < 12; ++count) {
+    const auto head = "{" + padding + R"("ipFamilyPolicy":"PreferDualStack")";
+    EXPECT_EQ(allocated_spec(ipv6_first, head + R"(,"clusterIPs":["fd00::1","10.96.0.1"]})"), prefers_both) << count;
+    EXPECT_EQ(allocated_spec(ipv6_first, head + "}", single_ipv6), prefers_both) << count;
+    padding += "\"field" + std::to_string(count) + "\":0,";
+  }
 }
 
 TEST(service_families, errors_name_the_cause) {
