@@ -9,7 +9,7 @@ import socket
 import threading
 
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command
-from own_client import expect_same_answers, expect_same_changes, own_client, own_cluster
+from own_client import expect_same_answers, expect_same_changes, own_client, own_cluster, without_version_changes
 
 RUNS = "clusters"
 OBJECTS = str(pathlib.Path(__file__).with_name("client_objects.yaml"))
@@ -274,6 +274,7 @@ def test_kubeconfigs(k: Kubectl) -> None:
         config rename-context new test
         config get-contexts
         config view
+        config view -o json
         config view --minify --raw -o jsonpath={.users[0].user.token}
         config view --minify --context= -o jsonpath={.current-context}
         config set clusters.test.tls-server-name other
@@ -285,8 +286,11 @@ def test_kubeconfigs(k: Kubectl) -> None:
         for name, each in (("real", real), ("ours", ours)):
             each.env["KUBECONFIG"] = f"{folder}/{name}"
         expect_same_changes(real, ours, table)
-        expect_equal(pathlib.Path(folder, "ours").read_text(), pathlib.Path(folder, "real").read_text())
-        real.env["KUBECONFIG"] = f"{folder}/real:{folder}/none:{k.cluster.kubeconfig}"
+        expect_equal(pathlib.Path(folder, "ours").read_text(), without_version_changes(k, pathlib.Path(folder, "real").read_text()))
+        expect_not_in("preferences", ours.run("config", "view"))
+        extras = {"preferences": {"colors": True}, "extensions": [{"name": "tool", "extension": {"mode": "fast"}}]}
+        pathlib.Path(folder, "extras").write_text(json.dumps({"apiVersion": "v1", "kind": "Config", **extras}))
+        real.env["KUBECONFIG"] = f"{folder}/real:{folder}/none:{folder}/extras:{k.cluster.kubeconfig}"
         ours.env["KUBECONFIG"] = real.env["KUBECONFIG"]
         expect_same_changes(real, ours, "config view\nconfig get-contexts -o name")
 

@@ -21,6 +21,7 @@ OUTPUT_CHANGES = [
     (r"(?<= deleted) from \S+ namespace", ""),
     (r"(?m)^( *)metadata:\n\1  creationTimestamp: null\n(?!\1  )", r"\1metadata: {}\n"),
     (r"(?m)^ *creationTimestamp: null\n", ""),
+    (r'(?m)^preferences: \{\}\n|^ *"preferences": \{\},\n', ""),
     (r'"creationTimestamp": ?null,\s*|,\s*"creationTimestamp": ?null|(?<=\{)\s*"creationTimestamp": ?null\s*(?=\})', ""),
 ]
 ROLLBACK_WARNING = re.compile(r"Warning: resource \S+ was previously managed with .*\n")  # Our wording differs.
@@ -49,12 +50,16 @@ def own_cluster(k: Kubectl, namespace: str = "default") -> Iterator[Kubectl]:
             cluster.stop()
 
 
+def without_version_changes(k: Kubectl, text: str) -> str:
+    for pattern, replacement in OUTPUT_CHANGES if k.minor < 36 else []:
+        text = re.sub(pattern, replacement, text)
+    return text
+
+
 def answer(k: Kubectl, line: str, stdin: str | None = None) -> str:
     done = k.call(*shlex.split(line), stdin=stdin or "")
     text = f"{done.stdout}\n-- standard error\n{done.stderr}\n-- exit status {done.returncode}\n"
-    for pattern, replacement in OUTPUT_CHANGES if k.minor < 36 else []:
-        text = re.sub(pattern, replacement, text)
-    return ROLLBACK_WARNING.sub("", text)
+    return ROLLBACK_WARNING.sub("", without_version_changes(k, text))
 
 
 def difference(line: str, real: str, ours: str) -> str:

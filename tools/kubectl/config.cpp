@@ -29,12 +29,7 @@ config_file file_with_entry(session& s, const std::string& section, const std::s
   return file_with(s, [&](view content) { return static_cast<bool>(content[section].item_with("name", name)); });
 }
 
-void save_config(const config_file& file) {
-  auto whole = merge_configs({file}, false);
-  for (const auto* kept : {"preferences", "extensions"})
-    if (view(file.content)[kept]) place(whole, kept) = view(file.content)[kept].value();
-  write_file(file.path, go_yaml(whole));
-}
+void save_config(const config_file& file) { write_file(file.path, go_yaml(merge_configs({file}, false))); }
 
 json::value& entry_in(config_file& file, const std::string& section, const std::string& name) {
   auto& entries = array_place(file.content, section);

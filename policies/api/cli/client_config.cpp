@@ -15,25 +15,40 @@ void resolve_files(json::value& entry, const std::string& config_path) {
   }
 }
 
+/// Merges the named entries at `path` of all files. The first entry with a name wins.
+json::array merge_entries(const std::vector<config_file>& files, std::string_view path, bool resolve) {
+  std::map<std::string, json::value> entries;
+  for (const auto& file : files)
+    for (const auto entry : view(file.content)[path].items()) {
+      const auto [added, first] = entries.emplace(entry["name"].text(), entry.value());
+      if (first && resolve) resolve_files(added->second, file.path);
+    }
+  json::array out;
+  for (auto& each : entries)
+    out.push_back(std::move(each.second));
+  return out;
+}
+
 } // namespace
 
 json::value merge_configs(const std::vector<config_file>& files, bool resolve) {
-  json::value out = json::object{{"kind", "Config"}, {"apiVersion", "v1"}, {"preferences", json::object()}};
+  json::value out = json::object{{"kind", "Config"}, {"apiVersion", "v1"}};
+  // As in kubectl 1.34 and later, empty preferences are omitted.
+  for (const auto& file : files)
+    if (view(file.content)["preferences.colors"].truth()) place(out, "preferences.colors") = true;
+  if (auto entries = merge_entries(files, "preferences.extensions", false); !entries.empty())
+    place(out, "preferences.extensions") = std::move(entries);
   for (const auto* section : {"clusters", "users", "contexts"}) {
-    std::map<std::string, json::value> entries;
-    for (const auto& file : files)
-      for (const auto entry : view(file.content)[section].items()) {
-        const auto [added, first] = entries.emplace(entry["name"].text(), entry.value());
-        if (first && resolve) resolve_files(added->second, file.path);
-      }
     place(out, section) = nullptr;
-    for (auto& each : entries)
-      array_place(out, section).push_back(std::move(each.second));
+    if (auto entries = merge_entries(files, section, resolve); !entries.empty())
+      place(out, section) = std::move(entries);
   }
   std::string current;
   for (const auto& file : files)
     current = or_else(current, view(file.content)["current-context"].text());
   place(out, "current-context") = current;
+  if (auto entries = merge_entries(files, "extensions", false); !entries.empty())
+    place(out, "extensions") = std::move(entries);
   return out;
 }
 

@@ -22,6 +22,15 @@ TEST(KubectlClientConfig, TheFirstEntryCountsWholly) {
   EXPECT_EQ(chosen.ns, "shop");
 }
 
+TEST(KubectlClientConfig, PreferencesAndExtensionsAppearOnlyIfTheyAreSet) {
+  const config_file empty{"/a", read_document("{preferences: {colors: false, extensions: []}, extensions: []}")};
+  const config_file set{"/b", read_document("{preferences: {colors: true}, extensions: [{name: x, extension: {}}]}")};
+  const auto without = merge_configs({empty}, false), with = merge_configs({empty, set}, false);
+  EXPECT_FALSE(view(without)["preferences"] || view(without)["extensions"]);
+  EXPECT_EQ(view(with)["preferences"].text(), R"({"colors":true})");
+  EXPECT_EQ(view(with)["extensions"].text(), R"([{"extension":{},"name":"x"}])");
+}
+
 TEST(KubectlClientConfig, FlagsGoFirst) {
   arguments flags;
   flags.set("insecure-skip-tls-verify", "true");
