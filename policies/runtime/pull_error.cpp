@@ -1,4 +1,6 @@
 #include "policies/runtime/pull_error.hpp"
+#include "policies/api/stored_json.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::oci {
@@ -16,6 +18,16 @@ std::string program_message(std::string_view text) {
     out += text[i];
   }
   return out;
+}
+
+std::string runtime_error_message(std::string_view json_log, std::string_view output) {
+  std::string last_error;
+  for (const auto line : text::split(json_log, '\n')) {
+    const auto entry = api::parse_stored(line); // The message can quote any bytes.
+    const auto level = api::string_at(entry, {"level"});
+    if (level == "error" || level == "fatal") last_error = text::trim(api::string_at(entry, {"msg"}));
+  }
+  return last_error.empty() ? program_message(output) : last_error;
 }
 
 std::string pull_error(const reference& image, pull_step at, bool missing, std::string_view why) {

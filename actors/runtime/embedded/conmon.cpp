@@ -2,6 +2,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include "net/process/process.hpp"
+#include "net/process/programs.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/runtime/pull_error.hpp"
@@ -28,12 +29,16 @@ tl::expected<std::string, std::string> log_path_for_conmon(const conmon_launch& 
   return link + "/" + log.filename().string();
 }
 
+/// The runtime inherits the container's streams, so without this file its warnings would be in the container's log.
+std::string runtime_log_of(const conmon_launch& w) { return w.bundle + "/runtime.log"; }
+
 std::vector<std::string> arguments(const conmon_launch& w, const std::string& log_path) {
   std::vector<std::string> out{
     "conmon", "--api-version", "1", "-c", w.id, "-u", w.id, "-n", w.name, "-b", w.bundle, "-r",
     net::process::find_program(w.program), "--runtime-arg=--root", "--runtime-arg=" + w.state, "-p", w.bundle + "/pid",
     "-P", w.bundle + "/conmon.pid", "--exit-dir", w.exit_dir, "--full-attach", "--no-sync-log", "--log-level", "error",
     "-l", log_path.empty() ? "none" : "k8s-file:" + log_path};
+  out.insert(out.end(), {"--runtime-arg=--log=" + runtime_log_of(w), "--runtime-arg=--log-format=json"});
   if (w.tty) out.emplace_back("-t");
   if (w.in) out.emplace_back("-i");
   if (w.in && !w.in_once) out.emplace_back("--leave-stdin-open");
@@ -41,7 +46,7 @@ std::vector<std::string> arguments(const conmon_launch& w, const std::string& lo
 }
 
 /// One line of JSON: {"data": <pid>} or {"data": -1, "message": "…"}.
-tl::expected<std::uint32_t, std::string> read_answer(int n) {
+tl::expected<std::uint32_t, std::string> read_answer(int n, const std::string& runtime_log) {
   std::string text;
   auto deadline = std::chrono::steady_clock::now() + create_limit;
   while (text.find('\n') == std::string::npos) {
@@ -60,7 +65,8 @@ tl::expected<std::uint32_t, std::string> read_answer(int n) {
   auto pid = api::int_at(doc, {"data"}, api::int_at(doc, {"pid"}, -1));
   if (pid > 0) return static_cast<std::uint32_t>(pid);
   return tl::unexpected("OCI runtime create failed: " +
-                        policies::oci::program_message(api::string_at(doc, {"message"})));
+                        policies::oci::runtime_error_message(files::read(runtime_log).value_or(""),
+                                                             api::string_at(doc, {"message"})));
 }
 
 } // namespace
@@ -73,7 +79,7 @@ tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what)
   net::process::fd in(pipes[0]), out(pipes[1]);
   constexpr int sync_target = 3;
   auto started = net::process::start({.argv = arguments(what, *log_path),
-                                      .env = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                                      .env = {"PATH=" + net::process::search_path(),
                                               fmt::format("_OCI_SYNCPIPE={}", sync_target)},
                                       .files = {{out.number(), sync_target}},
                                       // When the kernel kills for lack of memory it leaves a file "oom" where it is.
@@ -84,7 +90,7 @@ tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what)
   // It forks at once: the one started here only writes the pid of the one that stays.
   auto code = net::process::reap(*started);
   if (code != 0) return tl::unexpected(fmt::format("conmon failed with exit code {}", code));
-  return read_answer(in.number());
+  return read_answer(in.number(), runtime_log_of(what));
 }
 
 tl::expected<void, std::string> conmon_control(const std::string& bundle, std::string_view line) {

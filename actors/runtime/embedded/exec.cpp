@@ -33,6 +33,18 @@ using net::process::fd;
 
 namespace {
 
+/// The runtime shares its standard error with the command, so without this file its warnings would reach the user.
+std::string exec_log_of(const std::string& process) { return process + ".log"; }
+
+void remove_exec_files(const std::string& process) {
+  ::unlink(process.c_str());
+  ::unlink(exec_log_of(process).c_str());
+}
+
+std::string exec_start_error(std::string_view log, std::string_view output) {
+  return "OCI runtime exec failed: " + policies::oci::runtime_error_message(log, output);
+}
+
 /// One command that is collected to its end.
 class exec_call : public std::enable_shared_from_this<exec_call> {
 public:
@@ -125,7 +137,9 @@ private:
     timer_.cancel();
     boost::system::error_code ignored;
     out_.close(ignored), err_.close(ignored), handle_.close(ignored);
-    ::unlink(process_.c_str());
+    if (result_.exit_code > 0 && !result_.timed_out && !files::exists(process_ + ".pid"))
+      result_.err = exec_start_error(files::read(exec_log_of(process_)).value_or(""), result_.err);
+    remove_exec_files(process_);
     ::unlink((process_ + ".pid").c_str());
     auto done = std::move(done_);
     done_ = nullptr;
@@ -202,11 +216,14 @@ std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const sessio
   if (!started) return fail(s, exec_failure, started.error());
   ends.child = std::move(*started);
   ends.started_file = *process + ".pid";
-  ends.remove_after = *process;
-  ends.status = [command = what.command](int code, const std::string& not_started) {
+  const auto log = std::make_shared<std::string>();
+  ends.on_child_exit = [log, process = *process](int code) {
+    if (code != 0) *log = files::read(exec_log_of(process)).value_or("");
+    remove_exec_files(process);
+  };
+  ends.status = [log, command = what.command](int code, const std::string& not_started) {
     if (not_started.empty()) return exit_status(command, code);
-    return failure_status(fmt::format("{}: failed to start exec: OCI runtime exec failed: {}", exec_failure,
-                                      policies::oci::program_message(not_started)));
+    return failure_status(fmt::format("{}: failed to start exec: {}", exec_failure, exec_start_error(*log, not_started)));
   };
   return std::make_shared<stream_pump>(io.context(), std::move(s), std::move(ends));
 }
@@ -253,8 +270,9 @@ backend::result<std::string> process_file(const layout& where, const std::string
 std::vector<std::string> exec_arguments(const layout& where, const std::string& container, const std::string& process,
                                         bool tty) {
   auto program = program_of(where, container);
-  std::vector<std::string> out{program, "--root",     where.state_of(program), "exec", "--process",
-                               process, "--pid-file", process + ".pid"};
+  std::vector<std::string> out{program, "--root", where.state_of(program)};
+  out.insert(out.end(), {"--log=" + exec_log_of(process), "--log-format=json"});
+  out.insert(out.end(), {"exec", "--process", process, "--pid-file", process + ".pid"});
   if (tty) out.emplace_back("--tty");
   out.push_back(container);
   return out;

@@ -201,7 +201,7 @@ void stream_pump::child_ended() {
   code_ = net::process::reap(ends_.child);
   child_alive_ = false;
   release_early();
-  if (!ends_.remove_after.empty()) ::unlink(ends_.remove_after.c_str());
+  if (ends_.on_child_exit) ends_.on_child_exit(code_);
   if (stopped_) {
     if (!ends_.started_file.empty()) ::unlink(ends_.started_file.c_str());
     return;

@@ -20,7 +20,7 @@ struct stream_ends {
   bool detach_on_eof = false; ///< The session ends when the socket's peer has read all input.
   net::process::child child; ///< the program behind it; pid -1: none
   std::string started_file;  ///< appears when the command has started: what came before is an error text
-  std::string remove_after;  ///< a file to remove at the end
+  std::function<void(int code)> on_child_exit; ///< Runs before `status`, and also if the session has stopped.
   /// What to say on `status`: gets the exit code, or -1 without a program, and the text of a command that did not
   /// start.
   std::function<std::string(int code, const std::string& not_started)> status;

@@ -24,5 +24,14 @@ TEST(program_message, is_the_last_lines_text) {
   EXPECT_EQ(program_message(""), "");
 }
 
+TEST(runtime_error_message, is_the_last_error_of_the_log_and_never_a_warning) {
+  const std::string warning = R"({"level":"warning","msg":"old kernel"})" "\n";
+  const std::string error = R"({"msg":"exec: \"nosuch\": not found\n","level":"error"})" "\n";
+  EXPECT_EQ(runtime_error_message(R"({"level":"error","msg":"earlier"})" "\n" + error + warning + "{\"lev", "output"),
+            "exec: \"nosuch\": not found");
+  EXPECT_EQ(runtime_error_message(warning, "flag not defined\n"), "flag not defined");
+  EXPECT_EQ(runtime_error_message("", "cannot open the log\n"), "cannot open the log");
+}
+
 } // namespace
 } // namespace troupe::policies::oci
