@@ -1,6 +1,7 @@
 """The etcd API of a running cluster, as Debian's etcdctl sees it: on each node, and on when the leader dies."""
 import json
 import os
+import re
 import shutil
 import subprocess
 import threading
@@ -13,6 +14,7 @@ from hosts import Hosts
 RUNS = "hosts"
 NEEDS = ("node", "token")
 PORT = 2379
+UNAVAILABLE = "14"  # The gRPC status after which a client tries another endpoint.
 
 
 class Etcdctl:
@@ -61,6 +63,22 @@ class Told:
     def __exit__(self, *_):
         self.process.kill()
         self.reader.join(10)
+
+
+def member_list(ctl, linearizable):
+    """Returns the gRPC status, its message and the members' names. etcdctl 3.4 cannot request a linearizable list, and 3.5
+    cannot request any other."""
+    hosts, pki = ctl.fleet.hosts, f"{ctl.fleet.first.data}/pki"
+    done = hosts.outside.call(
+        *("curl", "-sS", "--http2", "--noproxy", "*", "--dump-header", "/dev/stderr", "--data-binary", "@-"),
+        *("--cacert", f"{pki}/ca.crt", "--cert", f"{pki}/admin.crt", "--key", f"{pki}/admin.key"),
+        *("-H", "content-type: application/grpc", "-H", "te: trailers"),
+        f"https://{ctl.hosts[0].address}:{PORT}/etcdserverpb.Cluster/MemberList",
+        stdin="\0\0\0\0\2\x08" + chr(linearizable),
+    )
+    fields = dict(re.findall(r"(?m)^(grpc-\w+): (.*?)\s*$", done.stderr))
+    expect("grpc-status" in fields, done.stderr)
+    return fields["grpc-status"], fields.get("grpc-message", ""), [h.name for h in hosts if h.name in done.stdout]
 
 
 def three(c, hosts):
@@ -159,6 +177,8 @@ def test_members_status_and_a_move_of_the_leadership(c):
             expect_equal(members[host.name]["clientURLs"], [f"https://{host.address}:{PORT}"])
             expect_equal(members[host.name]["peerURLs"], [f"https://{host.address}:6440"])
             expect(not members[host.name].get("isLearner"), "all vote")
+        for linearizable in (False, True):
+            expect_equal(member_list(ctl, linearizable), ("0", "", [h.name for h in hosts]))
         shown = ctl.run("member", "list")
         expect_in(f"started, {one.name}, https://{one.address}:6440, https://{one.address}:{PORT}, false", shown)
 
@@ -201,7 +221,8 @@ def test_one_of_three_refuses_writes_and_knows_the_members(c):
             expect(refused.returncode != 0, "one of three may not acknowledge")
             expect(ctl.call("get", "a").returncode != 0, "one of three does not know what is newest")
             expect_equal(ctl.run("get", "a", "--consistency=s", "--print-value-only"), "1\n")
-            expect_equal(len(ctl.json("member", "list")["members"]), 3)
+            expect_equal(member_list(ctl, linearizable=False), ("0", "", [h.name for h in hosts]))
+            expect_equal(member_list(ctl, linearizable=True), (UNAVAILABLE, "etcdserver: no leader", []))
             status = ctl.json("endpoint", "status")[0]["Status"]
             expect(not status.get("leader") and "etcdserver: no leader" in status.get("errors", []), status)
             for host in (leader, other):

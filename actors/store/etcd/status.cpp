@@ -35,6 +35,7 @@ status no_space() { return {code::resource_exhausted, "etcdserver: mvcc: databas
 status alarms_raise_themselves() {
   return {code::unimplemented, "etcdserver: alarms are raised and cleared automatically"};
 }
+status not_leader() { return {code::failed_precondition, "etcdserver: not leader"}; }
 status bad_transferee() { return {code::failed_precondition, "etcdserver: bad leader transferee"}; }
 status transfer_too_slow() {
   return {code::unknown, "etcdserver: request timed out, leader transfer took too long"};
@@ -44,10 +45,11 @@ status server_stopped() { return {code::unavailable, "etcdserver: server stopped
 status to_status(const caf::error& e) {
   if (auto reason = store::reason_of(e)) return to_status(*reason);
   switch (code_of(e)) {
-    case errc::not_leader: return {code::failed_precondition, "etcdserver: not leader"};
     case errc::did_not_happen: return {code::unavailable, "etcdserver: leader changed"};
     case errc::overloaded: return {code::resource_exhausted, "etcdserver: too many requests"};
     case errc::invalid_argument: return request_too_large(); // The one refusal without a reason of the state.
+    // The member has waited for a leader in vain. Clients try another endpoint only after `unavailable`.
+    case errc::not_leader:
     case errc::unavailable: return {code::unavailable, "etcdserver: no leader"};
     case errc::storage_failed: return {code::unavailable, "etcdserver: server stopped"};
     default: break;

@@ -14,6 +14,8 @@ namespace troupe::actors::etcd {
 [[nodiscard]] net::etcd::status no_space();
 [[nodiscard]] net::etcd::status alarms_raise_themselves();
 [[nodiscard]] net::etcd::status server_stopped();
+/// Only MoveLeader returns this status, because any member can serve the other methods.
+[[nodiscard]] net::etcd::status not_leader();
 [[nodiscard]] net::etcd::status bad_transferee();
 [[nodiscard]] net::etcd::status transfer_too_slow();
 

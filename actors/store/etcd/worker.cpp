@@ -215,9 +215,10 @@ void worker::handle(const lease_leases_call& c) {
 task<> worker::list_members(member_list_call c) {
   try {
     if (!wanted(c)) co_return;
-    const auto group = co_await store_for(c).status();
-    if (!wanted(c)) co_return;
     const auto records = co_await store_for(c).range(node_records_range(c->request.linearizable()));
+    if (!wanted(c)) co_return;
+    // After a linearizable read, this member has applied all earlier changes of the membership.
+    const auto group = co_await store_for(c).status();
     fill_members(group, *records, c->response);
     finish(c, records->header_revision);
   } catch (const request_error& error) {
@@ -283,13 +284,14 @@ task<> worker::move_leader(move_leader_call c) {
   const auto group = co_await store_for(c).status().or_error();
   if (!group) co_return c->finish(to_status(group.error()));
   const auto target = c->request.targetid();
-  if (!group->leading) co_return c->finish(to_status(make_error(actors::errc::not_leader)));
+  if (!group->leading) co_return c->finish(not_leader());
   if (target == config_.member_id) co_return finish(c, group->revision);
   const auto successor = store::member_on(*group, target);
   if (!config_.clustered || !is_voter(*group, successor)) co_return c->finish(bad_transferee());
   const store::command_request transfer = store::leadership_transfer{successor};
   const auto moved = co_await store_for(c).execute(transfer).or_error();
   if (moved) co_return finish(c, (*moved)->header_revision);
+  if (code_of(moved.error()) == actors::errc::not_leader) co_return c->finish(not_leader());
   const bool late = code_of(moved.error()) == actors::errc::unavailable || moved.error() == caf::sec::request_timeout;
   c->finish(late ? transfer_too_slow() : to_status(moved.error()));
 }

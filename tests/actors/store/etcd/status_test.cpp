@@ -40,5 +40,10 @@ TEST(status_test, what_nobody_knows_is_a_timeout_and_what_is_full_asks_for_patie
   EXPECT_EQ(to_status(make_error(caf::sec::request_receiver_down)).text, "etcdserver: server stopped");
 }
 
+TEST(status_test, clients_can_retry_elsewhere_if_a_member_has_no_leader) {
+  for (const auto reason : {actors::errc::not_leader, actors::errc::unavailable})
+    EXPECT_EQ(to_status(make_error(reason)), (net::etcd::status{code::unavailable, "etcdserver: no leader"}));
+}
+
 } // namespace
 } // namespace troupe::actors::etcd
