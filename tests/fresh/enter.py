@@ -15,7 +15,7 @@ import re
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import mirrors
 
@@ -76,8 +76,11 @@ def run_as_init(options: argparse.Namespace) -> int:
     call("pivot_root", b".", b".")
     call("umount2", b".", MNT_DETACH)
     call("mount", None, b"/", None, ctypes.c_ulong(MS_REC | MS_SHARED), None)  # As systemd does.
-    child = subprocess.Popen(options.command, cwd=options.directory, env=environment(options.host_network))
-    forward_signals(child.pid)
+    # A shell does not pass signals on, so they go to a whole process group. On a terminal, Ctrl-C already does that.
+    own_group = not os.isatty(0)
+    variables = environment(options.host_network)
+    child = subprocess.Popen(options.command, cwd=options.directory, env=variables, start_new_session=own_group)
+    forward_signals(child.pid, os.killpg if own_group else os.kill)
     while (ended := os.wait())[0] != child.pid:
         pass
     return shell_status(ended[1])
@@ -88,9 +91,9 @@ def shell_status(wait_status: int) -> int:
     return code if code >= 0 else 128 - code
 
 
-def forward_signals(pid: int) -> None:
+def forward_signals(pid: int, send: Callable[[int, int], None] = os.kill) -> None:
     for number in (signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, lambda received, _: os.kill(pid, received))
+        signal.signal(number, lambda received, _: send(pid, received))
 
 
 @contextlib.contextmanager

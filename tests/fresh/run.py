@@ -21,8 +21,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
 SOURCES = pathlib.Path("/root/troupe")
 # The quickstart leaves its cluster running. Its processes end with the namespaces, but its cgroups would stay on the host.
-SCRIPT = """begin=$(date +%s); "$@"; status=$?
-echo "cold time of $*: $(($(date +%s) - begin)) s"
+SCRIPT = """trap : INT TERM; begin=$(date +%s); "$@"; status=$?
+echo "cold time of $*: $(($(date +%s) - begin)) s, exit status $status"
 [ ! -d /var/lib/troupe ] || build/release/troupe down --purge || status=1
 exit $status"""
 
@@ -33,10 +33,10 @@ def run(root: pathlib.Path, options: argparse.Namespace) -> int:
     checkouts.create(options.checkout, REPOSITORY, root / SOURCES.relative_to("/"))
     print(f"Created the Debian {options.release} root in {time.monotonic() - begin:.0f} s", flush=True)
     command = [sys.executable, "-B", str(HERE / "enter.py"), f"--directory={SOURCES}", str(root), "sh", "-c", SCRIPT, "sh"]
-    with subprocess.Popen([*command, *options.command]) as child:
+    with subprocess.Popen([*command, *options.command], stdin=subprocess.DEVNULL, start_new_session=True) as child:
         # The root can be deleted only after its processes have exited.
-        for number in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(number, lambda received, _: child.send_signal(received))
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            signal.signal(number, lambda *_: child.send_signal(signal.SIGINT))
         return child.wait()
 
 
