@@ -223,7 +223,8 @@ std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const sessio
   };
   ends.status = [log, command = what.command](int code, const std::string& not_started) {
     if (not_started.empty()) return exit_status(command, code);
-    return failure_status(fmt::format("{}: failed to start exec: {}", exec_failure, exec_start_error(*log, not_started)));
+    const auto reason = exec_start_error(*log, not_started);
+    return failure_status(fmt::format("{}: failed to start exec: {}", exec_failure, reason));
   };
   return std::make_shared<stream_pump>(io.context(), std::move(s), std::move(ends));
 }
