@@ -7,7 +7,6 @@ To build them ahead of time, for tests that run with TROUPE_IMAGES=DIR:
 
 import pathlib
 import re
-import resource
 import shutil
 import sys
 import tempfile
@@ -67,10 +66,9 @@ def build(layout: pathlib.Path) -> pathlib.Path:
         # Buildah's mounts end with its mount namespace.
         buildah = ["unshare", "--mount", "buildah", f"--root={work}/root", f"--runroot={work}/run", "--storage-driver=overlay"]
         # Debian 13's buildah otherwise raises these limits, which needs CAP_SYS_RESOURCE.
-        limits = {"nofile": resource.RLIMIT_NOFILE, "nproc": resource.RLIMIT_NPROC}
-        options = ["--ulimit={}={}:{}".format(name, *resource.getrlimit(limit)) for name, limit in limits.items()]
+        limits = "--ulimit=nofile=1024:1024", "--ulimit=nproc=1024:1024"
         for image in IMAGES:
-            run(*buildah, "build", "--layers", "--isolation=chroot", *options, f"--target={image}", f"--tag={image}", context)
+            run(*buildah, "build", "--layers", "--isolation=chroot", *limits, f"--target={image}", f"--tag={image}", context)
             run(
                 *buildah,
                 "push",
