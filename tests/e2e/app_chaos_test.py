@@ -143,6 +143,18 @@ def test_each_pod_fault_has_its_effect_and_heals(c):
         expect_equal(m.run("kubectl", "get", "pods", "-l", "app=web", "-o", "jsonpath={..restartCount}"), "1")
 
 
+def test_node_faults_have_their_effect_and_heal(c):
+    with web_cluster(c) as m:
+        faults = [
+            {"fault": "nodePartition", "node": "dev-2", "for": "2s"},
+            {"fault": "powerLoss", "node": "dev-2", "at": "3s", "for": "1s"},
+        ]
+        checks = [{**PAGE, "recoverWithin": "2m"}]
+        result = run_scenario(m, write_scenario(m, faults, checks, run="1s"), "--cluster", "dev", status=0)
+        for fault in faults:
+            expect_outage(result, "page", fault["fault"])
+
+
 def test_faults_for_operators(c):
     with web_cluster(c) as m:
         m.apply(WEBHOOK)

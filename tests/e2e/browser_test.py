@@ -1,11 +1,7 @@
-"""The dashboard in headless Chromium. The tests are in browser/, and share one browser and one cluster of hollow nodes.
-
-With TROUPE_NIGHTLY=1 those of browser/nightly.mjs run, too.
-"""
+"""The dashboard in headless Chromium. The tests are in browser/, and share one browser and one cluster of hollow nodes."""
 
 import atexit
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -13,9 +9,21 @@ import subprocess
 from collections.abc import Callable
 
 from harness import Failure, Kubectl, Skipped, expect, run_command
+from long_tests import long_only
 
 RUNS = "clusters"
 SOURCES = pathlib.Path(__file__).resolve().parent / "browser"
+# Each long test maps to the default test that covers its feature.
+LONG_TESTS = {
+    "yaml_is_checked_at_the_line_and_keeps_what_others_change": "a_draft_survives_navigation_and_is_saved_after_a_diff",
+    "yaml_merges_concurrent_changes_of_a_list_or_reports_a_conflict": "a_draft_survives_navigation_and_is_saved_after_a_diff",
+    "a_file_of_which_a_part_is_refused_can_be_mended": "an_application_is_created_scaled_restarted_and_deleted",
+    "a_client_certificate_needs_no_sign_in": "a_kubeconfig_with_a_token_signs_in",
+    "refusals_of_a_server_that_starts_sign_nobody_out": "a_server_goes_away_and_comes_back",
+    "a_type_that_is_added_gets_its_pages": "the_menu_follows_discovery",
+    "many_tabs_of_one_browser_stay_live": "pages_follow_a_cluster_that_changes",
+    "each_page_has_contrast_and_labels_and_fits_a_narrow_screen": "each_page_shows_its_content",
+}
 
 
 class Driver:
@@ -77,11 +85,11 @@ def as_test(driver: Driver, name: str, last: bool) -> Callable[[Kubectl], None]:
             if last:
                 driver.stop()
 
-    return test
+    return long_only(f"browser.{LONG_TESTS[name]}")(test) if name in LONG_TESTS else test
 
 
 def declare_tests() -> None:
-    files = [*(["nightly.mjs"] if os.environ.get("TROUPE_NIGHTLY") == "1" else []), "workflows.mjs", "short.mjs"]
+    files = ["features.mjs", "workflows.mjs", "short.mjs"]
     names = [name for f in files for name in re.findall(r"export async function (\w+)", (SOURCES / f).read_text())]
     driver = Driver()
     globals().update({f"test_{name}": as_test(driver, name, name == names[-1]) for name in names})

@@ -4,9 +4,10 @@ import contextlib
 
 from chaos_harness_test import CLAIM, ON_CLAIM, PAGE, PROBE, SCRATCH, hit, selected, web
 from chaos_pairs import Pair, verify
-from harness import IDLE, require_nightly
+from harness import IDLE
 from hosts import Hosts
 from local_cluster_test import Machine
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -84,7 +85,7 @@ def rootless_cluster(bench):
             m.run("cluster", "delete", "dev")
 
 
+@long_only("app_chaos.node_faults_have_their_effect_and_heal")
 def test_weak_applications_fail_and_fixed_ones_pass_without_root(c):
-    require_nightly()
     with rootless_cluster(c) as m:
         verify(m, selected(*PAIRS))

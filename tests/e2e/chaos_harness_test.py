@@ -11,9 +11,10 @@ import re
 
 from app_chaos_test import WEBHOOK
 from chaos_pairs import Pair, verify
-from harness import IDLE, Skipped, config_map, deployment, expect_equal, pod, require_nightly, service
+from harness import IDLE, Skipped, config_map, deployment, expect_equal, pod, service
 from hosts import Hosts
 from local_cluster_test import Machine
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -184,15 +185,19 @@ def test_every_fault_has_a_pair(_):
     expect_equal(covered | {name for name in documented if f'"{name}"' in node_pairs}, documented)
 
 
+@long_only(
+    "app_chaos.each_pod_fault_has_its_effect_and_heals",
+    "app_chaos.faults_for_operators",
+    "app_chaos.the_shop_needs_both_fixes",
+)
 def test_weak_applications_fail_and_fixed_ones_pass(c):
-    require_nightly()
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         verify(m, selected(*SETTLING_PAIRS, *POD_PAIRS, *API_PAIRS), parallel=6)
         verify(m, selected(DRAIN))
 
 
+@long_only("app_chaos.each_pod_fault_has_its_effect_and_heals")
 def test_delay(c):
-    require_nightly()
     with Hosts(1) as hosts:
         if hosts[0].call("unshare", "--net", "tc", "qdisc", "add", "dev", "lo", "root", "netem").returncode:
             raise Skipped("the kernel lacks sch_netem")

@@ -3,7 +3,8 @@
 import json
 
 from app_chaos_test import PAGE, run_scenario, web_cluster, write_scenario
-from harness import IDLE, deployment, expect, expect_equal, expect_in, require_nightly, wait_for
+from harness import IDLE, deployment, expect, expect_equal, expect_in, wait_for
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -41,8 +42,8 @@ def helpers(m):
     return pids, m.host.run("ps", "-o", "ppid=", "-p", pids[0]).strip()
 
 
+@long_only("app_chaos.everything_heals_when_the_harness_is_killed", "app_chaos.node_faults_have_their_effect_and_heal")
 def test_drains_and_node_faults_end_without_the_harness(c):
-    require_nightly()
     with web_cluster(c) as m:
         drain = {"fault": "drain", "pods": "app=client"}
         abandon(m, {**drain, "for": "8s"}, {"fault": "powerLoss", "node": 2, "for": "8s"})
@@ -57,8 +58,8 @@ def test_drains_and_node_faults_end_without_the_harness(c):
             wait_for("the healing", lambda: is_clean(m))
 
 
+@long_only("app_chaos.everything_heals_when_the_harness_is_killed")
 def test_pod_faults_end_without_their_helper_or_node(c):
-    require_nightly()
     with web_cluster(c) as m:
         faults = [{"fault": each, "pods": "app=web", "for": "10m"} for each in ("pause", "partition")]
         for signal, with_node in (("-KILL", False), ("-STOP", False), ("-KILL", True)):
@@ -75,8 +76,8 @@ def test_pod_faults_end_without_their_helper_or_node(c):
             wait_for("the healing", lambda: is_clean(m))
 
 
+@long_only("app_chaos.each_pod_fault_has_its_effect_and_heals", "app_chaos.a_run_never_passes_by_accident_and_is_minimized")
 def test_a_fault_hits_new_pods_and_needs_evidence(c):
-    require_nightly()
     with web_cluster(c) as m:
         script = "timeout 1 nslookup web.default.svc.cluster.local >/dev/null 2>&1 && echo found || echo failed; "
         m.apply(deployment("once", command=["sh", "-c", script + IDLE]))
@@ -91,8 +92,8 @@ def test_a_fault_hits_new_pods_and_needs_evidence(c):
         expect_in("replaced by pod once-", deleted["evidence"][-1])
 
 
+@long_only("app_chaos.everything_heals_when_the_harness_is_killed")
 def test_commands_and_temporary_clusters_end_with_the_run(c):
-    require_nightly()
     with web_cluster(c) as m:
         lock = str(m.home / "command.lock")
 

@@ -4,8 +4,9 @@ import json
 
 from app_chaos_test import run_scenario, write_scenario
 from chaos_harness_test import BLIND, sample_cluster
-from harness import IMAGE, config_map, deployment, expect, expect_equal, expect_in, manifest, pod, require_nightly, service
+from harness import IMAGE, config_map, deployment, expect, expect_equal, expect_in, manifest, pod, service
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -41,8 +42,8 @@ def test_a_run_tests_the_given_build_and_configuration(c):
         expect_in("kubectl delete -n default pod bare", run_with(m, [web], 2, images=str(c.image()))["error"])
 
 
+@long_only("app_chaos.the_shop_needs_both_fixes")
 def test_a_hang_counts_with_its_duration(c):
-    require_nightly()
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         faults = [{"fault": "command", "command": "touch hung; sleep 8; rm hung"}]
         check = {"command": "while [ -e hung ]; do sleep 0.1; done", "every": "100ms", "errorBudget": "30%"}
@@ -52,7 +53,6 @@ def test_a_hang_counts_with_its_duration(c):
 
 
 def test_init_writes_a_scenario_that_runs(c):
-    require_nightly()
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         probe = {"httpGet": {"port": 8080, "path": "/index.html"}, "periodSeconds": 1}
         m.apply(deployment("web", readinessProbe=probe), service("web", "web"), deployment("worker"))
@@ -68,8 +68,8 @@ def test_init_writes_a_scenario_that_runs(c):
         run_scenario(m, str(file), "--cluster", "dev", status=0)
 
 
+@long_only("app_chaos.a_run_never_passes_by_accident_and_is_minimized")
 def test_a_defect_fails_a_run_unless_it_is_accepted(c):
-    require_nightly()
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         m.apply(deployment("web"), service("port", "web", target=8081), service("typo", "wbe"))
         result = run_scenario(m, write_scenario(m, [], BLIND, run="10ms"), "--cluster", "dev", status=1)
@@ -79,8 +79,8 @@ def test_a_defect_fails_a_run_unless_it_is_accepted(c):
         expect_in("passed (no fault was tested)", m.run("chaos", "run", file, "--cluster", "dev"))
 
 
+@long_only("app_chaos.each_pod_fault_has_its_effect_and_heals")
 def test_session_affinity_does_not_hide_a_broken_pod(c):
-    require_nightly()
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         sticky = service("web", "web")
         sticky["spec"]["sessionAffinity"] = "ClientIP"
@@ -92,8 +92,8 @@ def test_session_affinity_does_not_hide_a_broken_pod(c):
         expect_in("fails on the endpoint empty: HTTP status 404", result["checks"][-1]["failure"])
 
 
+@long_only("app_chaos.a_run_never_passes_by_accident_and_is_minimized")
 def test_redirects_and_pipes_do_not_hide_a_failure(c):
-    require_nightly()
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         m.apply(pod("web", "touch /tmp/shop; httpd -f -p 8080 -h /tmp"), service("web", "web"))
         file = write_scenario(m, [], [{"command": "false | tee /dev/null"}], run="10ms")

@@ -5,8 +5,9 @@ import pathlib
 import sys
 
 from fleet import Fleet, three
-from harness import config_map, expect, expect_equal, expect_in, expect_not_in, pod, require_nightly, service, wait_for
+from harness import config_map, expect, expect_equal, expect_in, expect_not_in, pod, service, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 DENY = "enable-admission-plugins=DenyServiceExternalIPs"
@@ -178,8 +179,11 @@ def test_a_sole_node_reverts_a_value_with_which_it_cannot_start(c):
         wait_for("no problems", lambda: "Settings" not in problems(fleet, host))
 
 
+@long_only(
+    "cluster_settings.only_an_administrator_writes_the_object_and_a_lost_copy_is_replaced",
+    "cluster_settings.pulls_use_the_stored_registry_settings",
+)
 def test_a_rollout_waits_for_an_offline_voter_but_not_for_an_offline_worker(c):
-    require_nightly()
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
         one, two, last = hosts
@@ -200,8 +204,11 @@ def test_a_rollout_waits_for_an_offline_voter_but_not_for_an_offline_worker(c):
         expect_equal(config(fleet, one, "diff").returncode, 0)
 
 
+@long_only(
+    "cluster_settings.only_an_administrator_writes_the_object_and_a_lost_copy_is_replaced",
+    "backup.a_running_cluster_begins_anew_on_another_machine",
+)
 def test_settings_survive_rotations_and_restores(c):
-    require_nightly()
     with Hosts(2) as hosts:
         fleet, (one, two) = Fleet(c, hosts), hosts
         fleet.up(one, "--backup-retention=3")
@@ -218,8 +225,11 @@ def test_settings_survive_rotations_and_restores(c):
             expect_equal(fleet.processes[host].stop(), 0)
 
 
+@long_only(
+    "cluster_settings.a_sole_node_reverts_a_value_with_which_it_cannot_start",
+    "api_vip.the_address_follows_the_healthy_api_servers",
+)
 def test_a_virtual_ip_that_cannot_be_announced_is_reverted(c):
-    require_nightly()
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts), hosts[0]
         fleet.up(host)
@@ -243,7 +253,6 @@ socketserver.TCPServer(("127.0.0.1", 5000), Handler).serve_forever()
 
 
 def test_pulls_use_the_stored_registry_settings(c):
-    require_nightly()
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts, "embedded"), hosts[0]
         mirror = host.start(sys.executable, "-c", MIRROR)

@@ -18,11 +18,11 @@ from harness import (
     expect_in,
     expect_not_in,
     pod,
-    require_nightly,
     service,
     wait_for,
 )
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -157,8 +157,8 @@ def test_a_daemon_set_installs_the_network(c):
         expect_not_in("8099", host.run("iptables-save"))
 
 
+@long_only("cni.a_daemon_set_installs_the_network")
 def test_failures_leak_no_addresses(c):
-    require_nightly()
     with Hosts(1, disks=True) as hosts:
         (host,) = hosts
         fleet = Fleet(c, hosts, "embedded")
@@ -248,14 +248,13 @@ def switch_both_ways(fleet, host):
 
 
 def test_a_node_switches_between_networks(c):
-    require_nightly()
     with Hosts(1) as hosts:
         switch_both_ways(Fleet(c, hosts, "embedded"), hosts[0])
         expect_equal(leases(hosts[0]), set())
 
 
+@long_only("cni.a_node_switches_between_networks")
 def test_a_containerd_node_switches_between_networks(c):
-    require_nightly()
     with Hosts(1) as hosts:
         (host,) = hosts
         runtime = Containerd(host.folder)
@@ -307,8 +306,8 @@ def flannel_objects(binaries, hosts, cluster_cidr):
     ]
 
 
+@long_only("cni.a_daemon_set_installs_the_network")
 def test_flannel_connects_three_hosts(c):
-    require_nightly()
     binaries = os.environ.get("TROUPE_FLANNEL_DIR")
     if not binaries:
         raise Skipped("set TROUPE_FLANNEL_DIR to a directory with flanneld and flannel")

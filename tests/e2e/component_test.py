@@ -1,12 +1,13 @@
-"""Separate hosts for the store, the API server and the kubelet, and moves between hosts. Nightly only."""
+"""Separate hosts for the store, the API server and the kubelet, and moves between hosts."""
 
 import json
 import os
 import pathlib
 
 from fleet import Fleet
-from harness import deployment, expect, expect_equal, expect_in, expect_not_in, pod, require_nightly, wait_for
+from harness import deployment, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -29,7 +30,6 @@ def rejection(fleet, host, *args):
 
 
 def test_the_store_and_the_api_server_move_away_and_back(c):
-    require_nightly()
     with Hosts(2) as hosts:
         a, b = hosts
         fleet = Fleet(c, hosts)
@@ -56,8 +56,8 @@ def test_the_store_and_the_api_server_move_away_and_back(c):
         k.run("rollout", "status", "deploy/after", "--timeout=90s")
 
 
+@long_only("placement.components_move_under_load")
 def test_a_host_applies_what_changed_while_it_was_down(c):
-    require_nightly()
     with Hosts(2) as hosts:
         a, b = hosts
         fleet = Fleet(c, hosts)
@@ -76,8 +76,8 @@ def test_a_host_applies_what_changed_while_it_was_down(c):
         expect_equal(secrets_of(b), set())
 
 
+@long_only("component.the_store_and_the_api_server_move_away_and_back", "inspect.placement_and_hops_of_a_spread_cluster")
 def test_the_kubelet_runs_in_a_second_process_on_one_machine(c):
-    require_nightly()
     with Hosts(1) as hosts:
         (host,) = hosts
         fleet = Fleet(c, hosts, runtime="embedded")
@@ -117,8 +117,8 @@ def test_the_kubelet_runs_in_a_second_process_on_one_machine(c):
         expect_not_in("Disabled:", fleet.up(host, "--disable", "").text())
 
 
+@long_only("stores.a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member")
 def test_an_api_server_without_the_store_is_not_ready_without_a_quorum(c):
-    require_nightly()
     with Hosts(4) as hosts:
         first, second, third, server = hosts
         fleet = Fleet(c, hosts)

@@ -6,7 +6,7 @@ from claims_test import claim, using
 from cluster_test import beside
 from extension_test import adapter, own_cluster
 from extensions import Document, Request, Server, api_service, local_service
-from harness import Kubectl, deployment, expect_equal, expect_in, pod, require_nightly, wait_for
+from harness import Kubectl, deployment, expect_equal, expect_in, pod, wait_for
 from statefulsets_test import images, pods, stateful_set
 
 RUNS = "clusters"
@@ -125,7 +125,6 @@ def check_resize_preemption(k: Kubectl, node: str) -> None:
 
 
 def test_controllers_and_scheduler(outer: Kubectl) -> None:
-    require_nightly()
     with outer.folder() as folder:
         cluster, k = beside(outer, folder, "features", "--hollow-nodes", "1", runtime="hollow")
         try:

@@ -107,6 +107,37 @@ def test_a_volume_is_attached_used_and_detached(k: Kubectl) -> None:
         k.run("delete", "secret/key", "pvc/disk", "pv/disk", "--timeout=60s")
 
 
+def test_a_volume_is_provisioned_and_expanded(k: Kubectl) -> None:
+    """The test takes the parts of the external provisioner and resizer."""
+    volume, claim = storage(k, "growing")
+    del claim["spec"]["volumeName"]
+    claim["spec"]["dataSource"] = {"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": "before"}
+    volume["spec"]["storageClassName"] = claim["spec"]["storageClassName"] = "folders"
+    storage_class = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "folders"}}
+    storage_class |= {"provisioner": DRIVER, "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True}
+
+    def annotation(name: str) -> str:
+        return k.json("get", "pvc", "growing")["metadata"]["annotations"][f"volume.kubernetes.io/{name}"]
+
+    with driver(k) as home:
+        k.apply(storage_class, claim, using("grower", "growing"))
+        expect_equal(wait_for("the provisioner", lambda: annotation("storage-provisioner")), DRIVER)
+        expect_equal([wait_for("the node", lambda: annotation("selected-node"))], k.names("nodes"))
+        expect_equal(k.json("get", "pvc", "growing")["spec"]["dataSourceRef"], claim["spec"]["dataSource"])
+        k.apply(volume)
+        k.ready("grower")
+
+        size = {"storage": "2Gi"}
+        k.run("patch", "pvc", "growing", "-p", json.dumps({"spec": {"resources": {"requests": size}}}))
+        k.run("patch", "pv", "growing", "-p", json.dumps({"spec": {"capacity": size}}))
+        status = {"allocatedResources": size, "allocatedResourceStatuses": {"storage": "NodeResizePending"}}
+        status["conditions"] = [{"type": "FileSystemResizePending", "status": "True"}]
+        k.run("patch", "pvc", "growing", "--subresource=status", "-p", json.dumps({"status": status}))
+        wait_for("the new size", lambda: k.json("get", "pvc", "growing")["status"]["capacity"] == size)
+        expect_in(f"expand handle-growing {2 << 30}", calls(home))
+        k.run("delete", "pod/grower", "pvc/growing", "pv/growing", "storageclass/folders", "--timeout=60s")
+
+
 def test_a_pod_may_have_a_volume_of_its_own(k: Kubectl) -> None:
     with driver(k, podInfoOnMount=True, volumeLifecycleModes=["Ephemeral"]) as home:
         source = {"driver": DRIVER, "volumeAttributes": {"size": "small"}}

@@ -14,9 +14,10 @@ import time
 
 from damage import KINDS, copy, damage, entries, remove, used_bytes
 from fleet import Fleet, three
-from harness import Failure, expect, expect_equal, expect_in, require_nightly, wait_for
+from harness import Failure, expect, expect_equal, expect_in, wait_for
 from hosts import HostFailure, Hosts
 from hosts.host import wait_until
+from long_tests import long_only
 from register_load import Writers
 from rotation_test import rotated
 
@@ -165,8 +166,8 @@ def test_one_of_three_hosts_repairs_each_entry_at_its_start(c):
                     expect_in(("FileRepaired", name), [(p["reason"], p["subject"]) for p in problems(fleet, victim)])
 
 
+@long_only("damage.one_of_three_hosts_repairs_each_entry_at_its_start")
 def test_a_running_host_repairs_all_entries_at_once(c):
-    require_nightly()
     with one_of_three(c) as (fleet, victim, peer, older, load):
         data = pathlib.Path(victim.data)
         kept = {path: used_bytes(path) for path in (data / "cluster.json", *data.glob("pki/*.key"), *data.glob("pki/*.crt"))}

@@ -11,6 +11,7 @@ from typing import Any
 from cluster import sample_image
 from cluster_test import beside
 from harness import IDLE, Kubectl, Skipped, container, expect_equal, expect_in, pod, run_command, wait_for
+from long_tests import long_only
 
 RUNS = "once"
 DRIVER = "things.example.com"
@@ -295,9 +296,8 @@ def test_what_is_refused(k: Kubectl) -> None:
     expect_in("admin-access: true", k.fails("create", "-f", "-", stdin=claim("bad", wanting(adminAccess=True))))
 
 
+@long_only("dra.a_device_goes_from_pod_to_pod")
 def test_restarts_and_a_driver_that_dies(k: Kubectl) -> None:
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("nightly only: the slices of a driver stay for half a minute")
     with k.folder() as folder:
         os.chmod(folder, 0o755)
         other, own = beside(k, folder, "dra")

@@ -9,8 +9,9 @@ import time
 
 from api_client import NotSent, Unknown
 from fleet import Fleet, holder
-from harness import Skipped, container, expect_equal, service, wait_for
+from harness import container, expect_equal, service, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -116,9 +117,8 @@ def run_round(fleet, k, number, names, runs):
     fleet.ready(victim)
 
 
+@long_only("multi_host.singletons_move", "job.runs_until_enough_pods_succeeded")
 def test_jobs_run_once_while_leaders_stall_and_are_partitioned(c):
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("set TROUPE_NIGHTLY=1 to run it")
     with Hosts(3) as hosts:
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(hosts[0])

@@ -56,11 +56,6 @@ def wait_for(what, condition, seconds=90):
     raise Failure(f"{what} did not happen in {seconds} s; last: {last}")
 
 
-def require_nightly():
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("set TROUPE_NIGHTLY=1")
-
-
 def since(minor):
     """The test's command came with this version of kubectl."""
     def wrap(function):

@@ -1,4 +1,4 @@
-"""HelmChart objects with the real Helm. It needs a statically linked `helm` on the PATH."""
+"""HelmChart objects. The long test uses the real Helm, and needs a statically linked `helm` on the PATH."""
 
 import base64
 import io
@@ -10,8 +10,9 @@ import tarfile
 from hashlib import sha256
 
 from fleet import Fleet
-from harness import Skipped, expect_equal, expect_not_in, manifest, pod, require_nightly, service, wait_for
+from harness import Skipped, expect_equal, expect_not_in, manifest, pod, service, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 IMAGE = "localhost/helm:1"
@@ -19,6 +20,11 @@ TEMPLATE = b"""apiVersion: v1
 kind: ConfigMap
 metadata: {name: "{{ .Release.Name }}"}
 data: {values: {{ toJson .Values | quote }} }
+"""
+FAKE_HELM = b"""#!/bin/sh
+[ $1 != status ] || exit 1
+echo "helm $* in $HELM_NAMESPACE"
+cat /chart/chart.tgz /chart/values-* || true
 """
 
 
@@ -32,12 +38,10 @@ def archive(files, mode="w"):
     return out.getvalue()
 
 
-def helm_image(chart):
+def helm_image(helm, chart):
     """Has Helm, and a repository with the chart in /www."""
-    if not shutil.which("helm"):
-        raise Skipped("helm is not installed")
     files = {f"bin/{name}": pathlib.Path("/bin/busybox").read_bytes() for name in ("sh", "cat", "grep", "httpd")}
-    files["bin/helm"] = pathlib.Path(shutil.which("helm")).read_bytes()
+    files["bin/helm"] = helm
     index = b"apiVersion: v1\nentries: {demo: [{name: demo, version: 1.0.0, urls: [demo.tgz]}]}"
     layer = archive(files | {"www/demo.tgz": chart, "www/index.yaml": index, "httpd.conf": b"/:me:word\n"})
     config = {"os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64"}
@@ -50,19 +54,48 @@ def helm_object(kind, name, **spec):
     return {"apiVersion": "helm.cattle.io/v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
 
 
+def start(c, hosts, image):
+    (host,) = hosts
+    fleet, data = Fleet(c, hosts, "embedded"), pathlib.Path(host.data)
+    for name in ("manifests", "import"):
+        (data / name).mkdir(parents=True)
+    (data / "import/helm.tar").write_bytes(image)
+    fleet.up(host)
+    return fleet.kubectl(host), data
+
+
+def test_a_job_runs_helm_for_each_change_of_a_chart(c):
+    with Hosts(1) as hosts:
+        k, data = start(c, hosts, helm_image(FAKE_HELM, b""))
+        content = base64.b64encode(b"the archive\n").decode()
+        chart = helm_object("HelmChart", "web", chartContent=content, jobImage=IMAGE, targetNamespace="apps", set={"a": "$(b)"})
+
+        def wait_for_log(text):
+            wait_for(text, lambda: text in k.run("logs", "-l", "job-name", "--tail=-1"))
+            k.run("wait", "helmchart/web", "--for=condition=Ready", "--timeout=120s")
+
+        (data / "manifests/chart.yaml").write_text(manifest(chart))
+        wait_for_log("--set-string=a=$(b) -- web /chart/chart.tgz in apps\nthe archive")
+        k.apply(helm_object("HelmChartConfig", "web", valuesContent="color: blue"))
+        wait_for_log("color: blue")
+
+        (data / "manifests/chart.yaml").unlink()
+        with k.stream("get", "pods", "--watch", "-o", "jsonpath={.spec.containers[0].command[3]} {.status.phase}{'\\n'}") as pods:
+            pods.until("install")
+            k.run("delete", "helmchart", "web")
+            pods.until("delete Succeeded")
+        wait_for("the end of the permissions", lambda: "troupe:helm:" not in k.run("get", "clusterrolebindings"))
+
+
+@long_only("helm.a_job_runs_helm_for_each_change_of_a_chart")
 def test_charts_are_installed_upgraded_and_uninstalled(c):
-    require_nightly()
+    helm = shutil.which("helm")
+    if not helm:
+        raise Skipped("helm is not installed")
     metadata = b"apiVersion: v2\nname: demo\nversion: 1.0.0"
     chart = archive({"demo/Chart.yaml": metadata, "demo/templates/map.yaml": TEMPLATE}, "w:gz")
-    image = helm_image(chart)
     with Hosts(1) as hosts:
-        (host,) = hosts
-        fleet, data = Fleet(c, hosts, "embedded"), pathlib.Path(host.data)
-        for name in ("manifests", "import"):
-            (data / name).mkdir(parents=True)
-        (data / "import/helm.tar").write_bytes(image)
-        fleet.up(host)
-        k = fleet.kubectl(host)
+        k, data = start(c, hosts, helm_image(pathlib.Path(helm).read_bytes(), chart))
         expect_equal(k.run("get", "crds", "-o", "name"), "")
 
         def wait_for_values(name, wanted):

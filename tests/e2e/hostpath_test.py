@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness import Kubectl, Skipped, container, expect, expect_equal, expect_in, pod, wait_for
+from long_tests import long_only
 
 RUNS = "alone"
 DRIVER = "hostpath.csi.k8s.io"
@@ -93,6 +94,7 @@ STORAGE_CLASS = {
 FILES = {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}
 
 
+@long_only("csi.a_volume_is_provisioned_and_expanded", "csi.a_volume_is_attached_used_and_detached")
 def test_claims_get_volumes_and_give_them_back(k: Kubectl) -> None:
     with driver(k, "csi-attacher", "csi-resizer") as state:
         k.apply(STORAGE_CLASS)
@@ -124,6 +126,7 @@ def test_claims_get_volumes_and_give_them_back(k: Kubectl) -> None:
         k.run("delete", "storageclass/fast", "volumeattributesclass/gold", f"csidriver/{DRIVER}")
 
 
+@long_only("csi.a_volume_is_provisioned_and_expanded")
 def test_a_claim_is_restored_from_a_snapshot(k: Kubectl) -> None:
     programs = ("csi-snapshotter", "snapshot-controller")
     definitions = str(given(*BASICS, *programs, "snapshot-crds") / "snapshot-crds")

@@ -1,4 +1,4 @@
-"""The annotations of ingress-nginx with the real HAProxy. Runs only with TROUPE_NIGHTLY=1."""
+"""The annotations of ingress-nginx with the real HAProxy."""
 
 import base64
 import contextlib
@@ -13,9 +13,10 @@ import threading
 from typing import Any, NamedTuple
 
 from fleet import Fleet
-from harness import Failure, expect, expect_equal, expect_in, expect_not_in, require_nightly, run_command, service, wait_for
+from harness import Failure, expect, expect_equal, expect_in, expect_not_in, run_command, service, wait_for
 from hosts import Hosts
 from ingress_test import Echo, ingress, key_pair, rule, secret, told
+from long_tests import long_only
 from pod_sockets import Document, socket_in, take_down
 
 RUNS = "hosts"
@@ -43,6 +44,15 @@ class Response(NamedTuple):
     status: int
     headers: http.client.HTTPMessage
     seen: Document
+
+
+def annotated(name: str, path: str = "/", to: str = "one", tls: bool = False, **annotations: str) -> Document:
+    """The host is the name up to its first dash."""
+    made = ingress(name, rule(name.split("-")[0], ("ImplementationSpecific", path, to)), ingressClassName="nginx")
+    made["metadata"]["annotations"] = {PREFIX + key.replace("_", "-"): v for key, v in annotations.items()}
+    if tls:
+        made["spec"]["tls"] = [{"secretName": "pair"}]
+    return made
 
 
 class Site:
@@ -85,12 +95,8 @@ class Site:
         self.k.apply({**kind, "metadata": metadata, **members})
 
     def add(self, name: str, path: str = "/", to: str = "one", tls: bool = False, **annotations: str) -> str:
-        """The host is the name up to its first dash. Returns kubectl's warnings."""
-        made = ingress(name, rule(name.split("-")[0], ("ImplementationSpecific", path, to)), ingressClassName="nginx")
-        made["metadata"]["annotations"] = {PREFIX + key.replace("_", "-"): v for key, v in annotations.items()}
-        if tls:
-            made["spec"]["tls"] = [{"secretName": "pair"}]
-        return str(self.k.done("apply", "-f", "-", stdin=[made]).stderr)
+        """Returns kubectl's warnings."""
+        return str(self.k.done("apply", "-f", "-", stdin=[annotated(name, path, to, tls, **annotations)]).stderr)
 
     def get(self, host: str, path: str = "/", sni: str = "", pair: Any = None, **headers: str) -> Response:
         try:
@@ -118,6 +124,53 @@ class Site:
 
 def opaque(name: str, key: str, value: str) -> Document:
     return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {key: value}}
+
+
+def test_each_kind_of_annotation_takes_effect(c: Any) -> None:
+    with Hosts(1) as hosts, contextlib.ExitStack() as stack:
+        fleet, proxy = Fleet(c, hosts, "embedded"), hosts.outside.address
+        fleet.up(hosts[0], "--ingress-trusted-proxies", proxy)
+        s, pair, client = Site(fleet.kubectl(hosts[0]), hosts, stack), key_pair("mutual"), key_pair("client")
+        s.listen("one", 8081)
+        s.listen("two", 8443, pair)
+        password = base64.b64encode(hashlib.sha1(b"word").digest()).decode()
+        alias = {"type": "ExternalName", "externalName": "one.default.svc.cluster.local", "ports": [{"port": 80}]}
+        s.k.apply(
+            secret("pair", *pair),
+            opaque("clients", "ca.crt", client[0]),
+            opaque("users", "auth", f"jo:{{SHA}}{password}\n"),
+            service("alias", "alias") | {"spec": alias},
+            annotated("shop", "/shop(/|$)(.*)", rewrite_target="/$2", upstream_vhost="inner"),
+            annotated("moved", permanent_redirect="https://new/"),
+            annotated("basic", auth_type="basic", auth_secret="users"),
+            annotated("login", auth_url="http://one.default.svc/check", auth_response_headers="X-User"),
+            annotated("closed", allowlist_source_range="203.0.113.7"),
+            annotated("mutual", tls=True, auth_tls_secret="default/clients"),
+            annotated("encrypted", to="two", backend_protocol="HTTPS"),
+            annotated("split", to="missing"),
+            annotated("split-canary", canary="true", canary_by_header="X-New"),
+            annotated("sticky", affinity="cookie", session_cookie_name="route", enable_cors="true", proxy_body_size="1k"),
+            annotated("limited", limit_rpm="1"),
+            annotated("alias", to="alias"),
+        )
+        expect_equal(s.gives(200, "alias").seen["pod"], "one")
+        seen = s.gives(200, "shop", "/shop/a").seen
+        expect_equal((seen["path"], seen["host"]), ("/a", "inner"))
+        expect_equal(s.gives(301, "moved").headers["Location"], "https://new/")
+        s.gives(200, "basic", Authorization="Basic " + base64.b64encode(b"jo:word").decode())
+        expect_equal(s.gives(200, "login", Cookie="user=jo").seen["x-user"], "jo at http://login/")
+        s.gives(200, "closed", X_Forwarded_For="203.0.113.7")
+        s.gives(200, "mutual", sni="mutual", pair=client)
+        expect_equal(s.gives(200, "encrypted").seen["pod"], "two")
+        s.gives(200, "split", X_New="always")
+        expect_equal([s.get(host).status for host in ("basic", "login", "closed", "mutual", "split")], [401, 401, 403, 308, 503])
+        expect_equal(s.get("mutual", sni="mutual").status, 400)
+        headers = s.gives(200, "sticky", Origin="https://a").headers
+        expect_equal((headers["Set-Cookie"].partition("=")[0], headers["Access-Control-Allow-Origin"]), ("route", "*"))
+        s.gives(413, "sticky", Content_Length="1025")
+        s.gives(200, "limited")
+        wait_for("the rate limit", lambda: 503 in [s.get("limited").status for _ in range(10)])
+        take_down(fleet, hosts[0])
 
 
 def rewrites_and_redirects(s: Site) -> None:
@@ -237,8 +290,8 @@ def balancing_and_limits(s: Site) -> None:
     expect_equal([s.get("limited").status for _ in range(7)], [200] * 5 + [503] * 2)
 
 
+@long_only("ingress_nginx.each_kind_of_annotation_takes_effect")
 def test_annotations_of_ingress_nginx(c: Any) -> None:
-    require_nightly()
     with Hosts(1) as hosts, contextlib.ExitStack() as stack:
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(hosts[0])
@@ -279,8 +332,8 @@ def external_names(s: Site) -> None:
     s.gives(403, "closed")
 
 
+@long_only("ingress_nginx.each_kind_of_annotation_takes_effect")
 def test_external_names_and_trusted_proxies(c: Any) -> None:
-    require_nightly()
     with Hosts(1) as hosts, contextlib.ExitStack() as stack:
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(hosts[0])

@@ -7,10 +7,11 @@ import re
 import shutil
 import socket
 
-from harness import IDLE, IMAGE, Skipped, deployment, expect, expect_equal, expect_in, pod, require_nightly, wait_for
+from harness import IDLE, IMAGE, Skipped, deployment, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 from image_test import Registry
 from local_cluster_test import ORDINARY_UID, Machine
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -144,8 +145,8 @@ def test_the_error_names_the_apparmor_restriction(c):
         expect_in(f'"{m.project}/troupe" flags=(unconfined) {{\n  userns,', m.run("cluster", "apparmor-profile"))
 
 
+@long_only("kind.commands_follow_the_current_context")
 def test_the_ci_recipe_returns_the_result_and_deletes_its_cluster(c):
-    require_nightly()
     with Hosts(1) as hosts:
         m = Developer(c, hosts)
         m.copy_recipe("ci.sh")
@@ -157,8 +158,8 @@ def test_the_ci_recipe_returns_the_result_and_deletes_its_cluster(c):
             expect_equal(m.statuses(), {})
 
 
+@long_only("kind.a_kind_configuration_and_a_local_registry_survive_a_restart")
 def test_the_tilt_recipe_deploys_through_the_registry(c):
-    require_nightly()
     tilt = shutil.which("tilt")
     if not tilt:
         raise Skipped("tilt is not installed")

@@ -9,6 +9,7 @@ from harness import Skipped, expect
 from kubelet_comparison.comparison import Comparison
 from kubelet_comparison.generated import generate
 from kubelet_comparison.nodes import two_nodes
+from long_tests import long_only
 
 RUNS = "hosts"
 
@@ -22,12 +23,14 @@ def compare(c, workloads):
     expect(not differences, "\n".join([f"{len(differences)} differences", *differences[:200]]))
 
 
+@long_only("pod.environment", "pod.security_context", "volume.config_maps_and_secrets_change_while_the_pod_runs")
 def test_generated_pods(c):
     count = int(os.environ.get("TROUPE_SEEDS", 300))
     seeds = [int(os.environ["TROUPE_SEED"])] if "TROUPE_SEED" in os.environ else range(1, count + 1)
     compare(c, [generate(seed) for seed in seeds])
 
 
+@long_only("real_images.a_shop_survives_kills_of_its_node")
 def test_manifests(c):
     if "TROUPE_MANIFESTS" not in os.environ:
         raise Skipped("set TROUPE_MANIFESTS to a directory of manifests")

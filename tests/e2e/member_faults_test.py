@@ -7,8 +7,9 @@ import pathlib
 import shutil
 
 from fleet import Fleet, three
-from harness import expect, expect_equal, expect_in, require_nightly, wait_for
+from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 
@@ -131,8 +132,8 @@ def test_a_restore_keeps_newer_workers(c):
             expect_equal([after[name][field] for name in before], [x[field] for x in before.values()])
 
 
+@long_only("placement.components_move_under_load", "inspect.placement_and_hops_of_a_spread_cluster")
 def test_a_move_keeps_replicas_and_a_lost_member_is_reported(c):
-    require_nightly()
     with Hosts(3) as hosts:
         fleet, (first, _, last) = three(c, hosts), hosts
         move = ("component", "move", "scheduler", "--to", last.name)
@@ -146,8 +147,8 @@ def test_a_move_keeps_replicas_and_a_lost_member_is_reported(c):
         wait_for("the recovery", lambda: not expected & problems(fleet, first))
 
 
+@long_only("multi_host.a_removed_node")
 def test_removed_control_plane_nodes_stop_while_another_is_paused(c):
-    require_nightly()
     with Hosts(5) as hosts:
         fleet = Fleet(c, hosts)
         fleet.up(hosts[0])

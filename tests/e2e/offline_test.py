@@ -4,8 +4,9 @@ import pathlib
 import stat
 
 from fleet import Fleet
-from harness import IMAGE, expect, expect_equal, expect_in, expect_not_in, pod, require_nightly, service, wait_for
+from harness import IMAGE, expect, expect_equal, expect_in, expect_not_in, pod, service, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -118,8 +119,8 @@ def create_workload(k, worker):
     return {name: k.json("get", "service", name)["spec"]["clusterIP"] for name in names}
 
 
+@long_only("offline.a_worker_starts_from_its_saved_state")
 def test_pods_services_and_policies_survive_reboots(c):
-    require_nightly()
     with Hosts(2, disks=True) as hosts:
         server, worker = hosts
         fleet = Fleet(c, hosts, "embedded")

@@ -9,9 +9,9 @@ import os
 from churn import Churn
 from extension_test import own_cluster
 from harness import config_map, expect, expect_equal, expect_in, run_command, wait_for
+from long_tests import NIGHTLY, long_only
 
 RUNS = "clusters"
-NIGHTLY = os.environ.get("TROUPE_NIGHTLY") == "1"
 
 
 def memory(churn):
@@ -54,24 +54,23 @@ def test_closed_watches_keep_no_memory(outer):
         wait_for("a batch of watches that leaves the heap unchanged", lambda: abs(bytes_per_watch()) < 1000, seconds=600)
 
 
-if NIGHTLY:
+@long_only("plateau.closed_watches_keep_no_memory")
+def test_the_resting_heap_reaches_a_plateau(outer):
+    with own_cluster(outer) as (cluster, _, _):
+        churn = Churn(cluster.kubeconfig)
 
-    def test_the_resting_heap_reaches_a_plateau(outer):
-        with own_cluster(outer) as (cluster, _, _):
-            churn = Churn(cluster.kubeconfig)
+        def owned_by(node, prefix):
+            return sum(each["bytes"] for each in node["owners"] if each["name"].startswith(prefix))
 
-            def owned_by(node, prefix):
-                return sum(each["bytes"] for each in node["owners"] if each["name"].startswith(prefix))
+        def resting_heap_after(rounds):
+            churn.close()  # The server has closed the idle connection.
+            for number in rounds:
+                churn.run_round(f"round{number}")
+            # Only the renewals of Leases stay in the history.
+            wait_for("the history to expire", lambda: owned_by(memory(churn), "watch_history") < 2 << 20, seconds=900)
+            node = memory(churn)
+            return node["heapBytes"] - owned_by(node, "store")  # Its buffers fill and empty within their own limits.
 
-            def resting_heap_after(rounds):
-                churn.close()  # The server has closed the idle connection.
-                for number in rounds:
-                    churn.run_round(f"round{number}")
-                # Only the renewals of Leases stay in the history.
-                wait_for("the history to expire", lambda: owned_by(memory(churn), "watch_history") < 2 << 20, seconds=900)
-                node = memory(churn)
-                return node["heapBytes"] - owned_by(node, "store")  # Its buffers fill and empty within their own limits.
-
-            # The first rounds fill the caches that have a fixed size.
-            first, second = resting_heap_after(range(48)), resting_heap_after(range(48, 96))
-            expect(second - first < 6 << 20, f"48 rounds grew the heap from {first} to {second} bytes")
+        # The first rounds fill the caches that have a fixed size.
+        first, second = resting_heap_after(range(48)), resting_heap_after(range(48, 96))
+        expect(second - first < 6 << 20, f"48 rounds grew the heap from {first} to {second} bytes")

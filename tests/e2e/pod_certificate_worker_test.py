@@ -6,8 +6,9 @@ import pathlib
 import struct
 
 from fleet import Fleet
-from harness import expect, expect_equal, require_nightly, wait_for
+from harness import expect, expect_equal, wait_for
 from hosts import Hosts
+from long_tests import long_only
 from offline_test import FOREVER, OFFLINE, state_file
 from pod_signer import Signer, pod_with
 from year_test import Calendar
@@ -17,8 +18,8 @@ NEEDS = ("node", "token")
 ROOTS = {"clusterTrustBundle": {"signerName": "kubernetes.io/kube-apiserver-serving", "labelSelector": {}, "path": "roots"}}
 
 
+@long_only("signers.a_pod_gets_a_certificate_for_each_key_type", "offline.a_worker_starts_from_its_saved_state")
 def test_a_certificate_survives_an_offline_reboot_and_is_refreshed(c):
-    require_nightly()
     with Hosts(2, disks=True) as hosts:
         directory = hosts.home
         server, worker = hosts

@@ -1,12 +1,11 @@
-"""The health and metrics ports of the Service proxy. Runs only with TROUPE_NIGHTLY=1."""
+"""The health and metrics ports of the Service proxy."""
 
 import http.client
 import json
-import os
 import socket
 
 from fleet import Fleet
-from harness import Skipped, expect, expect_equal, expect_in, wait_for
+from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -29,8 +28,6 @@ def get(host, port, path):
 
 
 def test_ports_follow_the_node_and_the_component(c):
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("set TROUPE_NIGHTLY=1")
     with Hosts(1) as hosts:
         host, fleet = hosts[0], Fleet(c, hosts, "embedded")
         with host.network():

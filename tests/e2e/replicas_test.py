@@ -4,7 +4,8 @@ import json
 import pathlib
 import shutil
 
-from harness import expect, expect_equal, expect_in, require_nightly, wait_for
+from harness import expect, expect_equal, expect_in, wait_for
+from long_tests import long_only
 from members_test import Nodes, three
 from recovery_test import failed_start, suggested
 from stores_test import PlacedNodes
@@ -113,8 +114,8 @@ def test_a_sole_node_names_its_newest_intact_backup(k):
         expect_stored(nodes, "a", "kept")
 
 
+@long_only("volatile_shards.events_outlive_any_one_host_and_are_recorded_again_after_all_were_lost")
 def test_a_lost_shard_of_events_blocks_neither_a_backup_nor_the_removal_of_its_host(k):
-    require_nightly()
     with k.folder() as folder, PlacedNodes(k.cluster.troupe, folder) as nodes:
         nodes.start("a", "up")
         nodes.add("b", "store")

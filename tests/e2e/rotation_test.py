@@ -2,14 +2,14 @@
 
 import base64
 import json
-import os
 import pathlib
 import shutil
 import time
 
 from fleet import API_PORT, Fleet
-from harness import Skipped, expect, expect_equal, expect_in, pod, wait_for
+from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
+from long_tests import long_only, needs_previous_release
 from register_load import Writers
 
 RUNS = "hosts"
@@ -206,9 +206,11 @@ def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
         expect_equal({trusted(host) for host in hosts}, {trusted(server)})
 
 
+@long_only(
+    "rotation.pods_keep_their_access_and_old_backups_stay_usable",
+    "rotation.offline_workers_catch_up_unless_the_ca_was_revoked",
+)
 def test_the_pods_of_a_returning_worker_get_valid_tokens(c):
-    if not os.environ.get("TROUPE_NIGHTLY"):
-        raise Skipped("set TROUPE_NIGHTLY=1")
     with Hosts(2) as hosts:
         (server, worker), fleet = hosts, Fleet(c, hosts, runtime="embedded")
         fleet.load_image(worker)
@@ -232,9 +234,8 @@ def test_the_pods_of_a_returning_worker_get_valid_tokens(c):
         expect_no_restart(fleet, *hosts)
 
 
+@needs_previous_release("rotation.the_ca_is_rotated_under_load_while_a_node_fails")
 def test_an_earlier_release_drives_and_follows_rotations(c):
-    if not c.previous:
-        raise Skipped("pass --previous with the binary of an earlier release")
     with Hosts(3) as hosts:
         (current, server, worker), fleet = hosts, Fleet(c, hosts)
         fleet.programs = dict.fromkeys([server, worker], c.previous)

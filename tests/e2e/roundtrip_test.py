@@ -6,7 +6,8 @@ import shutil
 
 from cluster import Cluster
 from extension_test import own_cluster
-from harness import Kubectl, Skipped, expect, pod, require_nightly, run_command, wait_for
+from harness import Kubectl, Skipped, expect, pod, run_command, wait_for
+from long_tests import long_only
 
 RUNS = "clusters"
 SOURCE = pathlib.Path(__file__).resolve().parent / "roundtrip"
@@ -23,8 +24,8 @@ def build(directory: str) -> str:
     return f"{directory}/roundtrip"
 
 
+@long_only("libraries.a_watch_delivers_many_megabytes", "create.from_a_file")
 def test_client_go_loses_no_field(outer: Kubectl) -> None:
-    require_nightly()
     with own_cluster(outer) as (running, k, directory):
         program = os.environ.get("TROUPE_ROUNDTRIP") or build(directory)
         k.within("default").apply(pod("measured"))

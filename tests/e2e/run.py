@@ -14,8 +14,11 @@ Every *_test.py says in RUNS where it belongs:
   plain       without anything: the tools of other tests
   hosts       with 1.32 and several hosts made of namespaces, --host-jobs modules at a time at the end; they get a `Bench`
   machine     as hosts, but one at a time and last: these compare the whole machine before and after a test
+
+A test that the default run skips has a marker of long_tests.py, which names the default tests that cover its features.
 """
 import argparse
+import collections
 import concurrent.futures
 import importlib
 import os
@@ -35,6 +38,7 @@ import clients
 import cluster
 from harness import Failure, Kubectl, Skipped, run_command
 from hosts import HostFailure
+from long_tests import coverage_errors, skip_error
 
 HOLLOW_NODES = 20
 # In these modules, old clients use other protocols or APIs: SPDY, OpenAPI v2, legacy discovery and beta versions.
@@ -55,7 +59,7 @@ class Results:
     """Counts and prints what the threads report."""
 
     def __init__(self, failures_max):
-        self.passed, self.failures, self.skipped, self.lock = 0, [], 0, threading.Lock()
+        self.passed, self.failures, self.skipped, self.lock = 0, [], collections.Counter(), threading.Lock()
         self.failures_max, self.left_out = failures_max, 0
 
     def has_given_up(self):
@@ -71,9 +75,9 @@ class Results:
             self.passed += 1
             print(f"ok      {name} ({seconds:.1f} s)", flush=True)
 
-    def skip(self, name, why):
+    def skip(self, name, why, count=1):
         with self.lock:
-            self.skipped += 1
+            self.skipped[str(why).partition("\n")[0][:120]] += count
             print(f"skipped {name}: {why}", flush=True)
 
     def fail(self, name, text):
@@ -89,7 +93,10 @@ class Results:
             function(*args)
             self.ok(name, time.monotonic() - begin)
         except Skipped as e:
-            self.skip(name, e)
+            if error := skip_error(function, str(e)):
+                self.fail(name, error)
+            else:
+                self.skip(name, e)
         except (Failure, HostFailure) as e:
             self.fail(name, str(e) + context())
         except Exception:  # A broken test must not end the others.
@@ -125,6 +132,10 @@ def short_name(module):
 
 def tests_of(module):
     return [(name, f) for name, f in vars(module).items() if name.startswith("test_")]
+
+
+def all_tests():
+    return {f"{short_name(m)}.{name.removeprefix('test_')}": f for m in modules() for name, f in tests_of(m)}
 
 
 def ailments(k):
@@ -224,7 +235,7 @@ class Run:
             tests = self.wanted(None, module)
             lacking = tests and bench and bench[0].lacks(getattr(module, "NEEDS", ()))
             if lacking:
-                return self.results.skip(module.__name__, f"this program has no `troupe {lacking}`")
+                return self.results.skip(module.__name__, f"this program has no `troupe {lacking}`", len(tests))
             for name, function in tests:
                 self.results.run(name, function, *bench)
 
@@ -246,7 +257,8 @@ class Run:
             versions = [v for v in versions if self.wanted(v[0], module)]
             where = {"objects": self.hollow, "nodes": self.nodes}.get(module.RUNS, self.real)
             if versions and not where:
-                self.results.skip(module.__name__, "running containers needs root")
+                count = sum(len(self.wanted(minor, module)) for minor, _ in versions)
+                self.results.skip(module.__name__, "running containers needs root", count)
                 continue
             if versions and where is self.nodes:
                 jobs.append((where, lambda m=module, v=versions: [self.module(m, client, self.nodes) for client in v]))
@@ -257,6 +269,8 @@ class Run:
         return jobs, alone
 
     def all(self):
+        if errors := coverage_errors(all_tests()):
+            return self.results.fail("markers of long tests", "\n".join(errors))
         self.by_themselves("plain", 1)
         if not self.clients:
             return self.results.fail("set-up", "no kubectl was found")
@@ -278,8 +292,8 @@ class Run:
             bench = Bench(self.options.troupe, one, self.home, self.options.previous)
             self.by_themselves("hosts", self.options.host_jobs, bench)
             self.by_themselves("machine", 1, bench)
-        else:
-            self.results.skip("hosts", "namespaces need root")
+        elif count := sum(len(self.wanted(None, m)) for m in modules() if m.RUNS in ("hosts", "machine")):
+            self.results.skip("hosts", "namespaces need root", count)
 
     def stop(self):
         for c in (self.hollow, self.nodes, self.real):
@@ -327,7 +341,11 @@ def main():
             print(f"  {name}: " + text.replace("\n", "\n    "))
     if run.results.left_out:
         print(f"\n{run.results.left_out} tests were not begun after {options.max_failures} failures (--max-failures)")
-    print(f"\n{run.results.skipped} skipped, {time.monotonic() - begin:.0f} s")
+    if run.results.skipped:
+        print("\nSkipped:")
+        for reason, count in run.results.skipped.most_common():
+            print(f"  {count} {reason}")
+    print(f"\n{run.results.skipped.total()} skipped, {time.monotonic() - begin:.0f} s")
     print(f"{run.results.passed} passed, {len(failures)} failed")
     return 1 if failures else 0
 

@@ -1,12 +1,11 @@
-"""Scheduled backups to a directory and to S3. The S3 test needs SeaweedFS's `weed` on the PATH."""
+"""Scheduled backups to a directory and to S3."""
 
-import json
 import pathlib
-import shutil
 
 from fleet import Fleet, made
-from harness import Skipped, expect, expect_equal, expect_in, wait_for
+from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
+from s3_server import S3Server, write_credentials
 
 RUNS = "hosts"
 
@@ -44,39 +43,31 @@ def test_a_scheduled_backup_restores_the_cluster(c):
         expect_in("saved", k.names("configmaps"))
 
 
+def s3_server(host):
+    with host.network():
+        return S3Server()
+
+
+def s3_flags(server, host):
+    write_credentials(pathlib.Path(host.folder, "credentials"))
+    return "--backup-s3-url", f"{server.url}/lab", "--backup-s3-credentials-file", f"{host.folder}/credentials"
+
+
 def test_backups_are_copied_to_s3(c):
-    weed = shutil.which("weed")
-    if not weed:
-        raise Skipped("SeaweedFS is not installed")
-    with Hosts(1) as hosts:
+    with Hosts(1) as hosts, s3_server(hosts[0]) as server:
         host, fleet = hosts[0], Fleet(c, hosts)
-        folder = pathlib.Path(host.folder, "s3")
-        folder.mkdir()
-        identity = {"name": "a", "credentials": [{"accessKey": "id", "secretKey": "a/b+c"}], "actions": ["Admin"]}
-        (folder / "users.json").write_text(json.dumps({"identities": [identity]}))
-        flags = ["-ip=127.0.0.1", "-s3", "-volume.max=20", "-master.volumeSizeLimitMB=16", "-master.telemetry=false"]
-        host.start(weed, "server", f"-dir={folder}", f"-s3.config={folder}/users.json", *flags)
-        bucket = "http://127.0.0.1:8333/backups"
-
-        def s3(*args):
-            signature = ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "id:a/b+c"]
-            return host.call("curl", "-sf", *signature, "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *args)
-
-        def objects():
-            listing = s3(f"{bucket}?list-type=2").stdout
-            return sorted(part.partition("<")[0] for part in listing.split("<Key>")[1:])
-
-        wait_for("the bucket", lambda: s3("-X", "PUT", bucket).returncode == 0)
-        credentials = folder / "credentials"
-        credentials.write_text("[default]\naws_access_key_id = id\naws_secret_access_key = wrong\n")
-        flags = ["--backup-s3-url", f"{bucket}/lab", "--backup-s3-credentials-file", str(credentials)]
-        node = fleet.up(host, "--backup-interval", "2s", "--backup-retention", "2", *flags)
+        flags, credentials = s3_flags(server, host), pathlib.Path(host.folder, "credentials")
+        write_credentials(credentials, "wrong")
+        node = fleet.up(host, "--backup-interval", "1s", "--backup-retention", "2", *flags)
         k = fleet.kubectl(host)
         wait_for("the event", lambda: "SignatureDoesNotMatch" in k.run("get", "events"))
+        expect_equal(server.keys(), [])
 
-        credentials.write_text(credentials.read_text().replace("wrong", "a/b+c"))
-        first = wait_for("an upload", objects)[0]
-        wait_for("newer backups to replace it", lambda: (now := objects()) and first not in now)
+        write_credentials(credentials)
+        first = wait_for("an upload", server.keys)[0]
+        wait_for("newer backups to replace it", lambda: first not in server.keys())
+        expect(server.continued_listings, "no listing had a second page")
         node.stop()
-        expect(s3("-o", f"{folder}/download", f"{bucket}/{objects()[-1]}").returncode == 0, "the download failed")
-        expect_in("with its keys", host.run(c.troupe, "store", "snapshot", "status", f"{folder}/download"))
+        download = pathlib.Path(host.folder, "download")
+        download.write_bytes(server.objects[server.keys()[-1]])
+        expect_in("with its keys", host.run(c.troupe, "store", "snapshot", "status", str(download)))

@@ -13,8 +13,9 @@ import re
 
 from api_client import Connection, tls_of
 from fleet import API_PORT, Fleet
-from harness import Skipped, deployment, expect, expect_equal, expect_not_in, require_nightly, wait_for
+from harness import Skipped, deployment, expect, expect_equal, expect_not_in, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 LIMIT = 256 << 20
@@ -122,7 +123,6 @@ class SmallNode:
 
 @contextlib.contextmanager
 def small_node(bench, limit=LIMIT):
-    require_nightly()
     with contextlib.closing(MemoryCgroup()) as cgroup, Hosts(1) as hosts:
         node = SmallNode(bench, hosts, cgroup)
         node.restart(limit)
@@ -150,6 +150,7 @@ def overload_with_pods(node):
     print(node.fleet.of(node.host, "inspect", "memory"), flush=True)
 
 
+@long_only("capacity.the_smallest_host_limits_the_largest_namespace")
 def test_a_real_workload_and_two_overloads(c):
     if not (manifests := os.environ.get("TROUPE_KUBE_PROMETHEUS")):
         raise Skipped("set TROUPE_KUBE_PROMETHEUS")
@@ -178,12 +179,14 @@ def test_a_real_workload_and_two_overloads(c):
         node.wait("the original pods", lambda: node.status("shop").get("readyReplicas") == 1000)
 
 
+@long_only("capacity.the_smallest_host_limits_the_largest_namespace")
 def test_a_million_replicas(c):
     with small_node(c) as node:
         overload_with_pods(node)
         node.expect_healthy()
 
 
+@long_only("capacity.a_node_that_was_killed_under_pressure_starts_without_controllers")
 def test_data_from_a_larger_host_opens_and_can_be_deleted(c):
     with small_node(c, 2 * LIMIT) as node:
         node.deploy("typo", 1_000_000)

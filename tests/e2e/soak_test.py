@@ -14,8 +14,9 @@ import time
 
 import real_images
 from fleet import Fleet
-from harness import Failure, expect, expect_equal, require_nightly, run_command, wait_for
+from harness import Failure, expect, expect_equal, run_command, wait_for
 from hosts import Hosts
+from long_tests import long_only
 from real_images_test import WORKLOADS, request, serve_images
 from rotation_test import rotated
 from upgrade_command_test import write_binary
@@ -140,8 +141,8 @@ def measure_rollouts(fleet, until):
     return lowest
 
 
+@long_only("long_run.workloads_survive_what_happens_to_their_hosts")
 def test_a_database_survives_maintenance_and_the_nodes_do_not_grow(c):
-    require_nightly()
     with Hosts(3, disks=True) as hosts:
         fleet = start_shop(c, hosts)
         begin, customer = time.monotonic(), Customer(hosts)

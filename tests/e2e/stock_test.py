@@ -1,4 +1,4 @@
-"""Kubernetes' own kubelet, kubeadm and kube-scheduler in a Troupe cluster. They must be on the PATH. Nightly."""
+"""Replacements for built-in components. The long tests need Kubernetes' kubelet, kubeadm and kube-scheduler on the PATH."""
 
 import json
 import pathlib
@@ -14,13 +14,14 @@ from harness import (
     expect,
     expect_equal,
     expect_in,
+    expect_not_in,
     free_port,
     pod,
-    require_nightly,
     service,
     wait_for,
 )
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -38,7 +39,6 @@ mount --make-rshared /
 
 
 def program(name):
-    require_nightly()
     path = shutil.which(name)
     if not path:
         raise Skipped(f"{name} is not on the PATH")
@@ -144,6 +144,7 @@ def check_streams(k, server):
     expect_in("Hello from stock", k.run("get", "--raw", "/api/v1/namespaces/default/pods/stock:8080/proxy/"))
 
 
+@long_only("bootstrap.a_token_is_a_user_until_it_is_deleted", "bootstrap.node_certificates_are_approved_after_a_review")
 def test_a_stock_kubelet_joins(c):
     kubelet = program("kubelet")
     with Hosts(3, subnets=2) as hosts:  # The stock node is behind the router, so its pods use the tunnel.
@@ -204,6 +205,7 @@ def test_a_stock_kubelet_joins(c):
         k.run("delete", "pod", "stock", "shell", "native")
 
 
+@long_only("bootstrap.cluster_info_is_public_and_signed")
 def test_kubeadm_discovers_the_cluster(c):
     kubeadm = program("kubeadm")
     with Hosts(2) as hosts:
@@ -216,6 +218,21 @@ def test_kubeadm_discovers_the_cluster(c):
         process.says("Cluster info signature and contents are valid")
 
 
+def test_another_scheduler_binds_pods_if_the_built_in_one_is_disabled(c):
+    with Hosts(1) as hosts:
+        fleet = Fleet(c, hosts)
+        fleet.up(hosts[0], "--disable", "scheduler")
+        fleet.ready(hosts[0])
+        k = fleet.kubectl(hosts[0])
+        k.apply(pod("web"))
+        expect_not_in("kube-scheduler", k.within("kube-system").names("leases"))
+        binding = {"apiVersion": "v1", "kind": "Binding", "metadata": {"name": "web"}, "target": {"name": hosts[0].name}}
+        path = "/api/v1/namespaces/default/pods/web/binding"
+        k.run("create", "--raw", path, "-f", "-", "--as=system:kube-scheduler", stdin=binding)
+        k.ready("web")
+
+
+@long_only("stock.another_scheduler_binds_pods_if_the_built_in_one_is_disabled")
 def test_kube_scheduler_replaces_the_scheduler(c):
     scheduler = program("kube-scheduler")
     with Hosts(3) as hosts:
@@ -254,8 +271,8 @@ def mounting(name):
     return {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name}}]}
 
 
+@long_only("traffic_replacements.built_in_components_release_their_objects_and_return")
 def test_metrics_and_local_storage_can_be_disabled(c):
-    require_nightly()
     with Hosts(1) as hosts:
         server = hosts[0]
         fleet = Fleet(c, hosts)

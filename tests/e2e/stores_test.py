@@ -6,7 +6,8 @@ import os
 import pathlib
 import types
 
-from harness import Kubectl, config_map, expect, expect_equal, expect_in, free_port, require_nightly, wait_for
+from harness import Kubectl, config_map, expect, expect_equal, expect_in, free_port, wait_for
+from long_tests import long_only
 from members_test import Nodes
 
 RUNS = "clusters"
@@ -87,8 +88,8 @@ def test_a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member(k):
         expect_equal(nodes.shards("back")[1]["hosts"], [])
 
 
+@long_only("component.the_store_and_the_api_server_move_away_and_back")
 def test_the_store_leaves_a_host_and_returns(k):
-    require_nightly()
     with placed_nodes(k) as nodes:
         nodes.command("store", "shards", "add")
         nodes.command("store", "move", "configmaps", "--to", "1")
@@ -106,8 +107,8 @@ def test_the_store_leaves_a_host_and_returns(k):
         expect(nodes.write(k, "api", "last"), "the write failed")
 
 
+@long_only("stores.a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member")
 def test_an_api_host_loads_a_type_that_is_larger_than_a_frame(k):
-    require_nightly()
     with placed_nodes(k) as nodes:
         for number in range(80):
             large = json.dumps(config_map(f"large-{number}", {"size": "large"}, text="x" * 1_000_000))
@@ -120,8 +121,8 @@ def test_an_api_host_loads_a_type_that_is_larger_than_a_frame(k):
         expect(os.path.getsize(nodes.dir("cluster.backup")) > 80_000_000, "the backup is incomplete")
 
 
+@long_only("members.a_majority_is_lost_for_good")
 def test_a_store_only_survivor_recovers_with_the_api_host(k):
-    require_nightly()
     with placed_nodes(k) as nodes:
         expect(nodes.write(k, "api", "before"), "the write failed")
         nodes.command("store", "check")

@@ -6,9 +6,10 @@ from typing import Any
 
 from dns_client import API_ADDRESS, QueryLoad, dns_endpoints, resolve, resolves
 from fleet import Fleet
-from harness import expect, expect_equal, expect_not_in, require_nightly, service, wait_for
+from harness import expect, expect_equal, expect_not_in, service, wait_for
 from hosts import Host, Hosts
 from ingress_test import ingress, proxies, rule, serve
+from long_tests import long_only
 from pod_sockets import Pod, socket_in
 from spread import node_of
 
@@ -61,8 +62,8 @@ def test_a_proxy_uses_the_dns_of_another_host(c: Any) -> None:
             other_server.bind(("", 53))
 
 
+@long_only("traffic_hosts.a_proxy_uses_the_dns_of_another_host", "ingress.ingresses_are_served_by_both_nodes")
 def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
-    require_nightly()
     with Hosts(3) as hosts, contextlib.ExitStack() as stack:
         one, node, edge = hosts
         fleet = Fleet(c, hosts, "embedded")
@@ -114,8 +115,8 @@ def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
         wait_for("the lost host to go", lambda: not addresses(k, "ingress", "shop"))
 
 
+@long_only("traffic_hosts.a_proxy_uses_the_dns_of_another_host", "placement.components_move_under_load")
 def test_dns_moves_under_load_and_fails_over(c: Any) -> None:
-    require_nightly()
     with Hosts(3, disks=True) as hosts:
         one, node, other = hosts
         fleet = Fleet(c, hosts, "embedded")

@@ -1,4 +1,4 @@
-"""An existing cluster switches to kube-proxy and CoreDNS, and back. Runs only with TROUPE_NIGHTLY=1.
+"""An existing cluster switches to kube-proxy and CoreDNS, and back.
 
 TROUPE_KUBE_PROXY and TROUPE_COREDNS name the binaries if they are not in PATH.
 """
@@ -11,9 +11,10 @@ from typing import Any
 from dns_client import dns_endpoints, resolve, resolves
 from fleet import API_PORT, Fleet
 from gateway_test import definition, gateway
-from harness import Skipped, container, expect, expect_equal, expect_not_in, pod, require_nightly, service, wait_for
+from harness import Skipped, container, expect, expect_equal, expect_not_in, pod, service, wait_for
 from hosts import Host, Hosts
 from ingress_test import ingress, proxies, rule, serve
+from long_tests import long_only
 from pod_sockets import Document, Pod, two_nodes
 from traffic_hosts_test import addresses, responds
 
@@ -105,8 +106,34 @@ def expect_builtin_components(k: Any, hosts: Hosts, client: Pod) -> None:
     wait_for("the Gateway's Service", lambda: "gateway-shop" in names(k, "services"))
 
 
+def test_built_in_components_release_their_objects_and_return(c: Any) -> None:
+    with Hosts(1) as hosts:
+        (host,), fleet = hosts, Fleet(c, hosts, "embedded")
+        fleet.up(host)
+        k = fleet.kubectl(host)
+        k.apply(service("web", "web", port=8000, type="LoadBalancer"))
+
+        def expect_enabled(enabled: bool) -> None:
+            wait_for("the rules", lambda: ("troupe_" in host.run("nft", "list", "tables")) == enabled)
+            wait_for("kube-dns", lambda: ("kube-dns" in names(k.within("kube-system"), "services")) == enabled)
+            wait_for("the IngressClass", lambda: bool(names(k, "ingressclasses")) == enabled)
+            wait_for("the load balancer", lambda: bool(addresses(k, "service", "web")) == enabled)
+            wait_for("the default StorageClass", lambda: ("(default)" in k.run("get", "storageclasses")) == enabled)
+            wait_for("the metrics", lambda: ("no host runs the metrics" in k.call("top", "nodes").stderr) != enabled)
+
+        expect_enabled(True)
+        restart_with(fleet, "proxy,dns,ingress,load-balancer,local-storage,metrics")
+        expect_enabled(False)
+        restart_with(fleet, "")
+        expect_enabled(True)
+        wait_for("the built-in DNS", lambda: resolves(host))
+
+
+@long_only(
+    "traffic_replacements.built_in_components_release_their_objects_and_return",
+    "proxy_ports.ports_follow_the_node_and_the_component",
+)
 def test_kube_proxy_and_coredns_take_over_and_hand_back(c: Any) -> None:
-    require_nightly()
     kube_proxy, coredns_binary = peer("kube-proxy", "TROUPE_KUBE_PROXY"), peer("coredns", "TROUPE_COREDNS")
     with Hosts(2) as hosts, contextlib.ExitStack() as stack:
         fleet = two_nodes(c, hosts)

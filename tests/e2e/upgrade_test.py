@@ -3,8 +3,9 @@ import time
 
 from cluster_settings_test import DENY, accepts_external_ips, config, host_states, restart, status
 from fleet import Fleet
-from harness import Skipped, deployment, expect, expect_equal, expect_in, run_command, service, wait_for
+from harness import deployment, expect, expect_equal, expect_in, run_command, service, wait_for
 from hosts import Hosts
+from long_tests import needs_previous_release
 from multi_host_network_test import PAGE, fetch
 from register_load import Writers
 from watch_load import Watcher
@@ -99,9 +100,8 @@ def start_previous_release(c, hosts):
     return fleet
 
 
+@needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_the_previous_release_upgrades_without_lost_writes_or_pod_restarts(c):
-    if not c.previous:
-        raise Skipped("pass --previous with the binary of an earlier release")
     with Hosts(3) as hosts:
         fleet = start_previous_release(c, hosts)
         k = fleet.kubectl(hosts[0])
@@ -128,9 +128,8 @@ def test_the_previous_release_upgrades_without_lost_writes_or_pod_restarts(c):
             expect(down.wait(180) == 0, down.text())
 
 
+@needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_each_release_adopts_and_stops_the_pods_of_the_other(c):
-    if not c.previous:
-        raise Skipped("pass --previous with the binary of an earlier release")
     with Hosts(1) as hosts:
         host = hosts[0]
         fleet = Fleet(c, hosts, "embedded")
@@ -164,9 +163,8 @@ def test_each_release_adopts_and_stops_the_pods_of_the_other(c):
         expect(down.wait(180) == 0, down.text())
 
 
+@needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
-    if not c.previous:
-        raise Skipped("pass --previous with the binary of an earlier release")
     with Hosts(3) as hosts:
         fleet = Fleet(c, hosts)
         fleet.programs = dict.fromkeys(hosts, c.previous)
@@ -195,9 +193,8 @@ def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
         expect_equal([accepts_external_ips(fleet, each) for each in hosts], [False] * 3)
 
 
+@needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_controllers_work_with_an_api_server_of_another_release(c):
-    if not c.previous:
-        raise Skipped("pass --previous with the binary of an earlier release")
     with Hosts(2) as hosts:
         fleet, server, manager = Fleet(c, hosts), hosts[0], hosts[1]
         fleet.programs = dict.fromkeys(hosts, c.previous)

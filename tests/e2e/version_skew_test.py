@@ -4,6 +4,7 @@ from controllers_test import named
 from fleet import Fleet
 from harness import Skipped, expect_equal, expect_in, expect_not_in, run_command, wait_for
 from hosts import Hosts
+from long_tests import needs_previous_release
 from statefulsets_test import stateful_set
 
 RUNS = "hosts"
@@ -11,7 +12,7 @@ RUNS = "hosts"
 
 def start_first_release(c, hosts):
     """The first host runs the API server, and the second runs the scheduler and the controllers."""
-    if not c.previous or "troupe 0.1.0 " not in run_command([c.previous, "--version"]).stdout:
+    if "troupe 0.1.0 " not in run_command([c.previous, "--version"]).stdout:
         raise Skipped("pass --previous with the binary of release 0.1.0")
     fleet = Fleet(c, hosts)
     fleet.programs = dict.fromkeys(hosts, c.previous)
@@ -27,6 +28,7 @@ def upgrade(fleet, host):
     fleet.start(host, fleet.begun[host]).says("ready in", 90)
 
 
+@needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_newer_values_wait_for_the_controllers(c):
     external = {"metric": {"name": "queue"}, "target": {"type": "Value", "value": "1"}}
     spec = {
@@ -56,6 +58,7 @@ def test_newer_values_wait_for_the_controllers(c):
         k.apply(gated[1])
 
 
+@needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load", "dra.device_taints_evict_pods")
 def test_the_scheduler_reports_that_it_ignores_taint_rules(c):
     with Hosts(2) as hosts:
         fleet, k = start_first_release(c, hosts)

@@ -3,15 +3,16 @@
 import os
 import pathlib
 
-from harness import expect, expect_equal, expect_in, pod, require_nightly, wait_for
+from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
+from long_tests import long_only
 from volume_backups import Lab
 
 RUNS = "hosts"
 
 
+@long_only("volume_backup.lost_data_is_restored_from_s3")
 def test_a_backup_does_not_build_on_lost_files(c):
-    require_nightly()
     with Hosts(1) as hosts:
         lab, content = Lab(c, hosts).start(claims="a"), os.urandom(1 << 20)
         (lab.path("a") / "file").write_bytes(content)
@@ -27,8 +28,8 @@ def test_a_backup_does_not_build_on_lost_files(c):
         expect_in("VolumeBackupDamaged", problems.stdout)
 
 
+@long_only("volume_backup.a_volume_is_restored_into_a_new_pvc_on_another_node")
 def test_a_restore_leaves_free_space_and_can_be_repeated(c):
-    require_nightly()
     with Hosts(2) as hosts:
         lab, target = Lab(c, hosts).start(claims="a"), hosts[0]
         (lab.path("a") / "file").write_bytes(os.urandom(8 << 20))
@@ -43,8 +44,8 @@ def test_a_restore_leaves_free_space_and_can_be_repeated(c):
         lab.volume(*command)
 
 
+@long_only("volume_backup.a_volume_is_restored_into_a_new_pvc_on_another_node", "volume_move.a_pod_moves_with_its_volumes")
 def test_a_finished_pod_blocks_neither_a_restore_nor_a_move(c):
-    require_nightly()
     with Hosts(2) as hosts:
         lab = Lab(c, hosts).start(claims="a")
         lab.volume("backup", "a")
@@ -57,8 +58,8 @@ def test_a_finished_pod_blocks_neither_a_restore_nor_a_move(c):
         expect((lab.path("a") / "log").exists(), "the file was not restored")
 
 
+@long_only("volume_backup.lost_data_is_restored_from_s3")
 def test_a_frozen_pod_does_not_fail_its_liveness_probe(c):
-    require_nightly()
     with Hosts(1) as hosts:
         # The hooks make one probe span the freeze and fail, as it would after a timeout.
         script = "if rm /a/before; then until rm /a/after; do usleep 50000; done; exit 1; fi; touch /a/passed"
@@ -73,8 +74,8 @@ def test_a_frozen_pod_does_not_fail_its_liveness_probe(c):
         expect_equal(lab.k.json("get", "pod", "writer")["status"]["containerStatuses"][0]["restartCount"], 0)
 
 
+@long_only("volume_backup.lost_data_is_restored_from_s3")
 def test_waiting_backups_can_be_canceled_and_notice_a_move(c):
-    require_nightly()
     with Hosts(2) as hosts:
         lab = Lab(c, hosts).start(claims="a")
         lab.volume("backup", "a")

@@ -7,9 +7,10 @@ import pathlib
 import shutil
 import time
 
-from harness import expect, expect_equal, expect_in, require_nightly, wait_for
+from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
-from scheduled_backup_test import condition
+from long_tests import long_only
+from scheduled_backup_test import condition, s3_flags, s3_server
 from volume_backups import Lab
 
 RUNS = "hosts"
@@ -46,8 +47,34 @@ def test_a_volume_is_restored_into_a_new_pvc_on_another_node(c):
         expect_equal(lab.leftovers(), [])
 
 
+def test_lost_data_is_restored_from_s3(c):
+    with Hosts(1) as hosts, s3_server(hosts[0]) as server:
+        lab, content = Lab(c, hosts).start(*s3_flags(server, hosts[0]), claims="a"), os.urandom(1 << 20)
+        path = lab.path("a")
+        (path / "file").write_bytes(content)
+        lab.annotate(pre_hook="until [ -e /a/go ]; do usleep 50000; done", hook_timeout="5m")
+        waiting = lab.begin("backup", "a")
+        waiting.says("running the pre hook", 120)
+        expect_equal((len(lab.volume("cancel")), waiting.wait()), (1, 1))
+
+        (path / "go").touch()
+        lab.volume("backup", "a")
+        (path / "note").write_text("second")
+        continued = server.continued_listings
+        (second,) = lab.volume("backup", "a")
+        expect(second["addedBytes"] < len(content), f"the backup is not incremental: {second}")
+        expect(server.continued_listings > continued, "no listing had a second page")
+
+        lab.k.run("delete", "pod", "writer")
+        shutil.rmtree(path)
+        expect_equal(lab.row("a")["status"], "Missing")
+        wait_for("the restore", lambda: lab.begin("restore", "--all").wait(180) == 0)
+        expect((path / "file").read_bytes() == content, "the content differs")
+        expect_equal((path / "note").read_text(), "second")
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
 def test_a_backup_is_consistent_incremental_and_readable_without_troupe(c):
-    require_nightly()
     with Hosts(1) as hosts:
         lab = Lab(c, hosts).start("--backup-retention", "1")
         (lab.path("a") / "ballast").write_bytes(os.urandom(30 << 20))
@@ -75,8 +102,8 @@ def test_a_backup_is_consistent_incremental_and_readable_without_troupe(c):
         lab.fails("troupe-volume-backup-key is missing", "backup", "a")
 
 
+@long_only("volume_backup.lost_data_is_restored_from_s3")
 def test_lost_data_holds_the_pod_until_it_is_restored(c):
-    require_nightly()
     with Hosts(2) as hosts:
         lab = Lab(c, hosts).start(claims="a")
         path = lab.path("a")
@@ -112,7 +139,6 @@ def test_lost_data_holds_the_pod_until_it_is_restored(c):
 
 
 def test_the_schedule_starts_on_demand_and_reports_failures(c):
-    require_nightly()
     with Hosts(1) as hosts:
         lab, host = Lab(c, hosts).start("--backup-interval", "2s", claims="a"), hosts[0]
         directory = pathlib.Path(host.data, "scheduled-backups")
@@ -133,8 +159,8 @@ def test_the_schedule_starts_on_demand_and_reports_failures(c):
         wait_for("recovery", lambda: condition(lab.k, host.name, "BackupDegraded").get("status") != "True")
 
 
+@long_only("volume_backup.a_volume_is_restored_into_a_new_pvc_on_another_node")
 def test_the_pod_thaws_whatever_happens_to_its_node(c):
-    require_nightly()
     with Hosts(2) as hosts:
         lab, worker = Lab(c, hosts).start(claims="a"), hosts[1]
         path, node = lab.path("a"), lab.fleet.processes[worker]

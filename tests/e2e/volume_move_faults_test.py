@@ -8,8 +8,9 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from harness import expect, expect_equal, expect_in, require_nightly
+from harness import expect, expect_equal, expect_in
 from hosts import Hosts
+from long_tests import long_only
 from moving_database import Database, second_disks
 
 RUNS = "hosts"
@@ -50,7 +51,6 @@ def move_at(db: Database, step: str, source: Any, target: Any) -> Iterator[Any]:
 
 
 def interrupt(c: Any, victim: str, power: bool = False, steps: tuple[str, ...] = STEPS) -> None:
-    require_nightly()
     with Hosts(3, disks=True) as hosts:
         db, source = Database(c, hosts, slow_shutdown=True), hosts[1]
         for step in steps:
@@ -72,32 +72,38 @@ def interrupt(c: Any, victim: str, power: bool = False, steps: tuple[str, ...] =
                 expect_equal(source, target)
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_the_command_is_killed(c: Any) -> None:
     interrupt(c, "command")
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_the_source_is_killed(c: Any) -> None:
     interrupt(c, "source")
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_the_target_is_killed(c: Any) -> None:
     interrupt(c, "target")
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_the_source_loses_power(c: Any) -> None:
     interrupt(c, "source", power=True)
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_the_target_loses_power(c: Any) -> None:
     interrupt(c, "target", power=True)
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_the_control_plane_loses_power(c: Any) -> None:
     interrupt(c, "server", power=True, steps=STEPS[2:])
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_either_disk_fills_up(c: Any) -> None:
-    require_nightly()
     with Hosts(2, disks=True) as hosts:
         db, source = Database(c, hosts, second_disks(hosts), slow_shutdown=True), hosts[1]
         for step in STEPS:

@@ -5,8 +5,9 @@ import os
 import pathlib
 from typing import Any
 
-from harness import Skipped, expect, expect_equal, expect_in, require_nightly, wait_for
+from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
+from long_tests import long_only, needs_previous_release
 from moving_database import Database, second_disks
 
 RUNS = "hosts"
@@ -43,8 +44,8 @@ def test_a_pod_moves_with_its_volumes(c: Any) -> None:
         expect_equal(after.with_name("outside").readlink(), db.log)
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_a_node_is_emptied_and_other_commands_point_to_the_move(c: Any) -> None:
-    require_nightly()
     with Hosts(2) as hosts:
         first, second = hosts
         db = Database(c, hosts)
@@ -66,9 +67,11 @@ def test_a_node_is_emptied_and_other_commands_point_to_the_move(c: Any) -> None:
         expect_in("troupe volume move", removal.stderr)
 
 
+@needs_previous_release(
+    "volume_move.a_pod_moves_with_its_volumes",
+    "upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load",
+)
 def test_a_pod_of_the_previous_release_moves_after_the_upgrade(c: Any) -> None:
-    if not c.previous:
-        raise Skipped("pass --previous with the binary of an earlier release")
     with Hosts(2) as hosts:
         target, source = hosts
         db = Database(c, hosts, slow_shutdown=True, old=hosts)
@@ -86,9 +89,9 @@ def test_a_pod_of_the_previous_release_moves_after_the_upgrade(c: Any) -> None:
         expect_equal(db.settled(), target)
 
 
+@long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_two_gigabytes_move_with_little_downtime(c: Any) -> None:
     """The pod keeps changing both large files, so the last pass must compare all of the data."""
-    require_nightly()
     with Hosts(3) as hosts:
         db, block = Database(c, hosts), os.urandom(1 << 20)
         for number in range(2):

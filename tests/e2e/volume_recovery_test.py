@@ -5,8 +5,9 @@ import os
 import pathlib
 import shutil
 
-from harness import Skipped, container, expect_equal, require_nightly, wait_for
+from harness import Skipped, container, expect_equal, wait_for
 from hosts import Hosts
+from long_tests import long_only
 from volume_backups import Lab, claim
 
 RUNS = "hosts"
@@ -102,15 +103,18 @@ def recover(c, hosts, settings, download):
     expect_equal(sql("select sum(abalance) from pgbench_accounts"), sql("select sum(delta) from pgbench_history"))
 
 
+@long_only(
+    "volume_backup.a_volume_is_restored_into_a_new_pvc_on_another_node",
+    "scheduled_backup.a_scheduled_backup_restores_the_cluster",
+)
 def test_postgresql_comes_back_from_a_directory(c):
-    require_nightly()
     with Hosts(3, disks=True) as hosts:
         directory = pathlib.Path(hosts.home, "file server")
         recover(c, hosts, ["--backup-dir", str(directory)], lambda: str(max(directory.glob("*.backup"))))
 
 
+@long_only("volume_backup.lost_data_is_restored_from_s3", "scheduled_backup.backups_are_copied_to_s3")
 def test_postgresql_comes_back_from_a_bucket(c):
-    require_nightly()
     weed = shutil.which("weed")
     if not weed:
         raise Skipped("SeaweedFS is not installed")

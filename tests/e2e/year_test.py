@@ -16,8 +16,9 @@ import time
 import types
 
 from fleet import Fleet
-from harness import config_map, deployment, expect, expect_equal, expect_in, manifest, require_nightly, run_command, wait_for
+from harness import config_map, deployment, expect, expect_equal, expect_in, manifest, run_command, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 SEED = int(os.environ.get("TROUPE_SEED", 1))
@@ -116,8 +117,20 @@ def backups(host):
     return sorted(pathlib.Path(host.data, "scheduled-backups").glob("*.backup"))
 
 
+def test_node_certificates_are_renewed_before_they_expire(bench):
+    with Hosts(2) as hosts, contextlib.closing((calendar := Calendar(bench, hosts.home)).offset):
+        fleet, (server, worker) = Fleet(types.SimpleNamespace(troupe=calendar.troupe), hosts), hosts
+        fleet.up(server)
+        start(fleet, worker, "node", "--join", fleet.token("--roles", "worker"), "--roles", "worker")
+        first = {path: path.read_text() for path in (pathlib.Path(host.data, "pki/node.crt") for host in hosts)}
+        calendar.begin_week(QUIET_WEEKS[-1])
+        wait_for("the renewals", lambda: all(path.read_text() != text for path, text in first.items()), 180)
+        calendar.begin_week(WEEKS)
+        check_week(fleet, calendar, [server])
+
+
+@long_only("year.node_certificates_are_renewed_before_they_expire", "scheduled_backup.a_scheduled_backup_restores_the_cluster")
 def test_a_year_with_renewals_rotations_backups_and_faults(bench):
-    require_nightly()
     with Hosts(4, disks=True) as hosts, contextlib.closing((calendar := Calendar(bench, hosts.home)).offset):
         fleet, rng = Fleet(types.SimpleNamespace(troupe=calendar.troupe), hosts), random.Random(SEED)
         *servers, worker = hosts

@@ -19,7 +19,7 @@ from xml.sax.saxutils import escape
 
 BUCKET, REGION = "backups", "us-east-1"
 ACCESS_KEY, SECRET_KEY = "id", "a/b+c"
-PAGE_SIZE = 2
+PAGE_SIZE = 1
 AUTHORIZATION = re.compile(r"AWS4-HMAC-SHA256 Credential=(\S+?), ?SignedHeaders=(\S+?), ?Signature=([0-9a-f]{64})")
 
 

@@ -1,13 +1,13 @@
 // Runs the tests whose names come line by line, and answers each with a line of JSON. See ../browser_test.py.
 //   node main.mjs TROUPE KUBECONFIG NAMESPACE     the last two: of a cluster that runs containers and has the sample
 import { createInterface } from "node:readline";
-import * as nightly from "./nightly.mjs";
+import * as features from "./features.mjs";
 import * as short from "./short.mjs";
 import * as workflows from "./workflows.mjs";
 import { Skipped, World } from "./world.mjs";
 
 const [troupe, kubeconfig, ns] = process.argv.slice(2);
-const tests = { ...short, ...workflows, ...nightly };
+const tests = { ...short, ...workflows, ...features };
 const world = new World(troupe, ["--runtime", "hollow", "--hollow-nodes", "3", "--allow-chaos"]);
 
 async function outcomeOf(name) {

@@ -1,4 +1,4 @@
-// The tests that a normal run has no time for.
+// Tests of single features. LONG_TESTS in ../browser_test.py lists those that the default run skips.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import axe from "axe-core";
