@@ -1,6 +1,5 @@
 """`troupe inspect`: actors, the store, and what holds objects up."""
 import json
-from concurrent.futures import ThreadPoolExecutor
 
 import spread
 from fleet import Fleet
@@ -201,24 +200,25 @@ def test_messages_of_the_scheduler_are_traced_while_it_binds_a_pod(c):
         fleet.up(host)
         fleet.ready(host)
         k = fleet.kubectl(host)
-        with ThreadPoolExecutor() as pool:
-            def begin(*conditions):
-                return pool.submit(inspect, fleet, host, "trace", "--for", "20", *conditions)
-            traces = {"scheduler": begin("--role", "scheduler"), "object": begin("--object", "default/seen")}
-            def begun():
-                return "tracing up to" in k.run("get", "events", "-A", "-o", "jsonpath={..message}")
-            wait_for("an event that says so", begun)
-            wait_for("both", lambda: fleet.processes[host].text().count("inspector: trace limit=") >= 2)
-            k.run("create", "secret", "generic", "hidden", "--from-literal=password=hunter2")
-            k.apply(pod("seen"))
-            wait_for("the binding", lambda: k.run("get", "pod", "seen", "-o", "jsonpath={.spec.nodeName}"))
-            found = {name: trace.result() for name, trace in traces.items()}
+        def begin(*conditions):
+            return host.start(c.troupe, "inspect", "trace", "-o", "jsonl", "--data-dir", host.data, *conditions)
+        traces = {"scheduler": begin("--role", "scheduler"), "object": begin("--object", "default/seen")}
+        wait_for("an event that says so", lambda: "tracing up to" in k.run("get", "events", "-A", "-o", "jsonpath={..message}"))
+        wait_for("both", lambda: fleet.processes[host].text().count("inspector: trace limit=") >= 2)
+        k.run("create", "secret", "generic", "hidden", "--from-literal=password=hunter2")
+        k.apply(pod("seen"))
+        k.ready("seen")
+        def messages(name):  # The last line may be incomplete.
+            return [json.loads(line) for line in traces[name].text().split("\n")[:-1]]
+        wait_for("the pod at the scheduler", lambda: any("default/seen" in m.get("objects", []) for m in messages("scheduler")))
+        wait_for("the pod at other actors", lambda: len({m["receiver"]["name"] for m in messages("object")}) > 2)
+        expect(inspect(fleet, host, "trace", "--for", "0.5"), "a trace with a duration ends by itself and has messages")
+        found = {name: messages(name) for name in traces}
         receivers = {m["receiver"]["id"] for m in found["scheduler"]}
         expect_equal(len(receivers), 1)
         about = [m for m in found["scheduler"] if "default/seen" in m.get("objects", [])]
         expect(any("changed" in m["type"] for m in about), f"it hears of the pod: {found['scheduler'][:5]}")
         expect(all(m["handledNs"] >= 0 and m["node"] == host.name for m in about), about)
-        expect(len({m["receiver"]["name"] for m in found["object"]}) > 2, "the pod is seen on its way")
         expect_not_in("hunter2", json.dumps(found))
 
 

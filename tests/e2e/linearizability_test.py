@@ -8,6 +8,7 @@ import time
 import linearizability
 from harness import expect, expect_equal, expect_in
 from linearizability import History, NotLinearizable, Operation, Undecided, check, check_revisions
+from long_tests import NIGHTLY
 
 RUNS = "plain"
 
@@ -165,7 +166,7 @@ def timed(function):
 
 
 def test_right_histories_of_many_shapes_are_accepted():
-    for seed in range(60):
+    for seed in range(60 if NIGHTLY else 30):  # Seed 37 alone can take half a minute.
         shape = random.Random(seed)
         register = Register(seed, clients=shape.randint(1, 10), keys=shape.randint(1, 4), lost=shape.choice([0, 0.05, 0.2]))
         check(register.operations(150))

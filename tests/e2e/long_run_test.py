@@ -1,6 +1,6 @@
 """A database on claims, a log collector on each node and a web server that scales by its load, on three hosts of which one
 fails after the other. What the database has acknowledged is there at the end, sizes follow the load, and everything comes to
-rest. TROUPE_MINUTES says how long faults go on (1), TROUPE_SEED which."""
+rest. Each fault occurs once. More follow for TROUPE_MINUTES (0; 1 with TROUPE_NIGHTLY=1), and TROUPE_SEED selects them."""
 
 import collections
 import os
@@ -13,10 +13,11 @@ from typing import Any
 from fleet import Fleet
 from harness import expect, expect_equal, service, wait_for
 from hosts import Hosts
+from long_tests import NIGHTLY
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
-MINUTES = float(os.environ.get("TROUPE_MINUTES", "1"))
+MINUTES = float(os.environ.get("TROUPE_MINUTES", 1 if NIGHTLY else 0))
 SEED = int(os.environ.get("TROUPE_SEED", "1"))
 IMAGE = "docker.io/library/troupe-sample:1"
 LARGEST = 4
@@ -174,6 +175,12 @@ class Sizes:
         expect_equal(self.wrong, [])
 
 
+def hold(chance: random.Random, shortest: float, longest: float) -> None:
+    """Lets a fault, or the interval after it, last. Two seconds are enough for an election in the store."""
+    seconds = chance.uniform(shortest, longest)
+    time.sleep(seconds if MINUTES else min(seconds, 2))
+
+
 def faults(fleet: Fleet, chance: random.Random) -> dict[str, Callable[[Any], None]]:
     network = fleet.hosts.network
 
@@ -183,23 +190,23 @@ def faults(fleet: Fleet, chance: random.Random) -> dict[str, Callable[[Any], Non
 
     def power(host: Any) -> None:
         host.crash()
-        time.sleep(chance.uniform(0, 20))
+        hold(chance, 0, 20)
         host.boot()
         fleet.again(host)
 
     def pause(host: Any) -> None:
         fleet.processes[host].pause()
-        time.sleep(chance.uniform(1, 20))
+        hold(chance, 1, 20)
         fleet.processes[host].resume()
 
     def isolate(host: Any) -> None:
         network.isolate(host)
-        time.sleep(chance.uniform(1, 60 if MINUTES > 5 else 10))
+        hold(chance, 1, 60 if MINUTES > 5 else 10)
         network.heal()
 
     def loss(_: Any) -> None:
         network.loss(list(fleet.hosts), list(fleet.hosts), 10)
-        time.sleep(chance.uniform(5, 15))
+        hold(chance, 5, 15)
         network.heal()
 
     return {"kill": kill, "power": power, "pause": pause, "isolate": isolate, "loss": loss}
@@ -235,14 +242,18 @@ def test_workloads_survive_what_happens_to_their_hosts(c: Any) -> None:
         names = [f"db-{n}" for n in range(len(hosts))]
         ports = {name: k.json("get", "svc", name)["spec"]["ports"][0]["nodePort"] for name in names}
         clients, sizes, chance = Clients(hosts, ports), Sizes(fleet), random.Random(SEED)
+        wait_for("records in each database", lambda: all(len(clients.stored[name]) > 5 for name in names))
+        injectors = faults(fleet, chance)
+        pending = chance.sample(list(injectors), len(injectors))
         end, done = time.monotonic() + 60 * MINUTES, collections.Counter[str]()
-        while time.monotonic() < end:
-            what, fault = chance.choice(list(faults(fleet, chance).items()))
+        while pending or time.monotonic() < end:
+            what = pending.pop() if pending else chance.choice(list(injectors))
             victim = chance.choice(list(hosts))
             print(f"        {time.strftime('%H:%M:%S')} {what} {victim.name}", flush=True) if MINUTES > 5 else None
-            fault(victim)
+            injectors[what](victim)
             done[what] += 1
-            time.sleep(chance.uniform(1, 60 if MINUTES > 5 else 5))
+            if MINUTES:
+                hold(chance, 1, 60 if MINUTES > 5 else 5)
         at_rest(fleet)
         clients.verify()
         sizes.verify()

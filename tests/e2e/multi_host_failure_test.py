@@ -7,14 +7,16 @@ import time
 from fleet import made, three
 from harness import expect, wait_for
 from hosts import Hosts
+from long_tests import NIGHTLY, long_only
 from register_load import RegisterLoad, Writers
 from watch_load import Watcher
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
-SEEDS = [int(os.environ["TROUPE_SEED"])] if "TROUPE_SEED" in os.environ else [1, 2]
+SEEDS = [int(os.environ["TROUPE_SEED"])] if "TROUPE_SEED" in os.environ else [1, 2] if NIGHTLY else [1]
 
 
+@long_only("multi_host_failure.watches_go_on_at_other_servers")
 def test_the_leader_is_killed_under_load(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
@@ -37,7 +39,7 @@ def test_the_leader_is_cut_off_under_load(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
         with Writers(fleet, list(hosts), "cut", seconds=2) as load:
-            for _ in range(2):
+            for _ in range(2 if NIGHTLY else 1):
                 leader = fleet.leader()
                 rest = [h for h in hosts if h is not leader]
                 load.after(time.monotonic())
@@ -78,8 +80,11 @@ def test_watches_go_on_at_other_servers(c):
         with Watcher(fleet, list(hosts), "told") as watch, Watcher(fleet, list(hosts), "told", first=1) as other:
             with Writers(fleet, list(hosts), "told") as load:
                 for host in hosts:
-                    fleet.processes[host].kill()
                     load.after(time.monotonic())
+                    since = time.monotonic()
+                    fleet.processes[host].kill()  # At least one of them leads at this time.
+                    load.after(time.monotonic())
+                    expect(load.gap(since) < 5, f"{load.gap(since):.2f} s without an acknowledged write after {host.name} was killed")
                     fleet.again(host)
                     fleet.grown(*hosts)
             load.verify(*hosts)
@@ -110,7 +115,7 @@ def test_a_flapping_follower_disturbs_nobody(c):
         follower = next(h for h in hosts if h is not leader)
         with Writers(fleet, [leader], "flap") as load:
             since = time.monotonic()
-            for _ in range(8):
+            for _ in range(8 if NIGHTLY else 2):
                 hosts.network.isolate(follower)
                 load.after(time.monotonic(), 40)
                 hosts.network.heal()
@@ -183,10 +188,10 @@ class Nemesis:
         victim.boot()
         self.fleet.again(victim)
 
-    def run(self, load, steps):
+    def run(self, load, repetitions):
+        """Each fault occurs once, and then some occur again."""
         faults = [self.kill, self.pause, self.isolate, self.half, self.one_way, self.loss, self.delay, self.crash]
-        for _ in range(steps):
-            fault = self.chance.choice(faults)
+        for fault in self.chance.sample(faults, len(faults)) + self.chance.choices(faults, k=repetitions):
             self.trace.append(fault.__name__)
             fault(load)
         self.hosts.network.heal()
@@ -200,7 +205,7 @@ def test_registers_are_linearizable_under_faults(c):
             load = RegisterLoad(fleet, list(hosts), seed)
             try:
                 with load:
-                    nemesis.run(load, 10)
+                    nemesis.run(load, 4 if NIGHTLY else 0)
                     load.moves()
                 load.verify()
             except Exception as e:

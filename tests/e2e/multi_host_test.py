@@ -7,6 +7,7 @@ import time
 from fleet import Fleet, holder, made, three
 from harness import deployment, expect, expect_equal, expect_in, expect_not_in, run_command, wait_for
 from hosts import Hosts
+from long_tests import NIGHTLY
 from register_load import Writers
 
 RUNS = "hosts"
@@ -238,7 +239,7 @@ def test_a_removed_node(c):
 def test_singletons_move(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
-        for turn in range(3):
+        for turn in range(3 if NIGHTLY else 1):
             by_name = {h.name: h for h in hosts}
             at = []
             def held():

@@ -5,11 +5,13 @@ import time
 from fleet import Fleet
 from harness import deployment, expect, expect_equal, service, wait_for
 from hosts import Hosts
+from long_tests import NIGHTLY
 from register_load import RegisterLoad, Writers
 from rotation_test import rotated, secret_text
 from watch_load import Watcher
 
 RUNS = "hosts"
+ROUNDS = 3 if NIGHTLY else 1
 
 
 def test_pods_run_again_after_a_power_failure(c):
@@ -62,15 +64,15 @@ def test_acknowledged_writes_survive_power_failures_and_watches_go_on(c):
         fleet.up(node)
         with Watcher(fleet, [node], "power") as watch:
             with Writers(fleet, [node], "power") as load:
-                for _ in range(3):
+                for _ in range(ROUNDS):
                     node.crash()
                     node.boot()
                     fleet.again(node)
                     load.after(time.monotonic())
             load.verify(node)
             watch.verify([name for _, name in load.acknowledged], load.there(node))
-        expect(watch.resumed >= 3, "the watch was interrupted")
-        expect(len(load.acknowledged) > 60, "writes went on")
+        expect(watch.resumed >= ROUNDS, "the watch was interrupted")
+        expect(len(load.acknowledged) > 20 * ROUNDS, "writes went on")
 
 
 def test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_a_rotation(c):

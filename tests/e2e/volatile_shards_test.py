@@ -5,6 +5,7 @@ from api_client import NotSent, Unknown
 from fleet import three
 from harness import expect, expect_in, wait_for
 from hosts import Hosts
+from long_tests import NIGHTLY
 from shards_test import place, shards
 
 RUNS = "hosts"
@@ -67,7 +68,7 @@ def test_events_outlive_any_one_host_and_are_recorded_again_after_all_were_lost(
         names, newest = ["before-the-move"], 0
 
         # One after another, with time to take the next one in.
-        for turn in range(3):
+        for turn in range(3 if NIGHTLY else 2):
             for n in range(5):
                 names.append(f"turn-{turn}-{n}")
                 newest = max(newest, recorded(fleet, hosts, names[-1]))
