@@ -130,7 +130,7 @@ def test_clients_at_each_node_share_one_keyspace(c):
         expect(len(hashes()) == 1, f"all members have the same: {hashes()}")
         expect_equal(ctl.run("compaction", str(revision)), f"compacted revision {revision}\n")
         expect_in("required revision has been compacted", ctl.at(other).call("get", "greeting", f"--rev={revision - 1}").stderr)
-        expect_equal(ctl.call("endpoint", "health", "--cluster").stderr.count("is healthy"), 3)
+        expect_equal([each["health"] for each in ctl.json("endpoint", "health", "--cluster")], [True] * 3)
         expect_equal(ctl.at(*hosts).run("alarm", "list"), "")
 
 
