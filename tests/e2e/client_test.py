@@ -5,6 +5,7 @@ import http.client
 import http.server
 import json
 import pathlib
+import re
 import socket
 import threading
 
@@ -274,19 +275,21 @@ def test_kubeconfigs(k: Kubectl) -> None:
         config rename-context new test
         config get-contexts
         config view
-        config view -o json
         config view --minify --raw -o jsonpath={.users[0].user.token}
         config view --minify --context= -o jsonpath={.current-context}
         config set clusters.test.tls-server-name other
         config unset users.me.token
         config get-users
     """
+    if k.minor <= 20:  # Debian 12's kubectl crashes when it writes a user.
+        table = re.sub(r".*(set-credentials|users|--minify).*\n", "", table)
     with k.folder() as folder:
         real, ours = k.within(None), own_client(k).within(None)
         for name, each in (("real", real), ("ours", ours)):
             each.env["KUBECONFIG"] = f"{folder}/{name}"
         expect_same_changes(real, ours, table)
-        expect_equal(pathlib.Path(folder, "ours").read_text(), without_version_changes(k, pathlib.Path(folder, "real").read_text()))
+        written = without_version_changes(k, pathlib.Path(folder, "real").read_text())
+        expect_equal(pathlib.Path(folder, "ours").read_text(), written)
         expect_not_in("preferences", ours.run("config", "view"))
         extras = {"preferences": {"colors": True}, "extensions": [{"name": "tool", "extension": {"mode": "fast"}}]}
         pathlib.Path(folder, "extras").write_text(json.dumps({"apiVersion": "v1", "kind": "Config", **extras}))

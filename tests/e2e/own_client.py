@@ -21,7 +21,9 @@ OUTPUT_CHANGES = [
     (r"(?<= deleted) from \S+ namespace", ""),
     (r"(?m)^( *)metadata:\n\1  creationTimestamp: null\n(?!\1  )", r"\1metadata: {}\n"),
     (r"(?m)^ *creationTimestamp: null\n", ""),
-    (r'(?m)^preferences: \{\}\n|^ *"preferences": \{\},\n', ""),
+    (r"(?m)^W\d{4} .* Config not found: .*\n", ""),
+    (r"(?<=-data: )REDACTED", "DATA+OMITTED"),
+    (r"(?m)^preferences: \{\}\n", ""),
     (r'"creationTimestamp": ?null,\s*|,\s*"creationTimestamp": ?null|(?<=\{)\s*"creationTimestamp": ?null\s*(?=\})', ""),
 ]
 ROLLBACK_WARNING = re.compile(r"Warning: resource \S+ was previously managed with .*\n")  # Our wording differs.
