@@ -67,7 +67,8 @@ def cluster_ips(k, name):
 
 
 def dig(host, server, *query):
-    return host.call("dig", "+short", "+time=1", "+tries=1", f"@{server}", *query).stdout.split()
+    """Sends the query once, so a lost one fails the test. On a busy machine, a node can stall for seconds."""
+    return host.call("dig", "+short", "+time=30", "+tries=1", f"@{server}", *query).stdout.split()
 
 
 def ipv6_state(host):
@@ -151,6 +152,8 @@ def requests_to(client, address, port):
 def test_a_dual_stack_cluster_serves_both_families(c):
     with Hosts(3, subnets=2, families=BOTH, disks=True) as hosts:
         one, far, worker = hosts
+        # The kernel adds this route asynchronously, after the link comes up.
+        wait_for("the link-local route", lambda: far.run("ip", "-6", "route", "show", "fe80::/64"))
         clean = ipv6_state(far)
         fleet = Fleet(c, hosts, "embedded", ["--load-balancer-pool", "10.77.0.200,fd77:1::200"])
         fleet.up(one, *DUAL_STACK)

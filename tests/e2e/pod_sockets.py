@@ -40,11 +40,15 @@ class Pod:
     def find(self, k: Any) -> None:
         """Waits until it runs."""
 
+        def is_script(pid: str) -> bool:
+            return pathlib.Path("/proc", pid, "cmdline").read_bytes().startswith(f"sh\0-c\0: {self.mark};".encode())
+
         def process() -> int | None:
-            for entry in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+            for entry in pathlib.Path("/proc").glob("[0-9]*"):
                 try:
-                    if entry.read_bytes().startswith(f"sh\0-c\0: {self.mark};".encode()):
-                        return int(entry.parent.name)
+                    # A short-lived fork of the shell has the same command line, and comes first after PIDs wrap around.
+                    if is_script(entry.name) and not is_script((entry / "stat").read_text().rpartition(")")[2].split()[1]):
+                        return int(entry.name)
                 except OSError:  # It ended meanwhile.
                     continue
             return None
