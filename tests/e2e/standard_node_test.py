@@ -76,7 +76,9 @@ def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
         shell(host, f"mkdir {home}")
         program = pathlib.Path(c.troupe).parent / "tests/support/csi/troupe_csi_driver"
         # As in a container, the driver cannot see the data directory.
-        hide = f'mount --make-private $(stat -c %m {host.data}); mount -t tmpfs -r none {host.data}; exec "$@"'
+        # Unlike `stat -c %m`, findmnt also finds a bind mount, from which the tmpfs would propagate to the node.
+        hide = f"mount --make-private $(findmnt -no TARGET -T {host.data} | tail -1)"
+        hide += f'; mount -t tmpfs -r none {host.data}; exec "$@"'
         isolated = ("unshare", "-m", "--propagation=unchanged", "sh", "-ec", hide, "sh")
         driver = host.start(*isolated, program, DRIVER, "n", home, f"{KUBELET}/plugins_registry")
         inline = {"volumeLifecycleModes": ["Ephemeral"]}
