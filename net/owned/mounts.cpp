@@ -44,18 +44,19 @@ std::vector<std::string> mount_points(const std::string& path) {
   return out;
 }
 
-bool is_on_shared_mount(const std::string& path) {
-  bool shared = false;
-  std::size_t longest = 0;
+containing_mount mount_of(const std::string& path) {
+  containing_mount out;
   std::ifstream table("/proc/thread-self/mountinfo");
   for (std::string line; std::getline(table, line);) {
-    const auto point = mount_point_in(line);
-    if (point.size() < longest || (point != "/" && point != path && !is_inside(path, point))) continue;
-    longest = point.size();
-    shared = line.find(" shared:") < line.find(" - ");
+    auto point = mount_point_in(line);
+    if (point.size() < out.mount_point.size() || (point != "/" && point != path && !is_inside(path, point))) continue;
+    const auto has = [&](std::string_view field) { return line.find(field) < line.find(" - "); };
+    out = {std::move(point), has(" shared:"), has(" master:")};
   }
-  return shared;
+  return out;
 }
+
+bool is_on_shared_mount(const std::string& path) { return mount_of(path).is_shared; }
 
 outcome directory::detach(std::string_view path, bool has_submounts) const {
   const auto parent = parent_of(path);

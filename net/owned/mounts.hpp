@@ -8,6 +8,13 @@ namespace troupe::net::owned {
 /// once for each mount that is stacked on it.
 [[nodiscard]] std::vector<std::string> mount_points(const std::string& path);
 
+struct containing_mount {
+  std::string mount_point;
+  bool is_shared = false, is_slave = false;
+};
+/// Returns the mount that contains a canonical path.
+[[nodiscard]] containing_mount mount_of(const std::string& path);
+
 /// Whether the mount that contains a canonical path exchanges mount events with its bind mounts.
 [[nodiscard]] bool is_on_shared_mount(const std::string& path);
 

@@ -1,11 +1,14 @@
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/owned/mounts.hpp"
 #include "net/process/process.hpp"
 #include "policies/runtime/app_armor.hpp"
+#include "policies/runtime/propagation.hpp"
 #include <atomic>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include <fmt/format.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
@@ -74,6 +77,20 @@ std::vector<std::string> thermal_throttle_paths() {
 std::string se_linux_complaint(const oci::security& secure) {
   if (!secure.se_linux || !files::exists("/sys/fs/selinux/enforce")) return {};
   return "SELinux options are not supported by the runtime of this node";
+}
+
+tl::expected<void, std::string> check_propagation(const std::vector<oci::mount_point>& mounts,
+                                                  const std::string& data_dir) {
+  for (const auto& each : mounts) {
+    if (each.spread == oci::propagation::none || !each.image.empty()) continue;
+    std::error_code unresolved;
+    const auto path = std::filesystem::weakly_canonical(each.host_path, unresolved).string();
+    const auto source = net::owned::mount_of(unresolved ? each.host_path : path);
+    const auto error = oci::propagation_error(
+        each, {source.mount_point, source.is_shared, source.is_slave, each.host_path.starts_with(data_dir + "/")});
+    if (!error.empty()) return tl::unexpected(error);
+  }
+  return {};
 }
 
 tl::expected<void, std::string> settle_read_only(std::vector<oci::mount_point>& mounts) {

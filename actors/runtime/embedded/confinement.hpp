@@ -19,6 +19,10 @@ namespace troupe::actors::runtime {
 /// that must have it and cannot.
 [[nodiscard]] tl::expected<void, std::string> settle_read_only(std::vector<policies::oci::mount_point>& mounts);
 
+/// Fails for a mount whose propagation the host's mounts do not allow.
+[[nodiscard]] tl::expected<void, std::string> check_propagation(const std::vector<policies::oci::mount_point>& mounts,
+                                                                const std::string& data_dir);
+
 /// The throttling counters of this machine's CPUs. They are a side channel, so containers do not see them.
 [[nodiscard]] std::vector<std::string> thermal_throttle_paths();
 

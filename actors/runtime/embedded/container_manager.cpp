@@ -132,7 +132,7 @@ std::string mount_destination(const std::string& root, const std::string& path) 
 bool only_whiteouts_failed(const std::string& errors) {
   std::istringstream lines(errors);
   for (std::string line; std::getline(lines, line);)
-    if (!line.starts_with("cp: cannot stat ") || !line.ends_with(": No such file or directory")) return false;
+    if (line.find("cp: cannot stat ") == line.npos || !line.ends_with(": No such file or directory")) return false;
   return !errors.empty();
 }
 
@@ -323,6 +323,8 @@ backend::result<oci::spec_input> container_manager::spec_input(const sandbox_rec
     in.namespaces.net = where_.network_namespace(s.status.id), in.namespaces.uts = directory + "/uts";
   if (!pod.host_ipc) in.namespaces.ipc = directory + "/ipc";
   in.namespaces.pid = pid_namespace(s, c);
+  if (auto allowed = check_propagation(in.container.mounts, where_.data); !allowed)
+    return tl::unexpected(allowed.error());
   if (pod.first_user != 0) {
     in.namespaces.user = directory + "/user";
     if (auto done = map_mounts(in.container.mounts, where_.container(c.status.id) + "/mounts", in.namespaces.user);
