@@ -61,9 +61,9 @@ function(troupe_embed_program name source user macro)
   add_custom_command(OUTPUT ${bytes}
     COMMAND ${CMAKE_C_COMPILER} -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
             -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none -s -o ${name}.bin
-            ${CMAKE_SOURCE_DIR}/${source}
+            -I${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/${source}
     COMMAND ${CMAKE_COMMAND} -DFROM=${name}.bin -DTO=${bytes} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake
-    DEPENDS ${source} ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
+    DEPENDS ${source} net/process/system_call.h ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
   add_custom_target(${name}_program DEPENDS ${bytes})
   add_dependencies(generated_includes ${name}_program)
   set_source_files_properties(${user} PROPERTIES

@@ -3,21 +3,16 @@
    probe             Echoes UDP packets.
    probe ADDRESS...  Sends small and full-size packets to each echo pod. Prints one line for each address, with the size
                      of the largest IP packet that returned and the MTU of the path. */
+#include "net/process/system_call.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <sys/syscall.h>
 #include <time.h>
 
-long system_call(long number, long a, long b, long c, long d, long e, long f);
 #if defined(__x86_64__)
-__asm__(".text\n.globl _start\n_start: mov %rsp, %rdi; call run\n"
-        "system_call: mov %rdi, %rax; mov %rsi, %rdi; mov %rdx, %rsi; mov %rcx, %rdx; mov %r8, %r10; mov %r9, %r8\n"
-        "mov 8(%rsp), %r9; syscall; ret");
-#elif defined(__aarch64__)
-__asm__(".text\n.globl _start\n_start: mov x0, sp; bl run\n"
-        "system_call: mov x8, x0; mov x0, x1; mov x1, x2; mov x2, x3; mov x3, x4; mov x4, x5; mov x5, x6; svc 0; ret");
+__asm__(".text\n.globl _start\n_start: mov %rsp, %rdi; call run");
 #else
-#error "add the system call convention of this architecture"
+__asm__(".text\n.globl _start\n_start: mov x0, sp; bl run");
 #endif
 #define CALL_PADDED(name, a, b, c, d, e, f, ...) \
   system_call(SYS_##name, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))

@@ -1,6 +1,7 @@
 /* The first process of a pod's shared pid namespace: reaps orphans and waits for the end. It has no C library, so that
    a pod with shareProcessNamespace costs one page. Containers of the pod can look into it, so it has nothing: no
    files, no capabilities, and a root directory that is empty. */
+#include "net/process/system_call.h"
 #include <linux/capability.h>
 #include <linux/mount.h>
 #include <linux/prctl.h>
@@ -8,29 +9,7 @@
 #include <linux/signal.h>
 #include <sys/syscall.h>
 
-static long call(long n, long a, long b, long c, long d, long e) {
-#if defined(__x86_64__)
-  long result;
-  register long r10 __asm__("r10") = d;
-  register long r8 __asm__("r8") = e;
-  __asm__ volatile("syscall"
-                   : "=a"(result)
-                   : "a"(n), "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8)
-                   : "rcx", "r11", "memory");
-  return result;
-#elif defined(__aarch64__)
-  register long x8 __asm__("x8") = n;
-  register long x0 __asm__("x0") = a;
-  register long x1 __asm__("x1") = b;
-  register long x2 __asm__("x2") = c;
-  register long x3 __asm__("x3") = d;
-  register long x4 __asm__("x4") = e;
-  __asm__ volatile("svc 0" : "+r"(x0) : "r"(x8), "r"(x1), "r"(x2), "r"(x3), "r"(x4) : "memory");
-  return x0;
-#else
-#error "add the system call convention of this machine"
-#endif
-}
+static long call(long n, long a, long b, long c, long d, long e) { return system_call(n, a, b, c, d, e, 0); }
 
 /* 0 if nothing is left that a container could take. */
 static int confine(void) {
