@@ -2,6 +2,7 @@
 #include "actors/runtime/cri/cri.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/settings.hpp"
+#include "net/process/programs.hpp"
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -14,6 +15,9 @@ const runtime_options& options_of(const process_config& host) { return host.opti
 embedded_config embedded_of(const process_config& host) {
   auto config = host.options.get<embedded_config>();
   config.publishes_network = false; // Only the running embedded runtime may publish it.
+  config.cni_path = net::process::program_sources::of_this_process().cni_plugins(config.cni_path);
+  // Another network's own plugins come first. Many of them delegate to the standard ones.
+  if (const auto plugins = net::process::bundled("cni"); !plugins.empty()) config.cni_bin_dir += ":" + plugins;
   config.data_dir = host.data_dir;
   config.run_dir = host.run_dir;
   config.instance = host.instance;

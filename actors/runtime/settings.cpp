@@ -1,6 +1,7 @@
 #include "actors/runtime/settings.hpp"
 #include "actors/runtime/images/hosts_directory.hpp"
 #include "actors/runtime/interface/embedded.hpp"
+#include "actors/runtime/program_settings.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 
@@ -62,6 +63,7 @@ void declare_settings(settings::table& table) {
   table.section(settings::help_group::testing, settings::scope::host);
   table.add("hollow-delay-ms", "MILLISECONDS", &options.hollow_delay_ms, "How long a simulated pod takes to start")
       .show_default("");
+  declare_program_settings(table);
 }
 
 } // namespace troupe::actors::runtime

@@ -1,4 +1,5 @@
 #include "net/cni/config.hpp"
+#include "net/process/programs.hpp"
 #include "policies/api/plain_text.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -77,7 +78,7 @@ json::object network_list(const bridge_network& n) {
 std::vector<std::string> environment(std::string_view verb, const attachment& to, const std::string& bin_dir) {
   std::vector<std::string> out{fmt::format("CNI_COMMAND={}", verb), "CNI_CONTAINERID=" + to.id, "CNI_NETNS=" + to.netns,
                                "CNI_IFNAME=" + to.interface, "CNI_PATH=" + bin_dir,
-                               "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"};
+                               "PATH=" + process::search_path()};
   if (!to.args.empty()) out.push_back("CNI_ARGS=" + to.args);
   return out;
 }

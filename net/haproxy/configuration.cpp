@@ -21,7 +21,7 @@ constexpr std::string_view general_sections = R"(global
   default-path config
   stats socket '{directory}/{socket}' mode 600 level admin expose-fd listeners
   chroot '{directory}/{empty}'
-  user {user}
+  {user}
   gid 65534
   noreuseport
   fd-hard-limit 65536
@@ -89,10 +89,13 @@ std::string forwarding_lines(const settings& how, configuration& to) {
   return fmt::format(forwarding_rules, fmt::arg("trusted", lines));
 }
 
+/// A minimal host has no unprivileged user, not even "nobody".
+std::string user_option(const settings& how) { return how.user.empty() ? "uid 65534" : "user " + how.user; }
+
 /// Only the authentication script connects to this socket, which is inside the chroot.
 constexpr std::string_view auth_frontend = R"(
 frontend auth
-  bind 'unix@{directory}/{empty}/auth' user {user} mode 600 accept-proxy
+  bind 'unix@{directory}/{empty}/auth' {user} mode 600 accept-proxy
   http-request set-var(txn.proto) str(https)
   http-request set-var(txn.to) req.hdr(x-troupe-backend) unless {{ req.hdr(x-troupe-backend) routes }}
   http-request del-header x-troupe-backend
@@ -224,7 +227,7 @@ std::string frontend_sections(const settings& how, const routing_table& table, c
   }
   if (parts.options.uses_external_auth) {
     out += fmt::format(auth_frontend, fmt::arg("directory", how.directory), fmt::arg("empty", empty_directory),
-                       fmt::arg("user", how.user));
+                       fmt::arg("user", user_option(how)));
     out.append(request_lines()).append(parts.lookup.exact_host).append(route_choice);
   }
   for (auto& each : table.frontends)
@@ -268,7 +271,8 @@ configuration configure(const settings& how, const routing_table& table) {
              tuning = options.global_lines(how);
   auto head = [&](std::string_view digest) {
     return fmt::format(general_sections, fmt::arg("digest", digest), fmt::arg("directory", how.directory),
-                       fmt::arg("socket", socket_file), fmt::arg("empty", empty_directory), fmt::arg("user", how.user),
+                       fmt::arg("socket", socket_file), fmt::arg("empty", empty_directory),
+                       fmt::arg("user", user_option(how)),
                        fmt::arg("tuning", tuning));
   };
   out.digest =

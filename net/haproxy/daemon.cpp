@@ -130,9 +130,12 @@ tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_
   if (how_.directory.find_first_of("'\n") != std::string::npos)
     return tl::unexpected(fmt::format(
         "the path {} contains a quote or a newline, which HAProxy's configuration does not allow", how_.directory));
-  passwd entry{}, *found = nullptr;
-  char room[4096];
-  if (::getpwnam_r(how_.user.c_str(), &entry, room, sizeof room, &found) != 0 || !found) how_.user = "nobody";
+  const auto exists = [](const std::string& user) {
+    passwd entry{}, *found = nullptr;
+    char room[4096];
+    return ::getpwnam_r(user.c_str(), &entry, room, sizeof room, &found) == 0 && found;
+  };
+  if (!exists(how_.user)) how_.user = exists("nobody") ? "nobody" : "";
   std::error_code error;
   fs::create_directories(path_in(how_.directory, empty_directory), error);
   if (error) return tl::unexpected(fmt::format("{}: {}", how_.directory, error.message()));

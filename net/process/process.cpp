@@ -1,4 +1,5 @@
 #include "net/process/process.hpp"
+#include "net/process/programs.hpp"
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -17,8 +18,6 @@
 namespace troupe::net::process {
 
 namespace {
-
-constexpr const char* system_path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 std::vector<char*> pointers(const std::vector<std::string>& list) {
   std::vector<char*> out;
@@ -130,11 +129,13 @@ tl::expected<child, std::string> start(const launch& what) {
   if (what.new_session || !what.terminal.empty()) flags |= POSIX_SPAWN_SETSID;
   posix_spawnattr_setflags(&setup.attributes, flags);
   auto env_list = what.env;
-  if (env_list.empty()) env_list.emplace_back(system_path);
+  if (env_list.empty()) env_list.push_back("PATH=" + search_path());
   auto argv = pointers(what.argv), env = pointers(env_list);
   auto program = what.argv.at(0).find('/') == std::string::npos ? find_program(what.argv[0]) : what.argv[0];
   if (program.empty())
     return tl::unexpected(fmt::format("exec: \"{}\": executable file not found in $PATH", what.argv[0]));
+  // runc and crun execute a copy of themselves in memory. The bundle's launcher then finds its files by argv[0].
+  if (is_bundled(program)) argv[0] = program.data();
   child out;
   auto spawn = [&] {
     return posix_spawn(&out.pid, program.c_str(), &setup.files, &setup.attributes, argv.data(), env.data());
@@ -209,15 +210,6 @@ std::vector<std::string> inherited(const std::vector<std::string>& names) {
   for (auto& name : names)
     if (auto* value = std::getenv(name.c_str())) out.push_back(name + "=" + value);
   return out;
-}
-
-std::string find_program(std::string_view name) {
-  if (std::string path(name); path.starts_with('/')) return ::access(path.c_str(), X_OK) == 0 ? path : "";
-  for (std::string_view dir : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"}) {
-    auto path = std::string(dir) + std::string(name);
-    if (::access(path.c_str(), X_OK) == 0) return path;
-  }
-  return {};
 }
 
 } // namespace troupe::net::process

@@ -1,4 +1,5 @@
 #include "net/registry/hosts.hpp"
+#include "net/tls/system_authorities.hpp"
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -50,8 +51,7 @@ tl::expected<std::vector<oci::registry_host>, std::string> settings_of(const std
 tl::expected<std::string, std::string> authorities(const std::vector<std::string>& files) {
   std::string out;
   if (files.empty()) return out;
-  auto* named = std::getenv("SSL_CERT_FILE");
-  out = content_of(named ? named : "/etc/ssl/certs/ca-certificates.crt").value_or("");
+  out = content_of(tls::system_authorities_file()).value_or("");
   for (auto& file : files) {
     auto text = content_of(file);
     if (!text) return tl::unexpected(fmt::format("unable to read CA cert \"{}\"", file));

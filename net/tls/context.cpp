@@ -1,8 +1,10 @@
 #include "net/tls/context.hpp"
 #include "net/tls/openssl.hpp"
+#include "net/tls/system_authorities.hpp"
 #include <atomic>
 #include <fmt/format.h>
 #include <memory>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 
 namespace troupe::net::tls {
@@ -129,6 +131,14 @@ std::shared_ptr<SSL_CTX> make(const SSL_METHOD* method) {
   return ctx;
 }
 
+/// OpenSSL's own default file is the one of the distribution that built it, and may not exist on this host.
+void trust_system(SSL_CTX* ctx) {
+  SSL_CTX_set_default_verify_dir(ctx);
+  const auto file = system_authorities_file();
+  // Without the file, verification fails with the usual error. `troupe doctor` reports the cause.
+  if (!file.empty() && SSL_CTX_load_verify_file(ctx, file.c_str()) != 1) ERR_clear_error();
+}
+
 } // namespace
 
 tl::expected<context, std::string> context::server(const server_options& options) {
@@ -153,7 +163,7 @@ tl::expected<context, std::string> context::client(const client_options& options
   if (!options.certificate_pem.empty())
     if (auto ok = use_identity(ctx.get(), options.certificate_pem, options.key_pem); !ok) return failure(ok.error());
   if (options.verify) {
-    if (options.ca_pem.empty()) SSL_CTX_set_default_verify_paths(ctx.get());
+    if (options.ca_pem.empty()) trust_system(ctx.get());
     else if (auto ok = trust(ctx.get(), options.ca_pem, false); !ok) return failure(ok.error());
     SSL_CTX_set_verify(ctx.get(), SSL_VERIFY_PEER, nullptr);
   }

@@ -7,7 +7,9 @@
 #include "actors/proxy/network/machine.hpp"
 #include "actors/runtime/cri/cri.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/program_settings.hpp"
 #include "net/certificates/certificate.hpp"
+#include "net/process/programs.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/proxy/interface/overlay.hpp"
@@ -73,6 +75,7 @@ rules::findings examine_runtime(const cluster_config& node) {
   }
   actors::runtime::embedded_config config;
   config.data_dir = node.data_dir;
+  config.cni_path = net::process::program_sources::of_this_process().cni_plugins(config.cni_path);
   config.external_network = node.disables(component::network);
   for (const auto& problem : actors::runtime::probe_machine(config))
     out.push_back({"runtime", problem.fatal ? verdict::failed : verdict::warning, problem.message,
@@ -181,6 +184,7 @@ rules::findings examine_local_cluster_host(const std::string& directory) {
 
 rules::findings examine_host(const cluster_config& node, bool is_member) {
   const bool is_running = is_member && running_in(node.data_dir).has_value();
+  actors::runtime::apply_program_settings(node);
   rules::findings out{examine_node(node, is_member, is_running)};
   if (node.worker && node.container_runtime().kind != runtime_kind::hollow) {
     rules::append(out, rules::check_kernel(read_kernel()));
@@ -188,6 +192,7 @@ rules::findings examine_host(const cluster_config& node, bool is_member) {
     rules::append(out, examine_runtime(node));
     if (!node.disables(component::network)) rules::append(out, rules::check_network(read_network(node, is_member)));
   }
+  rules::append(out, examine_programs());
   if (!is_running) rules::append(out, rules::check_ports(read_ports(node, is_member)));
   rules::append(out, rules::check_time_sync(clock_is_synchronized()));
   rules::append(out, rules::check_disk(measure_disk(node.data_dir)));

@@ -8,5 +8,7 @@ namespace troupe::tools::inspect {
 [[nodiscard]] policies::inspection::health_report cluster_health(api_client& cluster);
 /// Uses the link port of the node that runs in `data_dir`, so it needs no API server and no quorum.
 [[nodiscard]] policies::inspection::health_report local_health(const std::string& data_dir);
+/// Fails unless the node that runs in `data_dir` responds and has finished starting.
+[[nodiscard]] tl::expected<void, std::string> check_local_readiness(const std::string& data_dir);
 
 } // namespace troupe::tools::inspect

@@ -7,6 +7,7 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
+#include "actors/runtime/program_settings.hpp"
 #include "policies/api/documents/words.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
@@ -67,6 +68,7 @@ bool deletion_confirmed(const down_settings& s, const std::string& folder, bool 
 
 /// Stops the pods of a node whose process has exited. Returns what could not be removed.
 std::vector<std::string> tear_down(const cluster_config& config, const down_settings& s) {
+  actors::runtime::apply_program_settings(config);
   if (!s.force && touches_kernel(config) && config.worker) actors::runtime::end_containers(config);
   auto left = clear_machine(config, s.deletes == deletion::everything);
   if (s.deletes != deletion::nothing)
@@ -152,7 +154,7 @@ int run_down(const down_settings& s) {
   return left.empty() ? 0 : 1;
 }
 
-int run_status(const std::string& data_dir, const std::string& format) {
+int run_status(const std::string& data_dir, const std::string& format, bool needs_ready) {
   auto folder = folder_of(data_dir);
   auto pid = running_in(folder);
   auto removed = noted_removal(folder);
@@ -176,13 +178,15 @@ int run_status(const std::string& data_dir, const std::string& format) {
     fmt::print("not running in {}\n", folder);
   }
   if (removed && !is_document(format)) fmt::print("{}\n", removed_text(folder));
+  if (pid && needs_ready)
+    if (const auto ready = inspect::check_local_readiness(folder); !ready) return complain(ready.error());
   return pid ? 0 : 1;
 }
 
 struct down_flags {
   down_settings settings;
   std::string config_file;
-  bool purge = false;
+  bool purge = false, needs_ready = false;
 };
 
 void declare_node_selection(CLI::App& command, down_flags& flags) {
@@ -220,6 +224,7 @@ Examples:
 
   auto* status = program.add_subcommand("status", "Show whether the node on this machine is running, and its problems");
   declare_node_selection(*status, *flags);
+  status->add_flag("--ready", flags->needs_ready, "Also fail if the node is still starting or does not respond");
   status->footer("If the current context is a local cluster, the command shows that cluster instead.\n"
 "The exit status is 0 if the node is running and 1 if it is not.\n\nExamples:\n  troupe status\n"
                  "  troupe status --data-dir /var/lib/troupe-test -o json");
@@ -239,7 +244,7 @@ Examples:
   return [=]() -> std::optional<int> {
     if (!*down && !*status && !*reset) return std::nullopt;
     auto settings = flags->settings;
-    if (*status && settings.data_dir.empty() && flags->config_file.empty())
+    if (*status && settings.data_dir.empty() && flags->config_file.empty() && !flags->needs_ready)
       if (const auto local = local_cluster::current_cluster())
         return local_cluster::print_status(*local, settings.format);
     if (settings.data_dir.empty()) {
@@ -247,7 +252,7 @@ Examples:
       if (!configured) return complain(configured.error());
       settings.data_dir = std::move(*configured);
     }
-    if (*status) return run_status(settings.data_dir, settings.format);
+    if (*status) return run_status(settings.data_dir, settings.format, flags->needs_ready);
     if (*reset) settings.deletes = deletion::membership;
     if (flags->purge) settings.deletes = deletion::everything;
     return run_down(settings);

@@ -1,3 +1,4 @@
+#include "actors/cluster/process/container_init.hpp"
 #include "actors/cluster/process/data_directory.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/version.hpp"
@@ -10,6 +11,7 @@
 #include "tools/options/commands.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/confidential.hpp"
+#include "tools/troupe/discovery.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -78,6 +80,14 @@ struct start_command {
   start_settings settings;
   CLI::App* command;
 };
+
+void start_as_first_process(const start_settings& settings) {
+  if (settings.detach) throw command_error("--detach would stop the container, because troupe is its first process");
+  actors::cluster::continue_under_init([] {
+    forget_variable("TROUPE_JOIN");
+    forget_discovery_secret();
+  });
+}
 
 /// The help lists the commands in this order.
 std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
@@ -159,6 +169,8 @@ int run_troupe(int argc, char** argv) {
   }
   if (up.chosen() || node.chosen() || service.chosen() || app.got_subcommand("store")) raise_open_file_limit();
   try {
+    for (const auto* each : {&up, &node, &service})
+      if (each->chosen() && actors::cluster::is_first_process()) start_as_first_process(each->settings);
     if (up.chosen()) return run_up(std::move(up.settings), arguments);
     if (service.chosen()) return run_service(std::move(service.settings), arguments);
     for (const auto& runner : runners)

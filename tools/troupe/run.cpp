@@ -9,6 +9,7 @@
 #include "actors/cluster/lifecycle/start.hpp"
 #include "actors/cluster/process/actor_queries.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/container_init.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/process.hpp"
@@ -20,6 +21,7 @@
 #include "actors/kubelet/settings.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/runtime/component.hpp"
+#include "actors/runtime/program_settings.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
@@ -54,6 +56,7 @@ using actors::cluster::cluster_config;
 bool serves_api(const cluster_config& c) { return c.components().has(policies::cluster::component::apiserver); }
 
 bool host_is_stopping() {
+  if (actors::cluster::runs_under_own_init()) return true;
   std::error_code error;
   if (!std::filesystem::exists("/run/systemd/system", error)) return false;
   return net::process::run({.argv = {"systemctl", "is-system-running"}}).out.starts_with("stopping");
@@ -327,6 +330,7 @@ int turned_away(const start_settings& s, const std::string& why) {
 
 int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock::time_point began) {
   const process_owner owner;
+  actors::runtime::apply_program_settings(saved);
   start_upgrade_agent(owner.process, s.ready_fd);
   auto lock = data_dir_lock::take(saved.data_dir);
   if (!lock) return fail(s, lock.error());

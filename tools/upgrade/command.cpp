@@ -43,8 +43,8 @@ std::string read_release(const upgrade_settings& s, rules::request& wanted) {
   if (bytes.starts_with("!<arch>"))
     throw command_error(
         "a Debian package cannot be rolled out, because a node could not undo its installation.\nInstall it with "
-        "'apt install' on one host at a time. To replace only the binary, extract the package\nwith 'dpkg-deb -x' and "
-        "give usr/bin/troupe; dpkg then still lists the old version.");
+        "'apt install' on one host at a time, or give the tarball of the same release;\ndpkg then still lists the old "
+        "version.");
   if (!wanted.tarball && !bytes.starts_with("\177ELF"))
     throw command_error(s.file + " is neither a Linux binary nor a .tar.gz file");
   return bytes;

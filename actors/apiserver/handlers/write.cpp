@@ -1,4 +1,5 @@
 #include "actors/apiserver/handlers/write.hpp"
+#include "actors/framework/base/time_zones.hpp"
 #include "net/certificates/key_pair.hpp"
 #include "policies/text/base64.hpp"
 #include <filesystem>
@@ -9,7 +10,7 @@ namespace {
 
 /// Controllers use their host's time zone database. A host without one accepts every name.
 bool knows_zone(std::string_view name) {
-  const std::string all = "/usr/share/zoneinfo/";
+  const auto all = time_zone_directory();
   std::error_code none;
   return name == "UTC" || !std::filesystem::is_directory(all, none) ||
          std::filesystem::is_regular_file(all + std::string(name), none);

@@ -3,6 +3,7 @@
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
+#include "net/process/programs.hpp"
 #include "net/registry/digest.hpp"
 #include "net/user_files/text_file.hpp"
 #include "policies/api/documents/document.hpp"
@@ -70,6 +71,8 @@ std::string installation::obstacle() const {
   if (root_.extension() == ".next" || root_.extension() == ".previous" ||
       !fs::equivalent(binary(slot::current), "/proc/self/exe", ignored))
     return "it does not run the binary that is installed on its host; restart it";
+  if (!tarball_ && net::process::is_bundled(root_.string()))
+    return "its files were not installed by install.sh or the package; install them that way, or use a newer image";
   if (::access(directory.c_str(), W_OK) != 0 || ::stat(directory.c_str(), &status) != 0)
     return fmt::format("it cannot write to {}; upgrade it by hand", directory);
   // Any user could put a binary there, which the node would run as the previous version.

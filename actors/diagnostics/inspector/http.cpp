@@ -226,7 +226,9 @@ void serve_visitor(inspector_state& state, const apiserver::http_exchange_ptr& x
                    bool everybody) {
   auto& r = x->request;
   auto path = net::http::percent_decode(r.path);
-  if (!path || !path->starts_with(prefix)) return refuse(*x, api::unknown_resource());
+  // `troupe status --ready` reads the upgrade status. The actions that change an installation need the API server.
+  if (!path || !(path->starts_with(prefix) || *path == fmt::format("{}status", upgrade_prefix)))
+    return refuse(*x, api::unknown_resource());
   auto node = std::string(net::http::first(net::http::parse_query(r.query), "node"));
   bool allowed = everybody || node.empty() || node == state.config().node_name;
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={} address={}",

@@ -1,8 +1,7 @@
 #include "actors/kubelet/mounts/tools.hpp"
-#include "policies/text/strings.hpp"
+#include "net/process/programs.hpp"
 #include <caf/scheduled_actor.hpp>
 #include <fmt/format.h>
-#include <unistd.h>
 
 namespace troupe::actors::mounts {
 
@@ -10,16 +9,10 @@ namespace {
 /// A program that hangs in the kernel does not even die.
 constexpr std::chrono::seconds dying_limit{1};
 constexpr std::chrono::milliseconds first_poll{2}, poll_max{100};
-constexpr std::string_view system_path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 } // namespace
 
 std::string tools::find(const std::string& program) const {
-  for (std::string_view rest = path_; !rest.empty();) {
-    auto folder = text::take_until(rest, ':');
-    auto file = fmt::format("{}/{}", folder, program);
-    if (folder.starts_with('/') && ::access(file.c_str(), X_OK) == 0) return file;
-  }
-  return net::process::find_program(program);
+  return net::process::find_in(net::process::search_path(path_), program);
 }
 
 task<command_result> tools::run(std::string owner, policies::volumes::command_line command,
@@ -30,7 +23,7 @@ task<command_result> tools::run(std::string owner, policies::volumes::command_li
     result.output = fmt::format("exec: \"{}\": executable file not found in $PATH", name);
     co_return result;
   }
-  const auto path = fmt::format("PATH={}{}{}", path_, path_.empty() ? "" : ":", system_path);
+  const auto path = "PATH=" + net::process::search_path(path_);
   auto started = net::process::background::start(std::move(command), std::vector<std::string>(1, path));
   if (!started) {
     result.output = started.error();

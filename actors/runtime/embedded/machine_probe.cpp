@@ -41,8 +41,11 @@ void check_rights(std::vector<condition>& out) {
   };
   for (auto* needed : {"CAP_SYS_ADMIN", "CAP_NET_ADMIN", "CAP_MKNOD"})
     if (!has(needed))
-      out.push_back(
-          {"NoCapability", fmt::format("this process lacks {}, which is required to start containers", needed), true});
+      out.push_back({"NoCapability",
+                     fmt::format("this process lacks {}, which is required to start containers; if it runs in a "
+                                 "container, add --privileged",
+                                 needed),
+                     true});
   if (!has("CAP_SYS_RESOURCE"))
     out.push_back({"NoCapSysResource",
                    fmt::format("this process lacks CAP_SYS_RESOURCE: the OOM score of containers is never set below {}",

@@ -2,6 +2,7 @@
 #include "actors/runtime/interface/living.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/programs.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/bench/machine.hpp"
@@ -33,7 +34,7 @@ constexpr const char* disk_size_max = "1g";
 
 std::string path_variable() {
   const char* path = std::getenv("PATH");
-  return fmt::format("PATH={}", path ? path : "/usr/sbin:/usr/bin:/sbin:/bin");
+  return "PATH=" + process::search_path(path ? path : "");
 }
 
 process::outcome run(const words& argv) { return process::run({.argv = argv, .env = {path_variable()}}); }
@@ -58,8 +59,12 @@ done keep_program(const std::string& file) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(file).parent_path(), error);
   auto own = std::filesystem::read_symlink("/proc/self/exe", error);
-  if (!error) std::filesystem::create_hard_link(own, file, error);
-  if (error) std::filesystem::copy_file("/proc/self/exe", file, error);
+  if (process::is_bundled(own.string())) { // A launcher works only inside its bundle.
+    std::filesystem::create_symlink(own, file, error);
+  } else {
+    if (!error) std::filesystem::create_hard_link(own, file, error);
+    if (error) std::filesystem::copy_file("/proc/self/exe", file, error);
+  }
   if (error) return failure(fmt::format("cannot copy the binary to {}: {}", file, error.message()));
   return {};
 }

@@ -1,0 +1,26 @@
+#include "policies/diagnostics/doctor/program_checks.hpp"
+#include "tests/policies/diagnostics/doctor/verdicts.hpp"
+
+namespace troupe::policies::doctor {
+namespace {
+
+TEST(doctor_programs, each_program_is_listed_with_its_source) {
+  const auto found = check_programs("/opt/t", {{"runc", "/opt/t/programs/runc", true},
+                                               {"iptables", "/sbin/iptables"},
+                                               {"nft", "/opt/t/programs/nft", true},
+                                               {"wg", ""}});
+  ASSERT_EQ(found.size(), 3U);
+  EXPECT_EQ(found[0].message, "From the bundle in /opt/t: runc, nft");
+  EXPECT_EQ(found[1].message, "From the host: /sbin/iptables");
+  EXPECT_EQ(found[2].message, "Not installed: wg");
+  EXPECT_EQ(verdicts(check_programs("", {{"runc", "/sbin/runc"}})), "programs=passed");
+}
+
+TEST(doctor_programs, missing_ca_certificates_are_a_warning) {
+  EXPECT_EQ(check_authorities("/etc/ssl/cert.pem", true).status, verdict::passed);
+  EXPECT_EQ(check_authorities("/mistyped.pem", false).status, verdict::warning);
+  EXPECT_EQ(check_authorities("", false).status, verdict::warning);
+}
+
+} // namespace
+} // namespace troupe::policies::doctor
