@@ -1,17 +1,21 @@
-"""The tarball, its install script, and `troupe upgrade` on a node that was installed from it."""
+"""The release's tarball: its content, its install script, and a node on a host that has nothing but busybox."""
 
 import functools
 import hashlib
 import http.server
 import json
+import os
 import pathlib
 import shutil
+import sys
+import tempfile
 import threading
 
-from harness import Skipped, expect, expect_equal, expect_in, expect_not_in, run_command
+from harness import Skipped, expect, expect_equal, expect_in, run_command
 
-RUNS = "clusters"
-PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "tools/package"
+RUNS = "hosts"
+TREE = pathlib.Path(__file__).resolve().parents[2]
+CHECKS = "sample", "policy", "ingress", "host_port", "time_zone", "backup", "doctor"
 
 
 class QuietHandler(http.server.SimpleHTTPRequestHandler):
@@ -20,7 +24,7 @@ class QuietHandler(http.server.SimpleHTTPRequestHandler):
 
 
 def output_of(*command):
-    done = run_command([str(word) for word in command], timeout=300)
+    done = run_command([str(word) for word in command], timeout=600)
     expect(done.returncode == 0, f"{command}: {done.stdout}{done.stderr}")
     return done.stdout
 
@@ -42,44 +46,69 @@ def install_over_http(tarball, prefix):
         server.shutdown()
 
 
-def check_content(prefix):
-    home = prefix / "lib/troupe"
-    doc = home / "share/doc/troupe"
+def check_content(prefix, sbom):
+    doc = prefix / "lib/troupe/share/doc/troupe"
     expect_in(f"ExecStart={prefix}/bin/troupe service", (prefix / "lib/systemd/system/troupe.service").read_text())
     for file in ("docs/guide/install.md", "examples/shop.yaml", "scenarios/mixed.yaml", "LICENSE"):
         expect((doc / file).is_file(), f"{file} is missing")
-    packages = dict(line.split()[:2] for line in (doc / "licenses/SOURCES").read_text().splitlines())
-    expect_equal(sorted(packages), sorted(f.name for f in (home / "lib").iterdir()))
-    expect(all((doc / "licenses" / p).is_file() for p in packages.values()), "a license is missing")
-    loaded = output_of("ldd", home / "bin/troupe")
-    for library in packages:
-        expect_in(f"{library} => {home}/", loaded)
+    packages = {line.split()[0] for line in (doc / "licenses/SOURCES").read_text().splitlines()}
+    expect({"libc6", "runc", "haproxy", "librocksdb-dev"} <= packages, f"SOURCES lacks packages: {packages}")
+    expect_equal([name for name in packages if not (doc / "licenses" / name).is_file()], [])
+    described = json.loads(sbom.read_text())["packages"]
+    expect_equal(packages - {each["name"] for each in described}, set())
+    expect_equal(len({each["SPDXID"] for each in described}), len(described))
 
 
-def test_a_tarball_is_installed_upgraded_and_rolled_back(k):
-    if not shutil.which("patchelf"):
-        raise Skipped("patchelf is not installed")
-    with k.folder() as folder:
-        prefix, data = pathlib.Path(folder, "prefix"), pathlib.Path(folder, "data")
-        home, troupe = prefix / "lib/troupe", prefix / "bin/troupe"
-        tarball = pathlib.Path(output_of(PACKAGE / "make-tarball", k.cluster.troupe, folder).strip())
+def check_launcher(home, folder):
+    """The host has its own copies of these libraries, which the bundle must not load or pass to its children."""
+    loaded = {line.split()[-1] for line in output_of("env", "-i", home / "programs/cat", "/proc/self/maps").splitlines()}
+    expect_equal([file for file in loaded if ".so" in file and not file.startswith(f"{home}/lib/")], [])
+    expect_equal(
+        output_of("env", "-i", "ONLY=this", home / "fallback/sh", "-c", "cd / && /usr/bin/env -u OLDPWD -u PWD"), "ONLY=this\n"
+    )
+    moved = shutil.copy(home / "bin/troupe", folder)
+    expect_in("Keep the files of the release together", run_command([moved, "version"]).stderr)
+
+
+def check_preference(troupe, data):
+    """A stopped node keeps the setting, so that `troupe doctor` reports what the node would run."""
+    flags = "--detach", "--runtime=hollow", "--api-port=0", "--link-port=0", f"--data-dir={data}"
+    try:
+        output_of(troupe, "up", *flags, "--prefer-programs=host")
+        output_of(troupe, "down", f"--data-dir={data}")
+        report = run_command([str(troupe), "doctor", "--skip=cluster", f"--data-dir={data}"]).stdout
+        expect_in(f"From the host: {shutil.which('runc', path='/usr/sbin:/usr/bin')}", report)
+    finally:
+        run_command([str(troupe), "down", "--purge", f"--data-dir={data}"], timeout=90)
+
+
+def run_on_busybox(tarball, root):
+    newer = tarball.with_name("newer.tar.gz")
+    content = bytearray(tarball.read_bytes())
+    content[4] ^= 1  # This byte is part of the timestamp in the gzip header.
+    newer.write_bytes(content)
+    (root / "bin").mkdir(parents=True)
+    (root / "tmp").mkdir()
+    shutil.copy("/bin/busybox", root / "bin")
+    output_of("chroot", root, "/bin/busybox", "--install", "-s", "/bin")
+    scripts = TREE / "tests/release"
+    enter = sys.executable, "-B", TREE / "tests/fresh/enter.py", "--host-network", "--bind", scripts, "--bind", tarball.parent
+    # The hosts share their cgroups, whose names derive from the data directory's path.
+    data = f"/var/lib/troupe-{root.parent.name}"
+    output_of("unshare", "--net", *enter, root, scripts / "busybox_host.sh", tarball, newer, data, *CHECKS)
+
+
+def test_the_tarball_runs_and_upgrades_on_a_host_with_only_busybox(c):
+    if os.geteuid() != 0:
+        raise Skipped("needs root")
+    with tempfile.TemporaryDirectory(dir=c.home) as name:
+        folder = pathlib.Path(name)
+        output, prefix = folder / "dist", folder / "prefix"
+        output_of(TREE / "tools/release", "--binary", c.troupe, "--format=tarball", "--fast", "--output", output)
+        output_of("env", f"--chdir={output}", "sha256sum", "--check", "SHA256SUMS")
+        [tarball], [sbom] = output.glob("*.tar.gz"), output.glob("*.spdx.json")
         install_over_http(tarball, prefix)
-        output_of(PACKAGE / "install.sh", "--prefix", prefix, tarball)
-        expect(not (prefix / "lib/troupe.previous").exists(), "the same tarball was installed twice")
-        check_content(prefix)
-
-        newer = tarball.with_name("newer.tar.gz")
-        content = bytearray(tarball.read_bytes())
-        content[4] ^= 1  # This byte is part of the timestamp in the gzip header.
-        newer.write_bytes(content)
-        try:
-            output_of(troupe, "up", "--detach", "--runtime", "hollow", "--api-port", 0, "--link-port", 0, "--data-dir", data)
-            process = pathlib.Path("/proc", (data / "lock").read_text().strip())
-            for argument, wanted in ((newer, newer), ("--rollback", tarball)):
-                result = json.loads(output_of(troupe, "upgrade", argument, "--data-dir", data, "-o", "json"))
-                expect_equal([(n["to"]["sha256"], n["status"]) for n in result["items"]], [(checksum(wanted), "done")])
-                expect_equal((home / "tarball.sha256").read_text().strip(), checksum(wanted))
-                expect_equal((process / "exe").readlink(), home / "bin/troupe")
-            expect_not_in(b"LD_LIBRARY_PATH=" + bytes(home), (process / "environ").read_bytes())
-        finally:
-            run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)], timeout=90)
+        check_content(prefix, sbom)
+        check_launcher(prefix / "lib/troupe", folder)
+        check_preference(prefix / "bin/troupe", folder / "data")
+        run_on_busybox(tarball, folder / "root")

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs Troupe from a tarball, and sets up its systemd service without starting it.
+# Installs Troupe from a tarball, and sets up its systemd service without starting it. It must also run under busybox.
 set -eu
 
 usage() {
@@ -15,7 +15,10 @@ fail() { echo "install.sh: $*" >&2; exit 1; }
 
 fetch() {
   case $1 in
-    http://* | https://*) curl --fail --silent --show-error --location --proto-redir =https --output "$2" "$1" ;;
+    http://* | https://*)
+      command -v curl >/dev/null || fail "a URL needs curl; download the tarball, and give its path"
+      curl --fail --silent --show-error --location --proto-redir =https --output "$2" "$1"
+      ;;
     *) cp -- "$1" "$2" ;;
   esac
 }
@@ -49,7 +52,7 @@ done
 umask 022
 mkdir -p "$prefix/lib" "$prefix/bin"
 work=$(mktemp -d "$home.install-XXXXXX") # On the target's file system, so that the files can be renamed into place.
-trap 'rm -rf --one-file-system "$work"' EXIT
+trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 
 if [ -z "$sha256" ]; then
@@ -76,12 +79,6 @@ for file in man/man1/troupe.1 bash-completion/completions/troupe; do
 done
 echo "Installed $version in $home"
 
-for tool in runc conmon nft iptables ip; do
-  PATH=$PATH:/usr/sbin:/sbin command -v $tool >/dev/null || echo "Warning: $tool is not installed; pods need it" >&2
-done
-# The bundled OpenSSL looks for the system's CAs where Debian keeps them.
-[ -d /usr/lib/ssl/certs ] || echo "Warning: set SSL_CERT_FILE in /etc/default/troupe to the system's CA bundle" >&2
-
 [ -n "$service" ] || exit 0
 mkdir -p "${unit%/*}"
 sed "s|@TROUPE_PROGRAM@|$link|" "$home/share/troupe.service.in" >"$unit"
@@ -89,6 +86,8 @@ if [ "$prefix" = /usr/local ] && [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   systemctl enable troupe.service
   echo "Start the service, or restart it with this version: systemctl restart troupe"
+elif ! command -v systemctl >/dev/null; then
+  echo "This host has no systemd. Start a cluster with: $link up --detach"
 else
   echo "Enable and start the service: systemctl enable --now $unit"
 fi

@@ -1,0 +1,39 @@
+# Three nodes that find each other on the Compose network. They share a secret, which Compose reads from .env:
+#   echo "TROUPE_DISCOVERY_SECRET=$(docker run --rm localhost/troupe:@VERSION@ token discovery-secret)" >.env
+#   docker compose up --detach --wait
+name: troupe
+
+x-node: &node
+  image: localhost/troupe:@VERSION@
+  privileged: true
+  cgroup: private
+  restart: unless-stopped
+  stop_grace_period: 90s
+
+x-secret: &secret
+  TROUPE_DISCOVERY_SECRET: ${TROUPE_DISCOVERY_SECRET:?create .env as the top of compose.yaml shows}
+
+services:
+  server:
+    <<: *node
+    hostname: server
+    environment: *secret
+    ports: ["127.0.0.1:6443:6443"]
+    volumes: ["server:/var/lib/troupe"]
+  worker1:
+    <<: *node
+    hostname: worker1
+    environment: &worker
+      <<: *secret
+      TROUPE_DISCOVER: "true"
+    volumes: ["worker1:/var/lib/troupe"]
+  worker2:
+    <<: *node
+    hostname: worker2
+    environment: *worker
+    volumes: ["worker2:/var/lib/troupe"]
+
+volumes:
+  server:
+  worker1:
+  worker2:
