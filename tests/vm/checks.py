@@ -7,8 +7,13 @@ import contextlib
 import re
 from collections.abc import Iterator
 
-from machine import Machine, MachineFailure
+from machine import Machine, MachineFailure, expect
+from release_checks import PODS, upgrade_bundle
 
+# The package recommends the first two. The checks themselves need the others.
+PACKAGES = """kubernetes-client uidmap man-db libpam-systemd nftables iptables ufw firewalld containerd
+containernetworking-plugins"""
+SAMPLE_IMAGE = "/usr/share/doc/troupe/examples/sample-image.tar"
 KUBECTL = "export KUBECONFIG=/var/lib/troupe/kubeconfig\n"
 ASK = KUBECTL + "kubectl exec deploy/web -- wget -qO- http://web.default.svc.cluster.local/"
 # What every pod needs: names of the cluster, services, the API server. Each question has a connection of its own.
@@ -83,13 +88,6 @@ done
 trap 'kill -CONT $node || true' EXIT
 kill -STOP $node
 """
-# The PIDs of the sample's containers, with their start times because PIDs are reused.
-PODS = "for p in $(pgrep -f '^.*sh /bin/serve'); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done | sort"
-
-
-def expect(holds: bool, what: str) -> None:
-    if not holds:
-        raise MachineFailure(what)
 
 
 def pods(m: Machine) -> str:
@@ -164,7 +162,7 @@ def check_start(m: Machine) -> None:
 
 
 def check_sample(m: Machine) -> None:
-    m.run("troupe image load /mnt/web.tar")
+    m.run(f"troupe image load {SAMPLE_IMAGE}")
     m.run(KUBECTL + "kubectl apply -f /usr/share/doc/troupe/examples/web.yaml")
     sample_answers(m)
 
@@ -208,13 +206,9 @@ def check_workloads_have_qos_weights_and_cannot_exhaust_the_node(m: Machine) -> 
 
 def check_workloads_signal_their_children_under_a_stacked_profile(m: Machine) -> None:
     """On Debian 13, crun has a profile of its own, on which it stacks the container's."""
-    m.run("echo 'profile crun flags=(attach_disconnected) { file, capability, signal, ptrace, }' | apparmor_parser -r")
-    try:
-        stacked = "aa-exec -p 'troupe-default//&crun' -- sh -c "
-        m.run(stacked + "'cat /proc/self/attr/current; sleep 30 & kill $!'")
-        expect(m.call(f'sleep 30 & {stacked} "kill $!"')[0] != 0, "a container can signal the host's processes")
-    finally:
-        m.run("echo 'profile crun {}' | apparmor_parser -R")
+    stacked = "aa-exec -p 'troupe-default//&crun' -- sh -c "
+    m.run(stacked + "'cat /proc/self/attr/current; sleep 30 & kill $!'")
+    expect(m.call(f'sleep 30 & {stacked} "kill $!"')[0] != 0, "a container can signal the host's processes")
 
 
 def check_flushed_rules_come_back(m: Machine) -> None:
@@ -262,9 +256,8 @@ def check_upgrade_leaves_pods_alone(m: Machine) -> None:
 
 
 def check_upgrade_command(m: Machine) -> None:
-    before, main = pods(m), service_property(m, "MainPID")
-    m.run("cp /usr/bin/troupe /root/next && echo another build >>/root/next && troupe upgrade /root/next --timeout 15m", 1800)
-    m.run(f"systemctl is-active troupe && cmp /root/next /proc/{main}/exe")
+    before = pods(m)
+    upgrade_bundle(m, "/usr/lib/troupe")
     sample_answers(m)
     expect(pods(m) == before, "pods were restarted")
 
@@ -356,7 +349,7 @@ def other_cluster(m: Machine, flags: str) -> Iterator[str]:
     m.run("troupe down")
     prefix = "set -e; export TROUPE_DATA_DIR=/var/lib/other KUBECONFIG=/var/lib/other/kubeconfig\n"
     try:
-        m.run(prefix + f"troupe up --detach {flags}; troupe image load /mnt/web.tar", 1800)
+        m.run(prefix + f"troupe up --detach {flags}; troupe image load {SAMPLE_IMAGE}", 1800)
         yield prefix
     except MachineFailure as e:
         state = m.call(prefix + "kubectl get pods -o wide; kubectl events --types=Warning; tail -n 30 /var/lib/other/troupe.log")
@@ -403,7 +396,8 @@ def check_kernel_wireguard(m: Machine) -> None:
     data = "--data-dir /var/lib/second"
     with other_cluster(m, "--network wireguard --node-ip 10.88.0.1") as cluster:
         token = m.run(cluster + "troupe token create --roles worker").split()[-1]
-        m.run(f"{second} node --detach --join {token} --node-name second {data} && {second} image load /mnt/web.tar {data}", 1800)
+        m.run(f"{second} node --detach --join {token} --node-name second {data}", 1800)
+        m.run(f"{second} image load {SAMPLE_IMAGE} {data}")
         for node in ("debian", "second"):
             overrides = f'{{"spec": {{"nodeName": "{node}", "terminationGracePeriodSeconds": 1}}}}'
             m.run(cluster + f"kubectl run {node} --image docker.io/library/troupe-sample:1 --overrides '{overrides}'")
@@ -425,13 +419,13 @@ def check_ordinary_user(m: Machine) -> None:
     def as_user(script: str) -> str:
         return f"runuser -u dev -- env HOME=/home/dev XDG_RUNTIME_DIR=/run/user/$(id -u dev) sh -ec '{script}'"
 
-    m.run("id dev || useradd --create-home dev; loginctl enable-linger dev; install -o dev /mnt/web.tar /home/dev")
+    m.run("id dev || useradd --create-home dev; loginctl enable-linger dev")
     m.run(f"cat >/home/dev/pod.yaml <<'END'\n{LIMITED}END\ncat >/home/dev/delay.yaml <<'END'\n{DELAY}END")
     m.wait_for(as_user("systemctl --user is-active default.target"))
     created = m.run(as_user("troupe cluster create dev --nodes 2"), 1800)
     try:
         expect("not enforced" not in created, created)
-        m.run(as_user("troupe image load ~/web.tar --cluster dev; troupe kubectl apply -f ~/pod.yaml"))
+        m.run(as_user(f"troupe image load {SAMPLE_IMAGE} --cluster dev; troupe kubectl apply -f ~/pod.yaml"))
         m.wait_for(as_user("troupe kubectl wait --for=condition=Ready pod/limited --timeout=60s"))
         limits = m.run(as_user("troupe kubectl exec limited -- cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/cpu.max"))
         expect(limits == "67108864\n50000 100000\n", limits)
@@ -456,6 +450,7 @@ def check_purge_leaves_nothing(m: Machine) -> None:
     expect("store" in m.run("ls /var/lib/troupe"), "removal takes what the user stored")
     m.run("apt-get purge -y troupe", 1800)
     left = m.run(
+        "ls -d /usr/lib/troupe* /usr/bin/troupe* 2>/dev/null; "
         "ls -d /var/lib/troupe /run/troupe-* /etc/default/troupe /sys/fs/cgroup/{troupe,kubepods}* 2>/dev/null; "
         "find /var/lib/troupe /var/log/pods /var/log/containers -mindepth 1 2>/dev/null; "
         "grep /var/lib/kubelet /proc/mounts; pgrep -a troupe; nft list tables | grep troupe; "

@@ -1,129 +1,97 @@
-"""An ordinary Debian 12 machine in qemu: stock kernel, systemd, cgroup v2, AppArmor, and no network but its own.
+"""A machine in QEMU that runs shell scripts for the host. Its network reaches no other host.
 
-It runs under software emulation, 10 to 20 times slower than the machine below it: limits are long, and speed is no test.
+Software emulation is 10 to 20 times slower than the host, so timeouts are long and no check measures speed.
 """
 
+import dataclasses
 import itertools
 import os
 import pathlib
-import re
-import shutil
 import signal
 import socket
 import subprocess
 import time
 
-SYSTEM = """linux-image-amd64 systemd-sysv udev dbus kmod procps iproute2 apparmor nftables ca-certificates less man-db
-bash-completion libpam-systemd ufw firewalld containerd wireguard-tools""".split()
-
-# Runs what the host asks for: a number comes in, the script of that number lies in the shared folder, its status goes out.
-AGENT = """#!/bin/bash
-exec 3<>/dev/virtio-ports/orders
+# The host sends a number. The agent runs the script with that number from the shared directory, and returns its status.
+AGENT = """#!/bin/sh
+until [ -e /dev/vport*p1 ]; do sleep 0.2; done
+exec 3<>"$(echo /dev/vport*p1)"
 while read -r number <&3; do
-  bash -l "/mnt/$number.sh" </dev/null >"/mnt/$number.out" 2>&1
+  "$SHELL" -l "/mnt/$number.sh" </dev/null >"/mnt/$number.out" 2>&1 3>&-
   echo "$number $?" >&3
 done
 """
-AGENT_UNIT = """[Unit]
-RequiresMountsFor=/mnt
-[Service]
-ExecStart=/usr/local/sbin/orders
-Environment=HOME=/root
-KillMode=process
-[Install]
-WantedBy=multi-user.target
-"""
+# With random addresses, QEMU would translate each program and its libraries again whenever they start.
+FAST_EMULATION = "norandmaps mitigations=off cryptomgr.notests quiet"
 
 
 class MachineFailure(Exception):
-    """The machine did not do what it was told; the text says what it said."""
+    """A script failed or timed out, or its result was wrong."""
 
 
-def mirror() -> str:
-    """Where this machine has its Debian packages from."""
-    sources = [pathlib.Path("/etc/apt/sources.list"), *pathlib.Path("/etc/apt/sources.list.d").glob("*")]
-    lines = [line for f in sources if f.is_file() for line in f.read_text().splitlines() if not line.startswith("#")]
-    found = re.findall(r"https?://\S*debian\S*", "\n".join(lines))
-    return next((url for url in found if "security" not in url), "http://deb.debian.org/debian")
+@dataclasses.dataclass(frozen=True)
+class Image:
+    emulator: str
+    kernel: pathlib.Path
+    initramfs: pathlib.Path
+    disk: pathlib.Path
+    kernel_arguments: str
+    wait_for_boot: str = "true"
 
 
-def dependencies(package: pathlib.Path) -> list[str]:
-    """Names of what a package depends on and recommends, without versions and other choices. Some are names that other
-    packages provide, which apt knows."""
-    fields = subprocess.run(
-        ["dpkg-deb", "-f", package, "Depends", "Recommends"], capture_output=True, text=True, check=True
-    ).stdout
-    relations = re.sub(r"^\w+: ", "", fields, flags=re.MULTILINE).replace("\n", ",").split(",")
-    return sorted({match[0] for relation in relations if (match := re.search(r"[a-z0-9][a-z0-9+.-]+", relation))})
+def expect(condition: bool, message: str) -> None:
+    if not condition:
+        raise MachineFailure(message)
+
+
+def write(path: pathlib.Path, text: str, mode: int = 0o644) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(mode)
+
+
+def create_disk(root: pathlib.Path, directory: pathlib.Path) -> pathlib.Path:
+    disk = directory / "disk.img"
+    disk.unlink(missing_ok=True)
+    subprocess.run(["mke2fs", "-q", "-t", "ext4", "-d", root, disk, "8G"], stdout=subprocess.DEVNULL, check=True)
+    return disk
 
 
 class Machine:
-    def __init__(self, folder: pathlib.Path) -> None:
-        self.folder, self.root, self.share = folder, folder / "root", folder / "share"
+    def __init__(self, directory: pathlib.Path, image: Image, cpus: int) -> None:
+        self.directory, self.image, self.cpus, self.share = directory, image, cpus, directory / "share"
         self.qemu: subprocess.Popen[bytes] | None = None
         self.orders: socket.socket | None = None
         self.numbers = itertools.count(1)
-
-    def build(self, packages: list[str]) -> None:
-        """Its disk, with these packages beside those of the system: later it has no network to get them from."""
-        shutil.rmtree(self.root, ignore_errors=True)
-        self.folder.mkdir(parents=True, exist_ok=True)
-        self._make(["debootstrap", "--variant=minbase", f"--include={','.join(SYSTEM)}", "bookworm", str(self.root), mirror()])
-        within = ["chroot", str(self.root), "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-q"]
-        self._make([*within, "install", "-y", "--no-install-recommends", *packages])
-        self._make([*within, "clean"])
-        self._put("etc/fstab", "/dev/vda / ext4 defaults 0 1\nshare /mnt 9p trans=virtio,version=9p2000.L 0 0\n")
-        self._put("etc/hostname", "debian\n")
-        self._put("etc/hosts", "127.0.0.1 localhost\n127.0.1.1 debian\n")
-        self._put("etc/resolv.conf", "nameserver 127.0.0.1\n")  # debootstrap copies the host's file.
-        self._put("etc/systemd/network/lan.network", "[Match]\nName=en* eth*\n[Network]\nDHCP=ipv4\n")
-        self._put("etc/systemd/system/orders.service", AGENT_UNIT)
-        self._put("usr/local/sbin/orders", AGENT).chmod(0o755)
-        within = ["chroot", str(self.root), "systemctl"]
-        subprocess.run([*within, "enable", "systemd-networkd", "orders"], check=True, capture_output=True)
-        subprocess.run([*within, "disable", "firewalld", "containerd"], check=True, capture_output=True)  # Checks start them.
-        subprocess.run(["mke2fs", "-q", "-F", "-t", "ext4", "-d", self.root, self.folder / "disk.img", "8G"], check=True)
-
-    def _make(self, command: list[str]) -> None:
-        log = self.folder / "build.log"
-        with open(log, "a") as out:
-            if subprocess.run(command, check=False, stdout=out, stderr=out, stdin=subprocess.DEVNULL).returncode:
-                raise MachineFailure(f"{command[0]}: " + "\n".join(log.read_text().splitlines()[-5:]))
-
-    def _put(self, path: str, text: str) -> pathlib.Path:
-        file = self.root / path
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(text)
-        return file
+        self.cpu_seconds = 0.0
 
     def start(self, kernel_arguments: str = "") -> None:
-        """Returns when it takes orders."""
-        self.share.mkdir(exist_ok=True)
-        kernel, initrd = (max((self.root / "boot").glob(f"{name}-*")) for name in ("vmlinuz", "initrd.img"))
-        command = f"""qemu-system-x86_64 -machine pc -accel tcg,thread=multi -cpu max -smp 2 -m 3072 -display none -kernel {kernel}
-            -initrd {initrd} -append root=/dev/vda,rw,console=ttyS0 -serial file:{self.folder}/console.log
-            -drive file={self.folder}/disk.img,if=virtio,format=raw,cache=unsafe -device virtio-rng-pci
-            -netdev user,id=lan,restrict=on -device virtio-net-pci,netdev=lan
+        """Returns when the machine has booted."""
+        image = self.image
+        command = f"""{image.emulator} -accel tcg,thread=multi -smp {self.cpus} -m 3072 -nodefaults -display none
+            -kernel {image.kernel} -initrd {image.initramfs} -serial file:{self.directory}/console.log
+            -drive file={image.disk},if=virtio,format=raw,cache=unsafe -device virtio-rng-pci
+            -netdev user,id=lan,restrict=on -device virtio-net-pci,netdev=lan,romfile=
             -virtfs local,path={self.share},mount_tag=share,security_model=none
-            -device virtio-serial-pci -chardev socket,id=orders,path={self.folder}/orders,server=on,wait=off
-            -device virtserialport,chardev=orders,name=orders"""
-        words = [w.replace("root=/dev/vda,rw,", f"root=/dev/vda rw {kernel_arguments} ") for w in command.split()]
-        with open(self.folder / "qemu.log", "w") as log:
-            self.qemu = subprocess.Popen(["nice", "-n", "10", *words], stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+            -device virtio-serial-pci -chardev socket,id=orders,path={self.directory}/orders,server=on,wait=off
+            -device virtserialport,chardev=orders,name=orders""".split()
+        command += ["-append", f"root=/dev/vda rw {FAST_EMULATION} {image.kernel_arguments} {kernel_arguments}"]
+        with open(self.directory / "qemu.log", "w") as log:
+            self.qemu = subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         self.orders = self._connect()
-        self.run("systemctl is-system-running --wait || true", 1800)
+        self.run(image.wait_for_boot, 900)
 
     def _connect(self) -> socket.socket:
         end = time.monotonic() + 60
         while time.monotonic() < end and self.qemu and self.qemu.poll() is None:
             line = socket.socket(socket.AF_UNIX)
             try:
-                line.connect(str(self.folder / "orders"))
+                line.connect(str(self.directory / "orders"))
                 return line
             except OSError:
                 line.close()
                 time.sleep(0.1)
-        raise MachineFailure("qemu: " + (self.folder / "qemu.log").read_text())
+        raise MachineFailure("qemu: " + (self.directory / "qemu.log").read_text())
 
     def call(self, script: str, seconds: float = 600) -> tuple[int, str]:
         """Runs a script there as root; its status and output."""
@@ -147,7 +115,7 @@ class Machine:
             for line in heard.split(b"\n")[:-1]:
                 if line.startswith(b"%d " % number):
                     return int(line.split()[1])
-        raise MachineFailure(f"no answer in {seconds} s; see {self.folder}/console.log")
+        raise MachineFailure(f"no answer in {seconds} s; see {self.directory}/console.log")
 
     def run(self, script: str, seconds: float = 600) -> str:
         """The same for a script that must succeed; its output."""
@@ -174,20 +142,18 @@ class Machine:
         while time.monotonic() < end:
             try:
                 if self.run(identity, 30) != before:
-                    self.run("systemctl is-system-running --wait || true", 1800)
+                    self.run(self.image.wait_for_boot, 1800)
                     return
             except MachineFailure:
                 continue
-        raise MachineFailure(f"it did not come back; see {self.folder}/console.log")
+        raise MachineFailure(f"it did not come back; see {self.directory}/console.log")
 
     def stop(self) -> None:
         if self.orders:
             self.orders.close()
         if self.qemu:
+            before = os.times()
             self.qemu.send_signal(signal.SIGTERM)
             self.qemu.wait()
-
-    def missing_tools(self) -> list[str]:
-        return [t for t in ("qemu-system-x86_64", "debootstrap", "mke2fs") if not shutil.which(t)] + (
-            [] if os.geteuid() == 0 else ["root"]
-        )
+            after = os.times()
+            self.cpu_seconds += after.children_user + after.children_system - before.children_user - before.children_system

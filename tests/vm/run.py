@@ -1,51 +1,108 @@
-"""Installs the package on a Debian machine of its own and checks what its users count on (checks.py).
+"""Runs the files of a release on a machine in QEMU.
 
-  python3 tests/vm/run.py --package FILE.deb|DIR [--dir DIR] [--only WORD] [--report FILE.json]
-
-Of several packages in a directory the newest counts. With --dir the disk stays there and is used again; without, everything goes at the end.
+python3 tests/vm/run.py RUN [--release DIR] [--dir DIR] [--only WORD]... [--report FILE.json]
 """
 
 import argparse
+import dataclasses
 import json
+import os
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
 
+TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+sys.path += [str(TESTS / "support"), str(TESTS / "fresh")]
+import arm64_machine  # noqa: E402
 import checks  # noqa: E402
+import debian_machine  # noqa: E402
+import release_checks  # noqa: E402
 from containerd import pause_image  # noqa: E402
-from machine import Machine, MachineFailure, dependencies  # noqa: E402
+from machine import Image, Machine, MachineFailure  # noqa: E402
 
-SAMPLE = pathlib.Path(__file__).resolve().parents[2] / "tools/sample/make-image"
-
-
-def all_checks(word: str) -> list[str]:
-    """In the order of the file; --only leaves out others, but not those that everything stands on."""
-    names = [name for name in vars(checks) if name.startswith("check_")]
-    return [n for n in names if word in n or n in ("check_install", "check_start", "check_sample")]
+# All other checks depend on these.
+REQUIRED = "host", "install", "start", "sample"
+AMD64_TARBALL = {"troupe.tar.gz": "troupe-*-linux-x86_64.tar.gz"}
 
 
-def run_checks(machine: Machine, names: list[str]) -> dict[str, str]:
-    """The reasons of failures; empty for what holds."""
-    out: dict[str, str] = {}
-    for name in names:
+@dataclasses.dataclass(frozen=True)
+class Run:
+    checks: release_checks.Checks
+    files: dict[str, str]  # Maps a name in the shared directory to a pattern in the release.
+    log_command: str = "journalctl -u troupe -n 40 --no-pager"
+    packages: str = ""
+    arm64_page_kib: int = 0
+    cpus: int = 1  # A second CPU makes emulation less efficient.
+
+
+RUNS = {
+    "tarball": Run(
+        release_checks.TARBALL,
+        AMD64_TARBALL | {"troupe.tar.gz.sha256": "troupe-*-linux-x86_64.tar.gz.sha256", "install.sh": "install.sh"},
+        packages="busybox",
+    ),
+    "image": Run(
+        release_checks.IMAGE,
+        {"image.tar": "troupe-*-image-amd64.tar"},
+        "podman logs --tail 40 troupe",
+        packages="podman crun nftables",
+    ),
+    **{
+        f"arm64-{kib}k": Run(
+            release_checks.arm64(kib),
+            {"troupe.tar.gz": "troupe-*-linux-aarch64.tar.gz"},
+            "tail -n 40 /var/lib/troupe/troupe.log",
+            arm64_page_kib=kib,
+        )
+        for kib in arm64_machine.KERNELS
+    },
+    "package": Run(
+        {name.removeprefix("check_"): check for name, check in vars(checks).items() if name.startswith("check_")},
+        AMD64_TARBALL | {"troupe.deb": "troupe_*_amd64.deb"},
+        packages=checks.PACKAGES,
+        cpus=2,
+    ),
+}
+
+
+def fill_share(share: pathlib.Path, run: Run, release: pathlib.Path) -> None:
+    shutil.rmtree(share, ignore_errors=True)
+    share.mkdir(parents=True)
+    for name, pattern in run.files.items():
+        found = sorted(release.glob(pattern), key=lambda file: file.stat().st_mtime)
+        if not found:
+            sys.exit(f"{release} has no {pattern}; create it with tools/release")
+        shutil.copyfile(found[-1], share / name)
+    shutil.copyfile(TESTS / "release/checks.sh", share / "checks.sh")
+    (share / "pause.tar").write_bytes(pause_image())
+
+
+def create_image(run: Run, cache: pathlib.Path, directory: pathlib.Path) -> Image:
+    if run.arm64_page_kib:
+        return arm64_machine.create_image(directory, run.arm64_page_kib, directory / "share/troupe.tar.gz")
+    return debian_machine.create_image(cache, directory, run.packages.split())
+
+
+def run_checks(machine: Machine, run: Run, words: list[str]) -> dict[str, str]:
+    """Returns the reason of each failure, and an empty string for each check that passed."""
+    results: dict[str, str] = {}
+    for name, check in run.checks.items():
+        if name not in REQUIRED and not any(word in name for word in words):
+            continue
         begin = time.monotonic()
         try:
-            getattr(checks, name)(machine)
-            out[name] = ""
+            check(machine)
+            results[name] = ""
         except MachineFailure as e:
-            out[name] = str(e)
-            log = machine.call("journalctl -u troupe -n 40 --no-pager")[1]
-            print(f"{e}\n{log}", flush=True)
-        print(
-            f"{'FAILED ' if out[name] else 'ok     '} {name.removeprefix('check_')} ({time.monotonic() - begin:.0f} s)",
-            flush=True,
-        )
-    return out
+            results[name] = str(e)
+            print(f"{e}\n{machine.call(run.log_command)[1]}", flush=True)
+        print(f"{'FAILED ' if results[name] else 'ok     '} {name} ({time.monotonic() - begin:.0f} s)", flush=True)
+        if results[name] and name in REQUIRED:
+            break
+    return results
 
 
 def report(file: pathlib.Path, results: dict[str, str]) -> None:
@@ -64,46 +121,40 @@ def report(file: pathlib.Path, results: dict[str, str]) -> None:
     file.write_text(json.dumps({"testsuites": [{"name": "vm", "testsuite": cases}]}))
 
 
-def package_in(place: pathlib.Path) -> pathlib.Path:
-    found = sorted(place.glob("troupe_*.deb"), key=lambda f: f.stat().st_mtime) if place.is_dir() else [place]
-    if not found:
-        sys.exit(f"there is no package in {place} (target deb)")
-    return found[-1]
-
-
-def run(options: argparse.Namespace, folder: pathlib.Path) -> dict[str, str]:
-    package = package_in(options.package)
-    machine = Machine(folder)
-    if missing := machine.missing_tools():
-        sys.exit(f"missing: {', '.join(missing)} (tools/packages vm)")
-    packages, installed = dependencies(package), folder / "packages.json"
-    if not installed.exists() or json.loads(installed.read_text()) != packages:
-        machine.build(packages)
-        installed.write_text(json.dumps(packages))
-    machine.share.mkdir(exist_ok=True)
-    shutil.copyfile(package, machine.share / "troupe.deb")
-    (machine.share / "web.tar").unlink(missing_ok=True)  # Of the run before.
-    subprocess.run([SAMPLE, machine.share / "web.tar"], check=True, capture_output=True)
-    (machine.share / "pause.tar").write_bytes(pause_image())
+def execute(options: argparse.Namespace, cache: pathlib.Path) -> dict[str, str]:
+    run, directory, begin = RUNS[options.run], cache / options.run, time.monotonic()
+    fill_share(directory / "share", run, options.release)
+    machine = Machine(directory, create_image(run, cache, directory), run.cpus)
+    created = time.monotonic()
+    print(f"Created the disk in {created - begin:.0f} s", flush=True)
     try:
         machine.start()
-        return run_checks(machine, all_checks(options.only))
+        print(f"Booted {machine.run('uname -srm').strip()} in {time.monotonic() - created:.0f} s", flush=True)
+        return run_checks(machine, run, options.only or [""])
     finally:
         machine.stop()
+        print(f"The machine ran for {time.monotonic() - created:.0f} s, with {machine.cpu_seconds:.0f} s of CPU time")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--package", type=pathlib.Path, required=True)
-    parser.add_argument("--dir", type=pathlib.Path)
-    parser.add_argument("--only", default="")
-    parser.add_argument("--report", type=pathlib.Path)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("run", choices=RUNS)
+    parser.add_argument("--release", type=pathlib.Path, default=TESTS.parent / "build/dist", help="Output of tools/release")
+    parser.add_argument("--dir", type=pathlib.Path, help="Directory that keeps the root file systems for later runs")
+    parser.add_argument("--only", action="append", help="Part of the names of the checks to run after the sample")
+    parser.add_argument("--report", type=pathlib.Path, help="File for the results in Google Test's format")
     options = parser.parse_args()
+    if os.geteuid() != 0:
+        sys.exit("creating the machine's disk needs root; run this with sudo")
+    tools = "qemu-system-x86_64", "qemu-system-aarch64", "debootstrap", "mke2fs", "depmod", "busybox"
+    if missing := [tool for tool in tools if not shutil.which(tool)]:
+        sys.exit(f"missing: {', '.join(missing)}; run tools/packages vm")
     if options.dir:
-        results = run(options, options.dir.resolve())
+        results = execute(options, options.dir.resolve())
     else:
-        with tempfile.TemporaryDirectory(prefix="troupe-vm-") as folder:
-            results = run(options, pathlib.Path(folder))
+        # /tmp may be in memory, and is then too small for the disk.
+        with tempfile.TemporaryDirectory(prefix="troupe-vm-", dir="/var/tmp") as directory:
+            results = execute(options, pathlib.Path(directory))
     if options.report:
         report(options.report, results)
     failed = sum(bool(why) for why in results.values())

@@ -1,0 +1,90 @@
+"""An ordinary Debian 13 machine for amd64, with the stock kernel, systemd, cgroup v2 and AppArmor."""
+
+import pathlib
+import shutil
+import subprocess
+
+import debian_root
+from machine import AGENT, Image, create_disk, write
+
+SYSTEM = "linux-image-amd64 systemd-sysv udev dbus kmod procps iproute2 apparmor ca-certificates".split()
+AGENT_UNIT = """[Unit]
+RequiresMountsFor=/mnt
+[Service]
+ExecStart=/usr/local/sbin/orders
+Environment=HOME=/root SHELL=/bin/bash
+KillMode=process
+[Install]
+WantedBy=multi-user.target
+"""
+# Compiling all of Debian's AppArmor profiles would add two minutes to the boot. These are the ones that concern containers.
+PROFILES = "busybox", "crun", "podman", "runc", "slirp4netns", "unprivileged_userns"
+UNUSED_UNITS = "getty.target", "timers.target", "modprobe@drm.service", "e2scrub_reap.service"
+KERNEL_ARGUMENTS = "console=ttyS0 systemd.default_timeout_start_sec=900 systemd.default_device_timeout_sec=900"
+KERNEL_ARGUMENTS += " modprobe.blacklist=ata_piix,ata_generic,floppy,i2c_piix4,pcspkr,psmouse"  # These devices are unused.
+# This CPU has no AVX, which is slow to emulate and which the release must not need.
+EMULATOR = "qemu-system-x86_64 -machine pc -cpu Nehalem"
+
+
+def run_inside(root: pathlib.Path, *command: str) -> None:
+    unshare = "unshare", "--pid", "--fork", "--mount-proc", f"--root={root}"
+    subprocess.run([*unshare, "env", "DEBIAN_FRONTEND=noninteractive", *command], stdin=subprocess.DEVNULL, check=True)
+
+
+def install(root: pathlib.Path, packages: list[str]) -> None:
+    options = "-qq", "--no-install-recommends", "--option=Dpkg::Options::=--force-unsafe-io"
+    run_inside(root, "apt-get", *options, "install", *packages)
+    run_inside(root, "apt-get", "clean")
+
+
+def create_base(root: pathlib.Path) -> None:
+    debian_root.create(root, "13")
+    # An initramfs with all drivers takes long to create, and to unpack under emulation.
+    write(root / "etc/initramfs-tools/conf.d/vm", "MODULES=list\n")
+    write(root / "usr/share/initramfs-tools/modules.d/vm", "virtio_pci\nvirtio_blk\next4\ncrc32c_generic\n")
+    run_inside(root, "apt-get", "-qq", "update")
+    install(root, SYSTEM)
+
+
+def configure(root: pathlib.Path) -> None:
+    write(root / "etc/fstab", "/dev/vda / ext4 defaults 0 0\nshare /mnt 9p trans=virtio,version=9p2000.L 0 0\n")
+    write(root / "etc/hostname", "debian\n")
+    write(root / "etc/hosts", "127.0.0.1 localhost\n127.0.1.1 debian\n")
+    write(root / "etc/resolv.conf", "nameserver 127.0.0.1\n")  # debootstrap copies the host's file.
+    write(root / "etc/systemd/network/lan.network", "[Match]\nName=en* eth*\n[Network]\nDHCP=ipv4\n")
+    write(root / "etc/systemd/system/orders.service", AGENT_UNIT)
+    write(root / "usr/local/sbin/orders", AGENT, 0o755)
+    # The checks start the services that they need.
+    for unit in ("firewalld", "containerd"):
+        if (root / f"usr/lib/systemd/system/{unit}.service").exists():
+            run_inside(root, "systemctl", "--quiet", "disable", unit)
+    run_inside(root, "systemctl", "--quiet", "enable", "systemd-networkd", "orders")
+    run_inside(root, "systemctl", "--quiet", "mask", *UNUSED_UNITS)
+    for profile in (root / "etc/apparmor.d").iterdir():
+        if profile.is_file() and profile.name not in PROFILES:
+            profile.unlink()
+    (root / "usr/sbin/policy-rc.d").unlink(missing_ok=True)
+    # The machine cannot reach a mirror, and apt would spend minutes on reading the lists.
+    for path in (*root.glob("var/lib/apt/lists/*_*"), *root.glob("var/cache/apt/*.bin")):
+        path.unlink()
+
+
+def create_image(cache: pathlib.Path, directory: pathlib.Path, packages: list[str]) -> Image:
+    """Creates a new disk in `directory`. The roots are used again while their package lists stay the same."""
+    base, root = cache / "debian-base", directory / "root"
+    for path, wanted in ((base, SYSTEM), (root, SYSTEM + packages)):
+        stamp = path.with_suffix(".packages")
+        if stamp.exists() and stamp.read_text().split() == wanted:
+            continue
+        stamp.unlink(missing_ok=True)
+        shutil.rmtree(path, ignore_errors=True)
+        if path == base:
+            create_base(base)
+        else:
+            subprocess.run(["cp", "--archive", base, root], check=True)
+            install(root, packages)
+        write(stamp, "\n".join(wanted))
+    configure(root)
+    kernel, initramfs = (max((root / "boot").glob(f"{name}-*")) for name in ("vmlinuz", "initrd.img"))
+    disk = create_disk(root, directory)
+    return Image(EMULATOR, kernel, initramfs, disk, KERNEL_ARGUMENTS, "systemctl is-system-running --wait || true")
