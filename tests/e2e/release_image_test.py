@@ -2,28 +2,36 @@
 
 import contextlib
 import pathlib
+import re
 import shutil
 import tempfile
 
+import real_images_test
 from harness import Skipped, expect_equal, expect_in, wait_for
 from hosts import Hosts
 from long_tests import long_only
-from real_images_test import shell
 from tarball_test import TREE, output_of
 
 RUNS = "hosts"
 INIT_TEST = "container.a_node_that_is_the_first_process_does_the_work_of_init"
+# The test hosts have no systemd, and crun rejects a host that mounts both cgroup versions.
+PODMAN_SETTINGS = '[engine]\nruntime = "runc"\ncgroup_manager = "cgroupfs"\n'
+
+
+def shell(host, script):
+    return real_images_test.shell(host, f"export CONTAINERS_CONF=/run/containers.conf; {script}")
 
 
 @contextlib.contextmanager
 def podman_host(c):
     """Yields a host that has the image, the image's name, and the directory of the release."""
-    if not shutil.which("podman") or not shutil.which("podman-compose"):
-        raise Skipped("needs podman and podman-compose")
+    if not shutil.which("podman"):
+        raise Skipped("needs podman")
     with tempfile.TemporaryDirectory(dir=c.home) as folder, Hosts(1) as hosts:
         output_of(TREE / "tools/release", "--binary", c.troupe, "--format=image", "--fast", "--output", folder)
         [archive], host = pathlib.Path(folder).glob("*.tar"), hosts[0]
         shell(host, "mount -t tmpfs tmpfs /var/lib; mount -t tmpfs tmpfs /dev/shm")
+        shell(host, f"echo '{PODMAN_SETTINGS}' >$CONTAINERS_CONF")
         try:
             yield host, shell(host, f"podman load --quiet --input {archive}").split()[-1], folder
         finally:
@@ -31,12 +39,14 @@ def podman_host(c):
 
 
 def check(host, container, *names):
-    script = (TREE / "tests/release/checks.sh").read_text()
-    host.run("podman", "exec", "--interactive", container, "sh", "-s", "/examples", *names, stdin=script)
+    for name in names:
+        shell(host, f"podman exec --interactive {container} sh -s /examples {name} <{TREE}/tests/release/checks.sh")
 
 
 def wait_until_healthy(host, container):
-    wait_for(f"{container} to be healthy", lambda: host.call("podman", "healthcheck", "run", container).returncode == 0)
+    wait_for(
+        f"{container} to be healthy", lambda: "passed" in shell(host, f"! podman healthcheck run {container} || echo passed")
+    )
 
 
 def stop(host, container):
@@ -63,9 +73,11 @@ def test_one_container_is_a_cluster_that_survives_a_restart(c):
 
 @long_only(INIT_TEST)
 def test_three_containers_find_each_other(c):
+    if not shutil.which("podman-compose") or re.search(r"compose version:? 1\.0\.", output_of("podman-compose", "version")):
+        raise Skipped("needs podman-compose 1.1 or later")
     with podman_host(c) as (host, image, folder):
         shell(host, f'cd {folder}; echo "TROUPE_DISCOVERY_SECRET=$(podman run --rm {image} token discovery-secret)" >.env')
-        # podman-compose 1.0 ignores the file's `cgroup` key, which matters only with cgroup v1.
+        # podman-compose can ignore the file's `cgroup` key, which matters only with cgroup v1.
         shell(host, f"cd {folder}; podman-compose --project-name troupe --podman-run-args=--cgroupns=private up --detach")
         nodes = [f"troupe_{name}_1" for name in ("server", "worker1", "worker2")]
         for node in nodes:

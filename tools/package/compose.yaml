@@ -17,12 +17,14 @@ services:
   server:
     <<: *node
     hostname: server
+    networks: {nodes: {ipv4_address: 172.30.77.10}}
     environment: *secret
     ports: ["127.0.0.1:6443:6443"]
     volumes: ["server:/var/lib/troupe"]
   worker1:
     <<: *node
     hostname: worker1
+    networks: {nodes: {ipv4_address: 172.30.77.11}}
     environment: &worker
       <<: *secret
       TROUPE_DISCOVER: "true"
@@ -30,8 +32,15 @@ services:
   worker2:
     <<: *node
     hostname: worker2
+    networks: {nodes: {ipv4_address: 172.30.77.12}}
     environment: *worker
     volumes: ["worker2:/var/lib/troupe"]
+
+# Without fixed addresses, all nodes could get new ones in the same restart, and would not find each other again.
+networks:
+  nodes:
+    ipam:
+      config: [{subnet: 172.30.77.0/24}]
 
 volumes:
   server:

@@ -13,7 +13,10 @@ from bundle import DOCUMENTS, SAMPLE_IMAGE, Bundle, copy, write
 from sysroot import output_of
 
 HOME = "usr/local/lib/troupe"
-MEDIA_TYPE = "application/vnd.oci.image."
+# Podman ignores the health check of an image that has OCI's own media types. An OCI layout may also have Docker's.
+MANIFEST_TYPE = "application/vnd.docker.distribution.manifest.v2+json"
+CONFIG_TYPE = "application/vnd.docker.container.image.v1+json"
+LAYER_TYPE = "application/vnd.docker.image.rootfs.diff.tar.gzip"
 SECOND = 10**9
 
 
@@ -66,7 +69,7 @@ def store_blob(layout: Path, file: Path, media_type: str) -> tuple[str, dict[str
     """Moves the file into the layout. Returns its path there, and its descriptor."""
     digest, size = sha256(file), file.stat().st_size
     file.rename(layout / "blobs/sha256" / digest)
-    return f"blobs/sha256/{digest}", {"mediaType": MEDIA_TYPE + media_type, "digest": f"sha256:{digest}", "size": size}
+    return f"blobs/sha256/{digest}", {"mediaType": media_type, "digest": f"sha256:{digest}", "size": size}
 
 
 def store_document(layout: Path, document: dict[str, object], media_type: str) -> tuple[str, dict[str, object]]:
@@ -89,13 +92,13 @@ def build(bundle: Bundle, work: Path, target: Path, packer: Packer) -> None:
         "history": [{"created": created, "created_by": "tools/release"}],
     }
     output_of("gzip", f"-{packer.gzip_level}", "--no-name", layer)
-    layer_path, layer_descriptor = store_blob(layout, work / "layer.tar.gz", "layer.v1.tar+gzip")
-    config_path, config = store_document(layout, image, "config.v1+json")
-    manifest = {"schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json", "config": config, "layers": [layer_descriptor]}
+    layer_path, layer_descriptor = store_blob(layout, work / "layer.tar.gz", LAYER_TYPE)
+    config_path, config = store_document(layout, image, CONFIG_TYPE)
+    manifest = {"schemaVersion": 2, "mediaType": MANIFEST_TYPE, "config": config, "layers": [layer_descriptor]}
     # With this prefix, Docker and Podman use the same name, and never look for it in a public registry.
     name = f"localhost/troupe:{bundle.version}"
     annotations = {"io.containerd.image.name": name, "org.opencontainers.image.ref.name": name}
-    descriptor = store_document(layout, manifest, "manifest.v1+json")[1] | {"platform": platform, "annotations": annotations}
+    descriptor = store_document(layout, manifest, MANIFEST_TYPE)[1] | {"platform": platform, "annotations": annotations}
     write(layout / "index.json", json.dumps({"schemaVersion": 2, "manifests": [descriptor]}))
     write(layout / "oci-layout", json.dumps({"imageLayoutVersion": "1.0.0"}))
     write(layout / "manifest.json", json.dumps([{"Config": config_path, "RepoTags": [name], "Layers": [layer_path]}]))
