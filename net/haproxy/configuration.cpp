@@ -272,8 +272,7 @@ configuration configure(const settings& how, const routing_table& table) {
   auto head = [&](std::string_view digest) {
     return fmt::format(general_sections, fmt::arg("digest", digest), fmt::arg("directory", how.directory),
                        fmt::arg("socket", socket_file), fmt::arg("empty", empty_directory),
-                       fmt::arg("user", user_option(how)),
-                       fmt::arg("tuning", tuning));
+                       fmt::arg("user", user_option(how)), fmt::arg("tuning", tuning));
   };
   out.digest =
       certificates::sha256(head("") + middle + without_servers + parts.lookup.map + out.files["certificates.list"]);

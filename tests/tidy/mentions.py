@@ -24,7 +24,7 @@ OTHER_TOOLS = {
     "--hostname-override",
     "--oidc",
 }
-OTHER_TOOLS |= {"--make-rshared"}  # A flag of mount.
+OTHER_TOOLS |= {"--make-rshared", "--privileged"}  # Flags of mount and docker.
 # Labels in binary formats that happen to look like commands.
 NOT_COMMANDS = ("troupe discovery", "troupe store value")
 INVOCATION = re.compile(r"(?:^|[`'(|&;$] ?|sudo |  )troupe ([a-z][^`'|&;)#\n]*)", re.M)
