@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 import threading
@@ -66,6 +67,9 @@ def check_launcher(home, folder):
     expect_equal(
         output_of("env", "-i", "ONLY=this", home / "fallback/sh", "-c", "cd / && /usr/bin/env -u OLDPWD -u PWD"), "ONLY=this\n"
     )
+    with_colon = folder / "12:00"
+    output_of("cp", "--archive", "--link", home, with_colon)
+    expect_in("has a colon", run_command([str(with_colon / "bin/troupe"), "version"]).stderr)
     moved = shutil.copy(home / "bin/troupe", folder)
     expect_in("Keep the files of the release together", run_command([moved, "version"]).stderr)
 
@@ -112,3 +116,26 @@ def test_the_tarball_runs_and_upgrades_on_a_host_with_only_busybox(c):
         check_launcher(prefix / "lib/troupe", folder)
         check_preference(prefix / "bin/troupe", folder / "data")
         run_on_busybox(tarball, folder / "root")
+
+
+def test_installing_twice_keeps_the_files_of_a_running_node(c):
+    """A shell stands in for troupe. `troupe version` then runs the empty script of that name."""
+    with tempfile.TemporaryDirectory(dir=c.home) as name:
+        folder = pathlib.Path(name)
+        (folder / "release/bin").mkdir(parents=True)
+        shutil.copy("/bin/sh", folder / "release/bin/troupe")
+        (folder / "version").touch()
+
+        def install(build):
+            (folder / "release/build").write_text(build)
+            output_of("tar", "-C", folder, "--mtime=@0", "-czf", folder / "new.tar.gz", "release")
+            flags = "--no-service", "--prefix", folder / "prefix", "--sha256", checksum(folder / "new.tar.gz")
+            output_of("env", f"--chdir={folder}", TREE / "tools/package/install.sh", *flags, "new.tar.gz")
+            return {file.parent.name: file.read_text() for file in folder.glob("prefix/lib/*/build")}
+
+        install("running")
+        with subprocess.Popen([folder / "prefix/bin/troupe"], stdin=subprocess.PIPE):
+            install("wrong")
+            expect_equal(install("right"), {"troupe": "right", "troupe.previous": "running"})
+        for _ in range(2):  # The same tarball is installed only once.
+            expect_equal(install("later"), {"troupe": "later", "troupe.previous": "right"})

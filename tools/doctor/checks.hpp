@@ -10,8 +10,8 @@ namespace rules = policies::doctor;
 
 /// If `is_member` is false, `node` has the settings that a new node on this host would get. Leaves nothing on the host.
 [[nodiscard]] rules::findings examine_host(const actors::cluster::cluster_config& node, bool is_member);
-/// Reports which programs and CA certificates this process would use.
-[[nodiscard]] rules::findings examine_programs();
+/// Reports which programs and CA certificates a node uses. `node_pid` is unset if it is not running.
+[[nodiscard]] rules::findings examine_programs(std::optional<int> node_pid);
 /// The checks of this host that apply to the local cluster in `directory`. They do not need root.
 [[nodiscard]] rules::findings examine_local_cluster_host(const std::string& directory);
 /// Checks whether this host can join the cluster of the token. It does not send the token's secret.

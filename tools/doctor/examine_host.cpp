@@ -192,7 +192,7 @@ rules::findings examine_host(const cluster_config& node, bool is_member) {
     rules::append(out, examine_runtime(node));
     if (!node.disables(component::network)) rules::append(out, rules::check_network(read_network(node, is_member)));
   }
-  rules::append(out, examine_programs());
+  rules::append(out, examine_programs(is_running ? running_in(node.data_dir) : std::nullopt));
   if (!is_running) rules::append(out, rules::check_ports(read_ports(node, is_member)));
   rules::append(out, rules::check_time_sync(clock_is_synchronized()));
   rules::append(out, rules::check_disk(measure_disk(node.data_dir)));

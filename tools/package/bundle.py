@@ -97,6 +97,8 @@ def add_data(path: Path, root: DebianRoot) -> set[Path]:
     shutil.copytree(zones, path / "share/zoneinfo", ignore=shutil.ignore_patterns("localtime", "posix", "right"))
     busybox = root.program("busybox")
     output_of(TREE / "tools/sample/make-image", path / SAMPLE_IMAGE, busybox, root.architecture.name)
+    # The chaos examples name this file. It is not a link, so that a copy of their directory works.
+    copy(path / SAMPLE_IMAGE, path / DOCUMENTS / "examples/chaos/web.tar")
     return {authorities[0], zones / "Etc/UTC", busybox}
 
 

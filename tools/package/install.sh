@@ -23,6 +23,14 @@ fetch() {
   esac
 }
 
+is_running() {
+  for program in /proc/[0-9]*/exe; do
+    # shellcheck disable=SC3013
+    ! [ "$program" -ef "$1" ] || return 0
+  done
+  return 1
+}
+
 sha256="" prefix=/usr/local service=yes source=""
 while [ $# -gt 0 ]; do
   case $1 in
@@ -68,8 +76,13 @@ tar -xpzf "$work/tarball" -C "$work/new" --strip-components=1 --no-same-owner
 version=$("$work/new/bin/troupe" version) || fail "the binary does not run on this host; nothing was installed"
 echo "$actual" >"$work/new/tarball.sha256"
 if ! [ "$(cat "$home/tarball.sha256" 2>/dev/null)" = "$actual" ]; then
-  [ ! -e "$home.previous" ] || mv -T "$home.previous" "$work/discarded"
-  [ ! -e "$home" ] || mv -T "$home" "$home.previous"
+  if is_running "$home.previous/bin/troupe"; then
+    # The node has not restarted since the last installation. It still needs its files, and so does a rollback.
+    [ ! -e "$home" ] || mv -T "$home" "$work/discarded"
+  else
+    [ ! -e "$home.previous" ] || mv -T "$home.previous" "$work/discarded"
+    [ ! -e "$home" ] || mv -T "$home" "$home.previous"
+  fi
   mv -T "$work/new" "$home"
 fi
 ln -sfT "$home/bin/troupe" "$link"

@@ -137,6 +137,9 @@ __attribute__((used, visibility("hidden"))) _Noreturn void launch(char** stack) 
   struct location bundle;
   char loader_path[PATH_MAX + 16], extensions[PATH_MAX + 32];
   find_bundle(argc > 0 ? argv[0] : "", &bundle);
+  /* A node passes the bundle's directories on in PATH, which cannot express a colon. */
+  for (const char* each = bundle.root; *each != '\0'; ++each)
+    if (*each == ':') fail("run from a directory whose path has a colon: ", bundle.root);
   append(append(loader_path, bundle.root), "/lib/ld.so");
   const Elf64_Ehdr* loader = map_loader(loader_path, find_entry(auxiliary, AT_PAGESZ)->a_un.a_val);
   if (loader == NULL) fail("load ", loader_path);
