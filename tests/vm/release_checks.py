@@ -116,7 +116,9 @@ def wait_until_healthy(m: Machine) -> None:
 
 def check_start_container(m: Machine) -> None:
     image = m.run("podman load --quiet --input /mnt/image.tar").split()[-1]
-    m.run(f"podman run --detach --name troupe --privileged --hostname troupe --volume troupe:/var/lib/troupe {image}")
+    # Podman does not load br_netfilter, so the node needs the host's modules.
+    volumes = "--volume troupe:/var/lib/troupe --volume /lib/modules:/lib/modules:ro"
+    m.run(f"podman run --detach --name troupe --privileged --hostname troupe {volumes} {image}")
     wait_until_healthy(m)
 
 
