@@ -30,7 +30,7 @@ def podman_host(c):
     with tempfile.TemporaryDirectory(dir=c.home) as folder, Hosts(1) as hosts:
         output_of(TREE / "tools/release", "--binary", c.troupe, "--format=image", "--fast", "--output", folder)
         [archive], host = pathlib.Path(folder).glob("*.tar"), hosts[0]
-        shell(host, "mount -t tmpfs tmpfs /var/lib; mount -t tmpfs tmpfs /dev/shm")
+        shell(host, "mount -t tmpfs tmpfs /var/lib; mount -t tmpfs tmpfs /dev/shm; mkdir -p /lib/modules")
         shell(host, f"echo '{PODMAN_SETTINGS}' >$CONTAINERS_CONF")
         try:
             yield host, shell(host, f"podman load --quiet --input {archive}").split()[-1], folder
@@ -58,7 +58,7 @@ def stop(host, container):
 def test_one_container_is_a_cluster_that_survives_a_restart(c):
     with podman_host(c) as (host, image, folder):
         run = "podman run --detach --name troupe --hostname troupe --privileged --cgroupns private --stop-timeout 90"
-        run += f" --volume troupe:/var/lib/troupe --publish 127.0.0.1:6443:6443 {image}"
+        run += f" --volume troupe:/var/lib/troupe --volume /lib/modules:/lib/modules:ro --publish 127.0.0.1:6443:6443 {image}"
         shell(host, run)
         wait_until_healthy(host, "troupe")
         shell(host, f"podman exec troupe cat /var/lib/troupe/kubeconfig >{folder}/troupe.yaml")

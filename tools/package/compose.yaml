@@ -20,7 +20,7 @@ services:
     networks: {nodes: {ipv4_address: 172.30.77.10}}
     environment: *secret
     ports: ["127.0.0.1:6443:6443"]
-    volumes: ["server:/var/lib/troupe"]
+    volumes: ["server:/var/lib/troupe", "/lib/modules:/lib/modules:ro"]
   worker1:
     <<: *node
     hostname: worker1
@@ -28,13 +28,13 @@ services:
     environment: &worker
       <<: *secret
       TROUPE_DISCOVER: "true"
-    volumes: ["worker1:/var/lib/troupe"]
+    volumes: ["worker1:/var/lib/troupe", "/lib/modules:/lib/modules:ro"]
   worker2:
     <<: *node
     hostname: worker2
     networks: {nodes: {ipv4_address: 172.30.77.12}}
     environment: *worker
-    volumes: ["worker2:/var/lib/troupe"]
+    volumes: ["worker2:/var/lib/troupe", "/lib/modules:/lib/modules:ro"]
 
 # Without fixed addresses, all nodes could get new ones in the same restart, and would not find each other again.
 networks:
