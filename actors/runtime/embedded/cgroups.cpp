@@ -96,23 +96,24 @@ bool cgroups::has_oom_groups() const { return version_ == oci::cgroup_version::v
 
 cgroups::outcome cgroups::open_top() const {
   if (version_ == oci::cgroup_version::v1 || !usable_) return {};
-  auto open = [&]() -> outcome {
-    for (std::string controller : {"cpu", "memory", "pids"})
-      if (has_controller(controller))
-        if (auto done = files::put(mount_ + "/cgroup.subtree_control", "+" + controller); !done) return done;
-    return {};
-  };
-  auto done = open();
+  // In a cgroup that has processes, the kernel rejects the memory controller but accepts cpu and pids. The cgroup then
+  // becomes threaded, and no process can leave it. So the processes move first, and one write enables all controllers.
+  std::vector<std::string> controllers;
+  for (const std::string name : {"cpu", "memory", "pids"})
+    if (has_controller(name)) controllers.push_back("+" + name);
+  const auto open = [&] { return files::put(mount_ + "/cgroup.subtree_control", text::join(controllers, " ")); };
   // The top of the whole machine may have processes and groups with limits, and does not have this file.
-  if (done || !files::exists(mount_ + "/cgroup.events")) return done;
-  if (::mkdir((mount_ + "/init").c_str(), 0755) != 0 && errno != EEXIST) return files::failure("create cgroup /init");
+  if (!files::exists(mount_ + "/cgroup.events")) return open();
   // Some may start others meanwhile.
   constexpr int tries = 10;
-  for (int i = 0; i < tries && !done; ++i) {
-    for (int pid : pids_in(mount_ + "/cgroup.procs")) (void)enter("/init", pid);
-    done = open();
+  for (int i = 1;; ++i) {
+    for (int pid : pids_in(mount_ + "/cgroup.procs")) {
+      if (::mkdir((mount_ + "/init").c_str(), 0755) != 0 && errno != EEXIST)
+        return files::failure("create cgroup /init");
+      (void)enter("/init", pid);
+    }
+    if (auto done = open(); done || i == tries) return done;
   }
-  return done;
 }
 
 cgroups::outcome cgroups::make(const std::string& path, const oci::resources& limits) const {

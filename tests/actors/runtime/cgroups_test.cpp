@@ -109,8 +109,10 @@ TEST_F(cgroups_test, in_a_container_its_processes_make_room_for_pods) {
   EXPECT_FALSE(c.open_top());
   EXPECT_EQ(get("init/cgroup.procs"), "10");
   put("cgroup.subtree_control", "");
+  put("init/cgroup.procs", "");
   EXPECT_TRUE(c.open_top());
-  EXPECT_EQ(get("cgroup.subtree_control"), "+memory") << "one after the other, and none that is not there";
+  EXPECT_EQ(get("init/cgroup.procs"), "10") << "the kernel would accept +cpu, and make the cgroup threaded";
+  EXPECT_EQ(get("cgroup.subtree_control"), "+cpu +memory") << "in one write, and none that is not there";
 }
 
 TEST_F(cgroups_test, a_removed_group_takes_its_children_along) {
