@@ -24,6 +24,7 @@ SUBNET = "192.168.213"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 CLONE_NEWNS, CLONE_NEWUTS, CLONE_NEWIPC, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x4000000, 0x8000000, 0x20000000, 0x40000000
 MS_REC, MS_SHARED, MNT_DETACH, PR_SET_PDEATHSIG = 0x4000, 0x100000, 2, 1
+FORWARDED = signal.SIGINT, signal.SIGTERM
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -79,7 +80,9 @@ def run_as_init(options: argparse.Namespace) -> int:
     # A shell does not pass signals on, so they go to a whole process group. On a terminal, Ctrl-C already does that.
     own_group = not os.isatty(0)
     variables = environment(options.host_network)
-    child = subprocess.Popen(options.command, cwd=options.directory, env=variables, start_new_session=own_group)
+    child = subprocess.Popen(
+        options.command, cwd=options.directory, env=variables, start_new_session=own_group, preexec_fn=reset_signals
+    )
     forward_signals(child.pid, os.killpg if own_group else os.kill)
     while (ended := os.wait())[0] != child.pid:
         pass
@@ -91,9 +94,17 @@ def shell_status(wait_status: int) -> int:
     return code if code >= 0 else 128 - code
 
 
+def reset_signals() -> None:
+    """A background job of a shell starts with SIGINT ignored, and the command would inherit that."""
+    for number in FORWARDED:
+        signal.signal(number, signal.SIG_DFL)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, FORWARDED)
+
+
 def forward_signals(pid: int, send: Callable[[int, int], None] = os.kill) -> None:
-    for number in (signal.SIGINT, signal.SIGTERM):
+    for number in FORWARDED:
         signal.signal(number, lambda received, _: send(pid, received))
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, FORWARDED)
 
 
 @contextlib.contextmanager
@@ -130,6 +141,7 @@ def main() -> int:
         parser.error("the command is missing")
     with contextlib.nullcontext() if options.host_network else own_network():
         call("unshare", CLONE_NEWPID)
+        signal.pthread_sigmask(signal.SIG_BLOCK, FORWARDED)  # They stay pending until there is a process to forward them to.
         if init := os.fork():
             forward_signals(init)
             return shell_status(os.waitpid(init, 0)[1])
