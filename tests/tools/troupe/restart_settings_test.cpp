@@ -40,6 +40,7 @@ std::string sample_value(const actors::settings::setting& row) {
       {"load-balancer-pool", "192.0.2.240-192.0.2.250"},
       {"network", "wireguard"},
       {"node-taint", "site=north:NoSchedule"},
+      {"prefer-programs", "host"},
       {"runtime", "hollow"},
       {"runtime-handlers", "sysbox=/usr/bin/sysbox-runc"},
       {"service-cidr", "10.43.0.0/16"},
