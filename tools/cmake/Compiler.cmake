@@ -30,6 +30,14 @@ target_link_options(troupe_flags INTERFACE -Wl,--as-needed)
 target_compile_definitions(troupe_flags INTERFACE
   BOOST_ALL_NO_LIB BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
   $<$<NOT:$<CONFIG:Release>>:TROUPE_MUTATIONS>)
+# Troupe parses network input as root, so a memory error must stop the process instead of running on. Sanitizers replace
+# the functions that _FORTIFY_SOURCE checks, which also needs optimization.
+target_compile_options(troupe_flags INTERFACE -fstack-protector-strong -fstack-clash-protection)
+target_compile_definitions(troupe_flags INTERFACE _GLIBCXX_ASSERTIONS)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT TROUPE_SANITIZE)
+  set(TROUPE_FORTIFY -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+endif()
+target_link_options(troupe_flags INTERFACE -Wl,-z,relro,-z,now)
 # The code assumes that char is signed, as it is on x86.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(troupe_flags INTERFACE -fsigned-char)
@@ -108,11 +116,11 @@ function(_troupe_profile name header)
 endfunction()
 
 # Layout.cmake needs a section for each function.
-_troupe_profile(pure pch_pure.hpp OPTIONS -ffunction-sections)
-_troupe_profile(actor pch_actor.hpp OPTIONS -ffunction-sections)
+_troupe_profile(pure pch_pure.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY})
+_troupe_profile(actor pch_actor.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY})
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  _troupe_profile(pure_cold pch_pure.hpp OPTIONS -ffunction-sections ${TROUPE_COLD_OPTIONS})
-  _troupe_profile(actor_cold pch_actor.hpp OPTIONS -ffunction-sections ${TROUPE_COLD_OPTIONS})
+  _troupe_profile(pure_cold pch_pure.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
+  _troupe_profile(actor_cold pch_actor.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
 endif()
 if(TROUPE_TESTS)
   # Most test code runs once, so optimizing it costs more time than it saves.
