@@ -41,22 +41,23 @@ tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
   auto api = open_cluster(s.where, 10s);
   if (!api) return failure(api.error());
   const auto& to = (*api)->to();
-  auto key = net::certificates::random_name(net::certificates::system_random(), 32);
+  const auto new_key = [] { return net::certificates::random_name(net::certificates::system_random(), 32); };
+  const dashboard_keys keys{new_key(), new_key()};
   const boost::json::object cluster{{"name", to.context.empty() ? to.authority() : to.context}, {"server", to.url()}};
-  dashboard_proxy inside((*api)->transport(), to.path, to.user_headers(), key, boost::json::serialize(cluster));
+  dashboard_proxy inside((*api)->transport(), to.path, to.user_headers(), keys, boost::json::serialize(cluster));
   net::http::server_config config;
   config.port = s.port;
   auto server = net::http::server::start(
       config, [&inside](net::http::request r, const net::http::responder& back) { inside.handle(std::move(r), back); });
   if (!server) return failure(server.error());
-  auto address = fmt::format("http://127.0.0.1:{}/?key={}", (*server)->port(), key);
+  const auto address = fmt::format("http://127.0.0.1:{}/?key=", (*server)->port());
   fmt::print("The dashboard of {} is at\n\n"
              "  {}\n\n"
              "while this command runs. Press Ctrl+C to stop it.\n",
-             to.url(), address);
+             to.url(), address + keys.session);
   std::fflush(stdout);
   bench::catch_signals();
-  if (!s.no_browser) open_browser(address);
+  if (!s.no_browser) open_browser(address + keys.launch);
   while (!bench::interrupted())
     std::this_thread::sleep_for(std::chrono::milliseconds(bench::poll_limit_ms));
   (*api)->transport()->close();

@@ -1,4 +1,5 @@
 #include "tools/troupe/dashboard_proxy.hpp"
+#include "net/certificates/digest.hpp"
 #include "net/http/target.hpp"
 #include "net/websocket/handshake.hpp"
 #include "net/websocket/session.hpp"
@@ -7,6 +8,9 @@
 #include "tools/dashboard/site.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <fstream>
+#include <sstream>
+#include <unistd.h>
 #include <utility>
 
 namespace troupe::tools {
@@ -24,14 +28,34 @@ bool is_local(std::string_view host) {
   return name == "127.0.0.1" || name == "localhost";
 }
 
-/// Cookies know no ports, and the dashboards of two clusters may be open at once.
+/// Only scripts get a cookie. Its name has the port, because the dashboards of two clusters may be open at once.
 std::string cookie_of(const net::http::request& r, std::string_view key) {
   auto host = r.fields.find("host");
   auto colon = host.rfind(':');
   return fmt::format("troupe-dashboard-{}={}", colon == host.npos ? "80" : host.substr(colon + 1), key);
 }
 
-/// For the same reason a page at another port of this machine is sent with the cookie.
+/// Whether this process's user owns the client's end of a loopback connection.
+bool is_same_user(const net::http::peer& client) {
+  const auto wanted = fmt::format("0100007F:{:04X}", client.port);
+  std::ifstream table("/proc/net/tcp");
+  for (std::string line; std::getline(table, line);) {
+    std::string number, local, remote, state, queues, timer, retries, uid;
+    std::istringstream(line) >> number >> local >> remote >> state >> queues >> timer >> retries >> uid;
+    constexpr std::string_view established = "01";
+    if (local == wanted && state == established) return uid == std::to_string(::getuid());
+  }
+  return false;
+}
+
+/// A browser cannot set the headers of a WebSocket, so it offers the key as a protocol.
+std::string protocols_without_key(std::string_view offered) {
+  std::vector<std::string> kept;
+  for (const auto each : text::split(offered, ','))
+    if (each.find("base64url.bearer.") == each.npos) kept.emplace_back(text::trim(each));
+  return text::join(kept, ", ");
+}
+
 bool is_from_elsewhere(const net::http::request& r) {
   auto origin = r.fields.find("origin");
   return !origin.empty() && origin != fmt::format("http://{}", r.fields.find("host"));
@@ -66,34 +90,52 @@ void stream_over_socket(net::http::client& server, net::http::client_request wha
 } // namespace
 
 dashboard_proxy::dashboard_proxy(std::shared_ptr<net::http::client> server, std::string prefix, net::http::headers user,
-                                 std::string key, std::string cluster)
-    : server_(std::move(server)), prefix_(std::move(prefix)), user_(std::move(user)), key_(std::move(key)),
+                                 dashboard_keys keys, std::string cluster)
+    : server_(std::move(server)), prefix_(std::move(prefix)), user_(std::move(user)), keys_(std::move(keys)),
       cluster_(std::move(cluster)) {}
 
+bool dashboard_proxy::opens_session(const net::http::request& r) const {
+  const auto query = net::http::parse_query(r.query);
+  const std::string key(net::http::first(query, "key"));
+  if (r.path != "/" || key.empty()) return false;
+  if (net::certificates::equal_secrets(key, keys_.session)) return true;
+  return net::certificates::equal_secrets(key, keys_.launch) && r.peer && is_same_user(*r.peer) &&
+         !is_launched_.exchange(true);
+}
+
 bool dashboard_proxy::is_ours(const net::http::request& r) const {
-  auto wanted = cookie_of(r, key_);
-  for (auto cookie : text::split(r.fields.find("cookie"), ';'))
-    if (cookie.substr(std::min(cookie.find_first_not_of(' '), cookie.size())) == wanted) return true;
-  return false;
+  using net::certificates::equal_secrets;
+  if (equal_secrets(r.fields.find("authorization"), "Bearer " + keys_.session)) return true;
+  const auto wanted = cookie_of(r, keys_.session);
+  return std::ranges::any_of(text::split(r.fields.find("cookie"), ';'),
+                             [&](auto cookie) { return equal_secrets(text::trim(cookie), wanted); });
 }
 
 void dashboard_proxy::handle(net::http::request r, const net::http::responder& to) const {
   if (!is_local(r.fields.find("host")))
     return refuse_browser(to, 403, "This address only accepts browsers on this machine.\n");
-  if (r.path == "/" && net::http::first(net::http::parse_query(r.query), "key") == key_) {
-    to.respond(
-        302, {{"Location", "/dashboard/"}, {"Set-Cookie", cookie_of(r, key_) + "; Path=/; HttpOnly; SameSite=Strict"}},
-        std::string());
+  if (opens_session(r)) {
+    const bool is_browser = r.fields.contains("sec-fetch-dest");
+    net::http::headers fields{{"Cache-Control", "no-store"}};
+    fields.add("Location", is_browser ? "/dashboard/?key=" + keys_.session : "/dashboard/");
+    if (!is_browser) fields.add("Set-Cookie", cookie_of(r, keys_.session) + "; Path=/; HttpOnly; SameSite=Strict");
+    to.respond(302, std::move(fields), std::string());
     return;
   }
+  // A navigation has no key. It therefore loads the dashboard's own files, but never a page from a pod's proxy path.
+  if (r.path != "/dashboard/cluster" && r.path != "/dashboard/stream" && dashboard::serve(r, to)) return;
+  dashboard::take_socket_token(r);
   if (!is_ours(r) || is_from_elsewhere(r))
     return refuse_browser(to, 403, "Open the address that `troupe dashboard` has printed.\n");
+  const auto protocols = protocols_without_key(r.fields.find("sec-websocket-protocol"));
+  r.fields.remove("sec-websocket-protocol");
+  if (!protocols.empty()) r.fields.add("Sec-WebSocket-Protocol", protocols);
   if (net::websocket::wants_upgrade(r)) return open_socket(r, to);
   if (r.path == "/dashboard/cluster") {
     to.respond(200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, cluster_);
     return;
   }
-  if (!dashboard::serve(r, to)) relay_response(*server_, as_user(std::move(r)), to);
+  relay_response(*server_, as_user(std::move(r)), to);
 }
 
 net::http::client_request dashboard_proxy::as_user(net::http::request r) const {

@@ -13,6 +13,16 @@ export async function each_page_shows_its_content(world) {
   }
 }
 
+export async function other_pages_cannot_use_the_login(world) {
+  const page = await world.open("/list/namespaces");
+  await sees(page, "kube-system");
+  assert.equal(new URL(page.url()).search, "");
+  // A browser would send a cookie to every port of this address.
+  assert.deepEqual(await page.context().cookies(), []);
+  const response = await page.goto(`${world.door.origin}/api/v1/namespaces/default/pods/app/proxy/`);
+  assert.equal(response.status(), 403);
+}
+
 export async function pages_follow_a_cluster_that_changes(world) {
   const ns = await namespace(world, "changing");
   const page = await world.open(`/list/pods?ns=${ns}`);

@@ -124,9 +124,7 @@ export class World {
   /** As the administrator, by `troupe dashboard`. */
   async open(place, options, door = this.door) {
     const page = await this.newPage(options);
-    const [name, value] = door.cookie.split("=");
-    await page.context().addCookies([{ name, value, url: door.origin }]);
-    await page.goto(`${door.origin}/dashboard/#${place}`);
+    await page.goto(`${door.address}#${place}`);
     return page;
   }
 

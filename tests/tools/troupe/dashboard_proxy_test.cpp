@@ -17,7 +17,8 @@ struct dashboard_proxy_test : ::testing::Test {
   });
   std::shared_ptr<net::http::loop> loop = net::http::loop::start("test");
   std::shared_ptr<net::http::client> to_api = client_of(*api);
-  dashboard_proxy proxy{to_api, "/behind", {{"Authorization", "Bearer secret-token"}}, "key", R"({"name":"dev"})"};
+  dashboard_proxy proxy{
+      to_api, "/behind", {{"Authorization", "Bearer secret-token"}}, {"key", "launch"}, R"({"name":"dev"})"};
   std::unique_ptr<net::http::server> door =
       *net::http::server::start({}, [this](auto r, const auto& to) { proxy.handle(std::move(r), to); });
   std::shared_ptr<net::http::client> browser = client_of(*door);
@@ -44,6 +45,22 @@ TEST_F(dashboard_proxy_test, who_knows_the_address_acts_as_the_user_of_the_kubec
   EXPECT_EQ(ask("/dashboard/cluster", {{"Cookie", cookie}}).body, R"({"name":"dev"})");
   auto answer = ask("/api/v1/pods?limit=1", {{"Cookie", cookie}, {"Authorization", "Bearer other"}});
   EXPECT_EQ(answer.body, "GET /behind/api/v1/pods?limit=1\nauthorization Bearer secret-token\ncookie \nbody ");
+}
+
+TEST_F(dashboard_proxy_test, a_browser_gets_no_cookie_and_sends_the_key_itself) {
+  const auto opened = ask("/?key=key", {{"Sec-Fetch-Dest", "document"}});
+  EXPECT_EQ(opened.fields.find("location"), "/dashboard/?key=key");
+  EXPECT_FALSE(opened.fields.contains("set-cookie"));
+  EXPECT_EQ(ask("/dashboard/", {}).status, 200);
+  EXPECT_EQ(ask("/dashboard/cluster", {}).status, 403);
+  EXPECT_EQ(ask("/api", {{"Authorization", "Bearer key"}}).body,
+            "GET /behind/api?\nauthorization Bearer secret-token\ncookie \nbody ");
+}
+
+TEST_F(dashboard_proxy_test, the_key_on_the_command_line_works_once) {
+  EXPECT_EQ(ask("/api", {{"Authorization", "Bearer launch"}}).status, 403);
+  EXPECT_EQ(ask("/?key=launch", {}).status, 302);
+  EXPECT_EQ(ask("/?key=launch", {}).status, 403);
 }
 
 TEST_F(dashboard_proxy_test, nobody_else_does) {

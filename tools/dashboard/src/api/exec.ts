@@ -1,4 +1,4 @@
-import { token, type Status } from "./http";
+import { socketProtocols, type Status } from "./http";
 import { podsPath } from "./pods";
 
 /** The first byte of each message. */
@@ -17,18 +17,12 @@ export interface Listener {
   ended(status: Status | undefined): void;
 }
 
-/** A browser sets no fields of a WebSocket's handshake: the token goes as a protocol. */
-function protocols(): string[] {
-  const encoded = btoa(token.value).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-  return ["v5.channel.k8s.io", ...(encoded ? [`base64url.bearer.authorization.k8s.io.${encoded}`] : [])];
-}
-
 /** Runs a command in a container, with a terminal. */
 export function exec(ns: string, pod: string, container: string, command: string[], listener: Listener): Session {
   const query = new URLSearchParams({ container, stdin: "true", stdout: "true", tty: "true" });
   for (const word of command) query.append("command", word);
   const address = `${location.origin.replace(/^http/, "ws")}${podsPath(ns)}/${encodeURIComponent(pod)}/exec?${query}`;
-  const socket = new WebSocket(address, protocols());
+  const socket = new WebSocket(address, socketProtocols("v5.channel.k8s.io"));
   socket.binaryType = "arraybuffer";
   let status: Status | undefined;
   socket.onopen = () => listener.opened();

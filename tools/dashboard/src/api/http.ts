@@ -32,6 +32,32 @@ export const token = signal(sessionStorage.getItem(kept) ?? "");
 /** The server wants to know who asks. */
 export const signInWanted = signal(false);
 
+/**
+ * `troupe dashboard` passes its key in the first URL. The storage belongs to this origin alone, which includes the
+ * port, and lets links open in new tabs.
+ */
+function takeProxyKey(): string {
+  if (location.protocol !== "http:") return "";
+  const given = new URLSearchParams(location.search).get("key");
+  if (given) {
+    localStorage.setItem("troupe-key", given);
+    history.replaceState(null, "", location.pathname + location.hash);
+  }
+  return localStorage.getItem("troupe-key") ?? "";
+}
+
+const proxyKey = takeProxyKey();
+
+function bearer(): string {
+  return token.value || proxyKey;
+}
+
+/** A browser cannot set the headers of a WebSocket, so the token is offered as a second protocol. */
+export function socketProtocols(protocol: string): string[] {
+  const encoded = btoa(bearer()).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return [protocol, ...(encoded ? [`base64url.bearer.authorization.k8s.io.${encoded}`] : [])];
+}
+
 export function takeToken(text: string): void {
   token.value = text;
   if (text) sessionStorage.setItem(kept, text);
@@ -56,7 +82,7 @@ export function mayBeStarting(): boolean {
 
 export async function ask(path: string, options: Options = {}): Promise<Response> {
   const headers = new Headers({ Accept: options.accept ?? "application/json" });
-  if (token.value) headers.set("Authorization", `Bearer ${token.value}`);
+  if (bearer()) headers.set("Authorization", `Bearer ${bearer()}`);
   if (options.body !== undefined) headers.set("Content-Type", options.type ?? "application/json");
   const answer = await fetch(path, {
     method: options.method ?? "GET",

@@ -1,9 +1,10 @@
-import { ask, Refused, statusIn } from "./http";
+import { ask, Refused, socketProtocols, statusIn } from "./http";
 
 /** An answer by a WebSocket of `troupe dashboard`: its code, then its body. Nothing where no such socket opens. */
 function bySocket(path: string, accept: string, signal: AbortSignal): Promise<Response | undefined> {
   return new Promise((settle) => {
-    const socket = new WebSocket(`ws://${location.host}/dashboard/stream?${new URLSearchParams({ path, accept })}`);
+    const address = `ws://${location.host}/dashboard/stream?${new URLSearchParams({ path, accept })}`;
+    const socket = new WebSocket(address, socketProtocols("stream.troupe.dev"));
     socket.binaryType = "arraybuffer";
     let body: ReadableStreamDefaultController<Uint8Array> | undefined;
     const close = () => socket.close();
