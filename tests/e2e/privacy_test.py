@@ -101,6 +101,7 @@ def test_other_users_of_the_host_still_learn_that_a_node_runs(k):
             cwd="/",
         )
     expect_equal((done.returncode, done.stderr), (0, ""))
+    expect_in(f"process {k.cluster.process.pid}", done.stdout)
 
 
 def test_sysctls_that_are_not_safe_are_refused(k):

@@ -6,8 +6,11 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
+#include <sstream>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <thread>
 #include <unistd.h>
 
@@ -41,16 +44,31 @@ bool lock_exclusively(int lock) {
   return false;
 }
 
+/// For other users, who cannot open the file. Lines look like "1: FLOCK ADVISORY WRITE 812 fe:01:5301 0 EOF".
+std::optional<pid_t> holder_in_lock_table(const struct stat& file) {
+  // On Btrfs and overlays, stat reports a device with the major number 0 that differs from the one in the table.
+  const auto device =
+      major(file.st_dev) == 0 ? "" : fmt::format("{:02x}:{:02x}", major(file.st_dev), minor(file.st_dev));
+  const auto suffix = fmt::format("{}:{}", device, file.st_ino);
+  std::ifstream table("/proc/locks");
+  for (std::string line; std::getline(table, line);) {
+    std::string number, kind, advisory, mode, pid, identity;
+    std::istringstream(line) >> number >> kind >> advisory >> mode >> pid >> identity;
+    if (kind == "FLOCK" && mode == "WRITE" && identity.ends_with(suffix)) return text::parse_integer<pid_t>(pid);
+  }
+  return std::nullopt;
+}
+
 } // namespace
 
 tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& data_dir) {
   std::error_code error;
   std::filesystem::create_directories(data_dir, error);
   auto file = data_dir + "/lock";
-  net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
+  net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   const int fd = lock.number();
   if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
-  fchmod(fd, 0644); // `troupe status` must work for other users.
+  fchmod(fd, 0600); // Any user who can read the file can lock it. Earlier releases made it readable.
   if (!lock_exclusively(fd)) {
     auto pid = pid_in_lock(fd);
     return tl::make_unexpected(
@@ -83,6 +101,8 @@ std::optional<pid_t> running_in(const std::string& data_dir) {
   };
   const net::process::fd lock(open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!lock && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
+  if (struct stat status{}; !lock && errno == EACCES && ::stat(file.c_str(), &status) == 0)
+    return holder_in_lock_table(status);
   if (!lock) throw unknown(errno);
   // A starting node writes its process ID just after it takes the lock.
   for (int attempt = 0; attempt < 25; ++attempt) {

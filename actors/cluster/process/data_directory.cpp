@@ -62,8 +62,8 @@ bool is_membership_state(const std::string& name) {
 }
 
 constexpr mode_t others = S_IRWXO, group_writes = S_IWGRP;
-/// `troupe status` of another user reads the first two. Keys beside the certificates are closed one by one.
-constexpr std::array<std::string_view, 3> open_names{"cluster.json", "lock", "pki"};
+/// `troupe status` of another user reads the first. Keys beside the certificates are closed one by one.
+constexpr std::array<std::string_view, 2> open_names{"cluster.json", "pki"};
 
 tl::expected<void, std::string> close_to_others(const fs::path& path) {
   const auto file = net::owned::directory(path.parent_path()).open(path.filename().string());

@@ -22,5 +22,14 @@ TEST(data_dir_lock, a_status_check_does_not_look_like_a_running_node) {
   EXPECT_FALSE(data_dir_lock::take(directory).has_value());
 }
 
+TEST(data_dir_lock, other_users_cannot_open_it) {
+  const machine host;
+  const auto file = host.config.data_dir + "/lock";
+  ASSERT_TRUE(data_dir_lock::take(host.config.data_dir).has_value());
+  std::filesystem::permissions(file, std::filesystem::perms(0644)); // As earlier releases left it
+  ASSERT_TRUE(data_dir_lock::take(host.config.data_dir).has_value());
+  EXPECT_EQ(std::filesystem::status(file).permissions(), std::filesystem::perms(0600));
+}
+
 } // namespace
 } // namespace troupe::actors::cluster

@@ -36,9 +36,9 @@ TEST_F(permissions, a_directory_that_an_earlier_version_left_open_is_closed_to_o
   ASSERT_TRUE(closed) << closed.error();
   for (auto name : {"data/store", "data/pods", "data/logs", "run"})
     EXPECT_EQ(mode(name), 0750u) << name;
-  for (auto name : {"data/troupe.log", "data/roster.json"})
+  for (auto name : {"data/lock", "data/troupe.log", "data/roster.json"})
     EXPECT_EQ(mode(name), 0640u) << name;
-  for (auto name : {"data/cluster.json", "data/lock", "outside"})
+  for (auto name : {"data/cluster.json", "outside"})
     EXPECT_EQ(mode(name), 0644u) << name;
   EXPECT_EQ(mode("data/pki"), 0775u);
   c.run_dir = (root / "none").string();
