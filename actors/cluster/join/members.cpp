@@ -48,20 +48,6 @@ certificates::key requested_key(const std::string& signing_request) {
   return std::move(*holder);
 }
 
-std::string sign(const registrar_context& context, const node_record& node, const registry& all,
-                 const certificates::key& holder) {
-  if (const auto problem = context.env->clock_problem(); !problem.empty())
-    reject(api::service_unavailable("this API server cannot issue certificates, because " + problem));
-  const auto subject = policies::cluster::subject_of({node.id, node.name, node.control_plane});
-  // Links are opened from either side, so a node is server and client.
-  certificates::certificate_request csr{subject.common_name, subject.organizations, subject.dns_names, {}, true, true};
-  csr.ip_addresses = joining::serving_addresses(node, all.records(), context.config.api_addresses);
-  auto pem = certificates::issue_for(context.config.authority, holder, csr,
-                                     {context.env->now(), context.config.certificate_life}, context.random);
-  if (!pem) reject(api::internal_error(pem.error().message));
-  return std::move(*pem);
-}
-
 task<std::vector<api::object_ptr>> list_node_objects(const registrar_context& context) {
   const auto response = co_await context.api_client().nodes().list().or_error();
   if (const auto error = apiserver::failure_text(response); !error.empty())
@@ -69,6 +55,24 @@ task<std::vector<api::object_ptr>> list_node_objects(const registrar_context& co
   std::vector<api::object_ptr> objects;
   for (const auto& node : (*response)->items) objects.push_back(node.pointer());
   co_return objects;
+}
+
+task<std::string> sign(const registrar_context& context, const node_record& node, const registry& all,
+                       const certificates::key& holder, const question& request) {
+  if (const auto problem = context.env->clock_problem(); !problem.empty())
+    reject(api::service_unavailable("this API server cannot issue certificates, because " + problem));
+  const auto subject = policies::cluster::subject_of({node.id, node.name, node.control_plane});
+  // Links are opened from either side, so a node is server and client.
+  certificates::certificate_request csr{subject.common_name, subject.organizations, subject.dns_names, {}, true, true};
+  const auto& settings = context.config.settings;
+  joining::reserved_names reserved{context.config.api_addresses, settings.service_cidr + ',' + settings.cluster_cidr};
+  if (context.api_server && !node.control_plane && !joining::connects_from_own_address(node, request.address))
+    reserved.node_objects = co_await list_node_objects(context);
+  csr.ip_addresses = joining::serving_addresses(node, request.address, all.records(), reserved);
+  auto pem = certificates::issue_for(context.config.authority, holder, csr,
+                                     {context.env->now(), context.config.certificate_life}, context.random);
+  if (!pem) reject(api::internal_error(pem.error().message));
+  co_return std::move(*pem);
 }
 
 /// Saves a new node with the hash of its key, and counts one use of the token.
@@ -175,7 +179,7 @@ task<answer> join_service::join(const question& request) {
       const bool rejoins = known && known->value == node;
       if (node.keys && !rejoins) node.keys->running = config.key_version;
 
-      const auto certificate = sign(context_, node, all, holder);
+      const auto certificate = co_await sign(context_, node, all, holder, request);
       joining::join_reply reply{node, config.settings, certificate, config.trusted_authorities, {}, {}, all.records()};
       if (node.has(joining::component::apiserver)) add_private_keys(reply, config);
       if (!rejoins) {
@@ -244,7 +248,7 @@ task<answer> join_service::renew(const question& request) const {
       actors::cluster::erase_settings_report(txn, node.id);
     if (!wanted.signing_request.empty()) {
       const auto holder = requested_key(wanted.signing_request);
-      reply.certificate = sign(context_, node, all, holder);
+      reply.certificate = co_await sign(context_, node, all, holder, request);
       note_key(txn, all, node.id, certificates::sha256(holder.public_der()));
       spdlog::info("registrar: certificate_renewed id={} name={}", node.id, node.name);
     }
@@ -274,7 +278,8 @@ task<answer> join_service::catch_up(const question& request) {
   if (node.removed) reject(removed());
   or_reject(joining::check_catch_up(node, context_.config.key_version.number));
   // A signing request can be replayed, so the response must be useless without the node's key.
-  joining::renew_reply reply{node, sign(context_, node, all, holder), context_.config.trusted_authorities, {node}};
+  const auto certificate = co_await sign(context_, node, all, holder, request);
+  joining::renew_reply reply{node, certificate, context_.config.trusted_authorities, {node}};
   reply.key_version = context_.config.key_version;
   spdlog::info("registrar: node_caught_up id={} name={} address={}", node.id, node.name, request.address);
   co_return encoded_response(reply);

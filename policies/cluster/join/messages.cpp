@@ -1,5 +1,6 @@
 #include "policies/cluster/join/messages.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -73,6 +74,16 @@ tl::expected<json::object, std::string> read_reply(std::string_view text) {
   return o;
 }
 
+/// A host's own description is stored, logged and printed for the administrator, so it must be plain.
+std::string host_description_error(std::string_view address, std::initializer_list<std::string_view> words) {
+  constexpr std::size_t word_bytes_max = 253;
+  if (!address.empty() && !text::parse_strict_ip(address)) return "the node's address is not an IP address";
+  for (const auto word : words)
+    if (word.size() > word_bytes_max || std::ranges::any_of(word, [](char c) { return c < ' ' || c > '~'; }))
+      return "a field of the request is too long or has characters other than printable ASCII";
+  return {};
+}
+
 } // namespace
 
 std::string encode(const join_request& r) {
@@ -126,6 +137,8 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
     }
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
     return tl::make_unexpected(std::string("a port is out of range"));
+  if (auto error = host_description_error(r.address, {r.program}); !error.empty())
+    return tl::make_unexpected(std::move(error));
   return r;
 }
 
@@ -207,6 +220,8 @@ tl::expected<renew_request, std::string> decode_renew_request(std::string_view t
   r.oldest_keys = api::int_at(*o, {"oldestKeys"});
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
     return tl::make_unexpected(std::string("a port is out of range"));
+  if (auto error = host_description_error(r.address, {r.program, r.pod_cidr, r.process.value_or("")}); !error.empty())
+    return tl::make_unexpected(std::move(error));
   return r;
 }
 

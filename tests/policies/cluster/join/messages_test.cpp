@@ -90,5 +90,14 @@ TEST(messages, take_any_bytes) {
   EXPECT_FALSE(decode_join_request(R"({"linkPort":70000})").has_value());
 }
 
+TEST(messages, a_host_describes_itself_only_in_plain_text) {
+  for (const auto* text : {R"({"address":"\u001b]0;marker"})", R"({"address":"n1.example"})",
+                           R"({"program":"0.2.\u001b[2J"})", R"({"program":"0.2.\u009b2J"})"}) {
+    EXPECT_FALSE(decode_join_request(text).has_value()) << text;
+    EXPECT_FALSE(decode_renew_request(text).has_value()) << text;
+  }
+  EXPECT_TRUE(decode_renew_request(R"({"address":"fd00::1","program":"0.2.0+abc"})").has_value());
+}
+
 } // namespace
 } // namespace troupe::policies::joining
