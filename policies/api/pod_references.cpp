@@ -21,6 +21,24 @@ void visit_driver_secrets(auto source, auto visit) {
   visit(source.storageos().secret_ref());
 }
 
+std::string_view api_reference_of(corev1::volume volume) {
+  if (volume.config_map()) return "configmaps (via configmap volumes)";
+  if (volume.secret()) return "secrets (via secret volumes)";
+  if (volume.csi()) return "csidrivers (via CSI volumes)";
+  if (volume.glusterfs()) return "endpoints (via glusterFS volumes)";
+  if (volume.persistent_volume_claim()) return "persistentvolumeclaims";
+  if (volume.ephemeral()) return "persistentvolumeclaims (via ephemeral volumes)";
+  if (volume.azure_file()) return "secrets (via azureFile volumes)";
+  for (const auto source : volume.projected().sources()) {
+    if (source.config_map()) return "configmaps (via projected volumes)";
+    if (source.secret()) return "secrets (via projected volumes)";
+    if (source.service_account_token()) return "serviceaccounts (via projected volumes)";
+    if (source.cluster_trust_bundle()) return "clustertrustbundles";
+    if (source.pod_certificate()) return "podcertificates";
+  }
+  return {};
+}
+
 } // namespace
 
 void visit_secrets(corev1::pod pod, const on_name& visit) {
@@ -75,6 +93,20 @@ void visit_volume_secrets(corev1::persistent_volume volume,
   const auto csi = spec.csi();
   for (const auto secret : {csi.node_publish_secret_ref(), csi.node_stage_secret_ref(), csi.node_expand_secret_ref()})
     visit_secret(secret.ns(), secret.name());
+}
+
+std::string_view first_api_reference(corev1::pod pod) {
+  if (!pod.spec().service_account_name().empty()) return "serviceaccounts";
+  bool found = false;
+  const on_name note = [&](std::string_view) { found = true; };
+  visit_secrets(pod, note);
+  if (found) return "secrets";
+  visit_config_maps(pod, note);
+  if (found) return "configmaps";
+  if (!pod.spec().resource_claims().empty()) return "resourceclaims";
+  for (const auto volume : pod.spec().volumes())
+    if (const auto resource = api_reference_of(volume); !resource.empty()) return resource;
+  return {};
 }
 
 bool is_mirror_pod(corev1::pod pod) { return pod.annotations().contains("kubernetes.io/config.mirror"); }

@@ -19,6 +19,10 @@ void visit_claims(corev1::pod pod, const on_name& visit);
 void visit_volume_secrets(corev1::persistent_volume volume,
                           const std::function<void(std::string_view ns, std::string_view name)>& visit);
 
+/// Returns the resource of the first API object that the pod refers to, or an empty string. Static pods and their
+/// mirror pods must not refer to any.
+[[nodiscard]] std::string_view first_api_reference(corev1::pod pod);
+
 /// Whether a kubelet made it to show a static pod: nodes get no rights by it.
 [[nodiscard]] bool is_mirror_pod(corev1::pod pod);
 

@@ -114,21 +114,21 @@ std::optional<apiserver::reply> static_pod_manager::handle_call(const apiserver:
 }
 
 std::optional<informer::update> static_pod_manager::take_mirrors(const informer::update& u) {
-  auto about_mirror = [](const informer::change& c) {
-    auto& object = c.after ? c.after : c.before;
-    return object && static_pods::is_mirror(*object);
-  };
+  const auto is_mirror = [](const object_handle& pod) { return pod && static_pods::is_mirror(*pod); };
+  const auto about_mirror = [&](const informer::change& c) { return is_mirror(c.before) || is_mirror(c.after); };
   if (u.replace)
     for (auto& [key, s] : entries_)
       s.mirror = {};
   if (std::none_of(u.changes.begin(), u.changes.end(), about_mirror)) return std::nullopt;
   informer::update rest{.type = u.type, .replace = u.replace, .revision = u.revision, .changes = {}};
   std::vector<api::object_key> seen;
-  for (auto& c : u.changes) {
-    if (!about_mirror(c)) {
-      rest.changes.push_back(c);
-      continue;
-    }
+  for (const auto& whole : u.changes) {
+    // A pod can replace a mirror pod of the same name or be replaced by one, so each side of a change is sorted alone.
+    informer::change c, regular;
+    (is_mirror(whole.before) ? c : regular).before = whole.before;
+    (is_mirror(whole.after) ? c : regular).after = whole.after;
+    if (regular.before || regular.after) rest.changes.push_back(std::move(regular));
+    if (!c.before && !c.after) continue;
     auto& object = c.after ? c.after : c.before;
     auto& s = entries_[object->key()];
     if (c.after && (!s.mirror || s.mirror->revision() < c.after->revision())) s.mirror = c.after;

@@ -14,8 +14,6 @@ namespace troupe::policies::admission {
 
 namespace {
 
-using authorization::on_name;
-
 /// The node that asks; nothing for other users, and an empty name for a node without one.
 std::optional<std::string_view> asking_node(const user& by) {
   constexpr std::string_view prefix = "system:node:";
@@ -53,30 +51,6 @@ outcome check_owner(const request& req, const lookup& view, std::string_view nod
   return {};
 }
 
-/// A node must not make itself readers of objects.
-outcome check_new_references(const request& req, std::string_view node) {
-  auto no = [&](std::string_view what) {
-    return refuse(req, fmt::format("node \"{}\" can not create pods that reference {}", node, what));
-  };
-  auto& pod = *req.object;
-  const auto spec = corev1::pod(pod).spec();
-  if (!spec.service_account_name().empty()) return no("a service account");
-  bool found = false;
-  on_name note = [&](std::string_view) { found = true; };
-  authorization::visit_secrets(pod, note);
-  if (found) return no("secrets");
-  authorization::visit_config_maps(pod, note);
-  if (found) return no("configmaps");
-  for (const auto volume : spec.volumes())
-    for (const auto source : volume.projected().sources()) {
-      if (source.cluster_trust_bundle()) return no("clustertrustbundles");
-      if (source.pod_certificate()) return no("podcertificates");
-    }
-  for (const auto volume : spec.volumes())
-    if (volume.persistent_volume_claim()) return no("persistentvolumeclaims");
-  return {};
-}
-
 outcome check_new_pod(const request& req, const lookup& view, std::string_view node) {
   constexpr std::string_view mirror = "kubernetes.io/config.mirror";
   if (!authorization::is_mirror_pod(*req.object))
@@ -85,7 +59,9 @@ outcome check_new_pod(const request& req, const lookup& view, std::string_view n
   if (node_of(req.object) != node)
     return refuse(req, fmt::format("node \"{}\" can only create pods with spec.nodeName set to itself", node));
   if (auto done = check_owner(req, view, node); !done) return done;
-  return check_new_references(req, node);
+  if (const auto resource = authorization::first_api_reference(*req.object); !resource.empty())
+    return refuse(req, fmt::format("node \"{}\" can not create pods that reference {}", node, resource));
+  return {};
 }
 
 outcome check_pod_status(const request& req, std::string_view node) {
@@ -100,6 +76,8 @@ outcome check_pod_status(const request& req, std::string_view node) {
     return refuse(req, fmt::format("node \"{}\" cannot update resource claim statues", node));
   if (!same_at(*req.object, *req.old, {"status", "extendedResourceClaimStatus"}))
     return refuse(req, fmt::format("node \"{}\" cannot update extended resource claim status", node));
+  if (!same_at(*req.object, *req.old, {"status", "nodeAllocatableResourceClaimStatuses"}))
+    return refuse(req, fmt::format("node \"{}\" cannot update node allocatable resource claim statuses", node));
   return {};
 }
 
@@ -272,6 +250,9 @@ outcome restrict_node(const request& req, const lookup& view) {
   if (group == "resource.k8s.io" && resource == "resourceslices" && req.what == operation::create &&
       node_of(req.object) != node)
     return refuse(req, "can only create ResourceSlice with the same NodeName as the requesting node");
+  if (group == "resource.k8s.io" && resource == "resourceslices" && req.what == operation::remove && req.old &&
+      node_of(req.old) != node)
+    return refuse(req, "can only delete ResourceSlice with the same NodeName as the requesting node");
   return {};
 }
 

@@ -27,30 +27,6 @@ std::string digest(std::initializer_list<std::string_view> parts) {
   return fmt::format("{:016x}{:016x}", static_cast<std::uint64_t>(sum >> 64), static_cast<std::uint64_t>(sum));
 }
 
-/// Objects that the pod refers to: its node runs it without the API.
-std::string_view foreign_object(const json::object& pod) {
-  const auto spec = corev1::pod(pod).spec();
-  if (!spec.service_account_name().empty()) return "serviceaccounts";
-  std::string_view found;
-  auto visit = [&](auto visitor, std::string_view what) {
-    visitor(pod, [&](std::string_view) {
-      if (found.empty()) found = what;
-    });
-  };
-  visit(authorization::visit_secrets, "secrets");
-  visit(authorization::visit_config_maps, "configmaps");
-  visit(authorization::visit_claims, "persistentvolumeclaims");
-  if (!found.empty()) return found;
-  if (!spec.resource_claims().empty()) return "resourceclaims";
-  for (auto volume : spec.volumes())
-    for (auto source : volume.projected().sources()) {
-      if (source.service_account_token()) return "serviceaccounts";
-      if (source.cluster_trust_bundle()) return "clustertrustbundles";
-      if (source.pod_certificate()) return "podcertificates";
-    }
-  return {};
-}
-
 /// No controller would recreate a static pod that a taint has evicted.
 void tolerate_everything(corev1::pod_spec_editor spec) {
   const json::object all{{"operator", "Exists"}, {"effect", "NoExecute"}};
@@ -81,7 +57,7 @@ tl::expected<api::object_ptr, std::string> read(const json::value& document, std
   metadata.clear_creation_timestamp(); // Only the API gives one.
   const std::string name(pod.view().name());
   if (name.empty()) return tl::unexpected(std::string("invalid pod: name is needed for the pod"));
-  if (auto what = foreign_object(body); !what.empty())
+  if (auto what = authorization::first_api_reference(body); !what.empty())
     return tl::unexpected(fmt::format("static pods may not reference {}", what));
   std::string uid(pod.view().uid());
   if (uid.empty()) uid = digest({json::serialize(body), "host:", node, "file:", file});

@@ -197,5 +197,17 @@ TEST_F(static_pods, a_runtime_that_cannot_list_is_reported_until_it_can) {
   EXPECT_TRUE(problem_reasons().empty());
 }
 
+TEST_F(static_pods, a_pod_that_an_older_api_server_lets_become_a_mirror_is_stopped) {
+  create_pod();
+  follow();
+  ASSERT_EQ(phase(), "Running");
+  change_pod("web", [](api::json::object& body) {
+    api::set_at(body, {"metadata", "annotations", "kubernetes.io/config.mirror"}, "x");
+  });
+  advance(60s);
+  EXPECT_EQ(phase(), "gone");
+  EXPECT_TRUE(rt.sandboxes.empty());
+}
+
 } // namespace
 } // namespace troupe::actors::kubelet::testing

@@ -80,7 +80,7 @@ TEST(node_restriction, and_makes_mirror_pods_only) {
       {mirror(R"({"apiVersion":"v1","kind":"Node","name":"m","uid":"v","controller":true})", bound),
        "node m UID mismatch: expected v got u"},
       {mirror(owner, bound + R"(,"serviceAccountName":"default")"),
-       "node \"m\" can not create pods that reference a service account"},
+       "node \"m\" can not create pods that reference serviceaccounts"},
       {mirror(owner, bound + R"(,"containers":[{"name":"c","envFrom":[{"secretRef":{"name":"s"}}]}])"),
        "node \"m\" can not create pods that reference secrets"},
       {mirror(owner, bound + R"(,"imagePullSecrets":[{"name":"s"}])"),
@@ -91,6 +91,12 @@ TEST(node_restriction, and_makes_mirror_pods_only) {
        "node \"m\" can not create pods that reference clustertrustbundles"},
       {mirror(owner, bound + R"(,"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"c"}}])"),
        "node \"m\" can not create pods that reference persistentvolumeclaims"},
+      {mirror(owner, bound + R"(,"resourceClaims":[{"name":"a","resourceClaimName":"b"}])"),
+       "node \"m\" can not create pods that reference resourceclaims"},
+      {mirror(owner, bound + R"(,"volumes":[{"name":"v","ephemeral":{}}])"),
+       "node \"m\" can not create pods that reference persistentvolumeclaims (via ephemeral volumes)"},
+      {mirror(owner, bound + R"(,"volumes":[{"name":"v","csi":{"driver":"d"}}])"),
+       "node \"m\" can not create pods that reference csidrivers (via CSI volumes)"},
       {mirror(owner, bound + R"(,"containers":[{"name":"c"}])"), nullptr},
   };
   for (auto& c : cases) {

@@ -7,6 +7,8 @@ namespace troupe::policies::validation {
 
 void check_pod(report& out, const json::object& body);
 void check_pod_create(report& out, const json::object& body);
+/// Rejects changes to the annotations that admission has relied on. Every kind of update must call this.
+void check_fixed_pod_annotations(report& out, const json::object& body, const json::object& old);
 void check_pod_status(report& out, const json::object& body, const json::object& old);
 void check_pod_update(report& out, const json::object& body, const json::object& previous);
 

@@ -101,6 +101,7 @@ api::field_errors validate_resize(const json::object& pod, const json::object& o
   report out(errors, &old);
   check_metadata_update(out, object_or_empty(pod, {"metadata"}), object_or_empty(old, {"metadata"}));
   check_pod(out, pod);
+  check_fixed_pod_annotations(out, pod, old);
   auto &spec = spec_of(pod), &before = spec_of(old);
   auto only = [&](std::string_view why) {
     errors.clear();

@@ -114,6 +114,7 @@ void check_extended_claim_status(report& out, corev1::pod pod) {
 } // namespace
 
 void check_pod_status(report& out, const json::object& body, const json::object& old) {
+  check_fixed_pod_annotations(out, body, old);
   constexpr std::string_view natural = "must be a non-negative integer";
   for (const auto& [at, condition] :
        objects_in(status_at / "conditions", api::array_at(body, {"status", "conditions"})))

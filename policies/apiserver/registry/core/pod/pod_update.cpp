@@ -119,6 +119,7 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
 } // namespace
 
 void check_pod_update(report& out, const json::object& body, const json::object& previous) {
+  check_fixed_pod_annotations(out, body, previous);
   auto *spec = api::object_at(body, {"spec"}), *old = api::object_at(previous, {"spec"});
   if (!spec || !old) return;
   for (auto list : {"containers", "initContainers"})

@@ -81,6 +81,22 @@ void check_pod(report& out, const json::object& body) {
   check_images(out, spec);
 }
 
+void check_fixed_pod_annotations(report& out, const json::object& body, const json::object& old) {
+  const auto fixed_name = [](std::string_view key) -> std::string_view {
+    if (key.starts_with("container.apparmor.security.beta.kubernetes.io/")) return "AppArmor annotations";
+    return key == "kubernetes.io/config.mirror" ? "mirror pod annotation" : "";
+  };
+  const auto& now = object_or_empty(body, {"metadata", "annotations"});
+  const auto& before = object_or_empty(old, {"metadata", "annotations"});
+  for (const auto& each : before)
+    if (const auto name = fixed_name(each.key()); !name.empty())
+      if (const auto* value = now.if_contains(each.key()); !value || *value != each.value())
+        out.forbidden(annotations_at.key(each.key()), fmt::format("may not remove or update {}", name));
+  for (const auto& each : now)
+    if (const auto name = fixed_name(each.key()); !name.empty() && !before.contains(each.key()))
+      out.forbidden(annotations_at.key(each.key()), fmt::format("may not add {}", name));
+}
+
 void check_pod_create(report& out, const json::object& body) {
   if (auto* spec = api::object_at(body, {"spec"})) {
     check_container_count(out, spec_at / "containers", *spec);

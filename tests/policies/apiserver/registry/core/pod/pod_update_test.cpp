@@ -1,3 +1,4 @@
+#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "tests/policies/apiserver/validation/rule_table.hpp"
 
 namespace troupe::policies::validation {
@@ -58,6 +59,28 @@ TEST(pod_update, an_empty_optional_struct_is_a_change) {
   run_update_rules("v1", "Pod", valid_pod,
                    {{"an empty map", {{"spec.nodeSelector", "{}"}}, {}},
                     {"an empty affinity", {{"spec.affinity", "{}"}}, {"spec: Forbidden: pod updates may not..."}}});
+}
+
+TEST(pod_update, annotations_that_admission_relied_on_are_fixed_in_every_kind_of_update) {
+  const auto errors_of = [](auto check, const api::json::object& now, const api::json::object& old) {
+    api::field_errors errors;
+    report out(errors, &old);
+    check(out, now, old);
+    return errors.size() == 1 ? errors[0].message() : std::to_string(errors.size()) + " errors";
+  };
+  for (const std::string key : {"kubernetes.io/config.mirror", "container.apparmor.security.beta.kubernetes.io/c"}) {
+    const std::string name = key.ends_with("mirror") ? "mirror pod annotation" : "AppArmor annotations";
+    const auto plain = api::parse_or_empty(valid_pod);
+    auto first = plain, second = plain;
+    api::set_at(first, {"metadata", "annotations", key}, "runtime/default");
+    api::set_at(second, {"metadata", "annotations", key}, "unconfined");
+    for (const auto check : {check_pod_update, check_pod_status}) {
+      EXPECT_EQ(errors_of(check, first, first), "0 errors");
+      EXPECT_EQ(errors_of(check, first, plain), "Forbidden: may not add " + name);
+      EXPECT_EQ(errors_of(check, plain, first), "Forbidden: may not remove or update " + name);
+      EXPECT_EQ(errors_of(check, second, first), "Forbidden: may not remove or update " + name);
+    }
+  }
 }
 
 } // namespace troupe::policies::validation
