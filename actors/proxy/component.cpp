@@ -140,7 +140,7 @@ void declare_settings(settings::table& table) {
            "Addresses and CIDRs of proxies whose X-Forwarded-For, -Proto and -Port headers Ingresses trust")
       .check(trusted_proxies_error);
   table.add("ingress-deny-external-names", "", &router.denies_external_names,
-            "Do not route Ingresses to ExternalName Services, which can name other namespaces and hosts");
+            "Keep Ingresses from reaching other namespaces and hosts through ExternalName Services or auth-url");
 }
 
 child_list make_children(const process_config& host, const environment_ptr& env,

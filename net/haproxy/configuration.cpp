@@ -99,6 +99,7 @@ frontend auth
   http-request set-var(txn.proto) str(https)
   http-request set-var(txn.to) req.hdr(x-troupe-backend) unless {{ req.hdr(x-troupe-backend) routes }}
   http-request del-header x-troupe-backend
+  http-request add-header X-Troupe-Hop 1
 )";
 
 constexpr std::string_view route_choice = "  use_backend %[var(txn.to)]\n";

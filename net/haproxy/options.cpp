@@ -16,10 +16,14 @@ std::string redirect_line(std::int64_t status, const model::text_template& locat
   return fmt::format("  http-request redirect code {} location {}{}\n", status, template_format(location), condition);
 }
 
+/// Without a hop limit, one request for a URL that leads back to the proxy would use up all connections.
+constexpr std::string_view hop_limit_rule = "  http-request return status 508 if { req.hdr_cnt(x-troupe-hop) ge 4 }\n";
+
 /// `needed` is a condition, or empty if every request needs authentication.
 std::string external_auth_lines(const model::external_auth& auth, const std::string& needed) {
   // An authentication URL that is itself protected would call itself without end.
   std::string out = "  http-request deny deny_status 500 if { fe_name -m str auth }\n", copied, copy_lines;
+  out += hop_limit_rule;
   for (int count = 0; const auto& header : auth.response_headers) {
     if (!model::is_field_name(header)) continue;
     copied += text::lower(header) + ',';
@@ -265,9 +269,7 @@ std::string options_writer::external_name_lines(const settings& how, const model
   sections_.insert(fmt::format(
       "\nresolvers cluster\n  accepted_payload_size 4096\n  {}\n",
       how.dns_address.empty() ? "parse-resolv-conf" : "nameserver dns " + text::join_host_port(how.dns_address, 53)));
-  // Without the hop limit, one request for a name that leads back to the proxy would use up all connections.
-  return "  http-request return status 508 if { req.hdr_cnt(x-troupe-hop) ge 4 }\n"
-         "  http-request add-header X-Troupe-Hop 1\n" +
+  return std::string(hop_limit_rule) + "  http-request add-header X-Troupe-Hop 1\n" +
          remote_lines(backend, backend.external_name, backend.external_port, "cluster");
 }
 

@@ -163,7 +163,13 @@ std::string translator::auth_backend(networkingv1::ingress ingress, const auth_s
   auto& options = entry->second.options.emplace();
   options.owner = ingress.key().text();
   if (server.tls) options.tls = {{}, {}, server.host, true};
-  if (const auto labels = text::split(server.host, '.'); labels.size() > 2 && labels[2] == "svc") {
+  const auto labels = text::split(server.host, '.');
+  const bool is_service = labels.size() > 2 && labels[2] == "svc";
+  if (!allows_external_names && (!is_service || labels[1] != ingress.ns())) {
+    complain(ingress, "UnsupportedBackend",
+             "requests get the status 500, because ingress-deny-external-names is set and auth-url names neither a "
+             "Service in this namespace nor the Ingress's own host");
+  } else if (is_service) {
     find_endpoints(ingress, {std::string(labels[1]), std::string(labels[0])}, std::to_string(server.port),
                    &entry->second);
   } else {

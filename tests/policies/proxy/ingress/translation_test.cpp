@@ -154,5 +154,22 @@ TEST(translation, external_names_can_be_denied) {
   }
 }
 
+TEST(translation, denying_external_names_keeps_auth_urls_in_their_namespace) {
+  const auto web = named("a/web", R"("spec": {"ports": [{"name": "http", "port": 80}]})");
+  const auto with_url = [&](const std::string& host) {
+    const auto ingress = named("a/i", R"("spec": {)" + one_rule("/", to_service("web")) + "}",
+                               R"("annotations": {"nginx.ingress.kubernetes.io/auth-url": "http://)" + host + R"(/"})");
+    return translate(table_of({ingress}), table_of({web}), {}, {}, false);
+  };
+  for (const auto* host : {"db.b.svc", "10.0.0.1", "nas.lan", "db.b"}) {
+    const auto t = with_url(host);
+    EXPECT_EQ(reasons_of(t), "i:UnsupportedBackend ") << host;
+    EXPECT_EQ(t.table.backends.at("auth a/i").options->remote_host, "") << host;
+    EXPECT_EQ(t.services.size(), 1U) << host;
+  }
+  for (const auto* host : {"web.a.svc.cluster.local", "$host"})
+    EXPECT_EQ(reasons_of(with_url(host)), "") << host;
+}
+
 } // namespace
 } // namespace troupe::policies::ingress
