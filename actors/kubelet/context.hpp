@@ -3,6 +3,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "actors/kubelet/agent/ingress_ports.hpp"
 #include "actors/kubelet/agent/pods_api.hpp"
 #include "actors/kubelet/device_plugins.hpp"
 #include "actors/kubelet/disk.hpp"
@@ -106,6 +107,7 @@ struct node_context {
   std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
   /// The volume content that pods have sent to the disk actor and that is not written yet
   std::shared_ptr<std::atomic<std::size_t>> unwritten_bytes = std::make_shared<std::atomic<std::size_t>>(0);
+  std::shared_ptr<ingress_port_guard> ingress_ports = std::make_shared<ingress_port_guard>();
   std::shared_ptr<offline_flags> offline = std::make_shared<offline_flags>();
   std::shared_ptr<metrics::histogram> pod_starts = metrics::instruments::instance().measure(
       {"kubelet_pod_start_duration_seconds", "histogram",

@@ -26,7 +26,7 @@ meter_config meter_config_of(const kubelet_config& c, const std::shared_ptr<clai
 } // namespace
 
 kubelet_state::kubelet_state(self_pointer self)
-    : context_(self), node_(context_, [this] { statics_.sync_all(); }, [this] { pods_.admit_pods(); }) {}
+    : context_(self), node_(context_, [this] { statics_.sync_all(); }, [this] { pods_.on_node_changed(); }) {}
 
 kubelet_state::~kubelet_state() {
   pods_.stop_actors();

@@ -301,6 +301,15 @@ task<> pod_manager::read_node_for_admission() {
   admit_pods();
 }
 
+void pod_manager::on_node_changed() {
+  if (const auto& node = node_.object()) {
+    auto& guard = *context_.ctx->ingress_ports;
+    const auto candidates = guard.update(*node) ? active() : pod_list();
+    guard.report(context_.problems, context_.node_subject(), candidates);
+  }
+  admit_pods();
+}
+
 void pod_manager::admit_pods() {
   std::erase_if(pods_, [](const auto& each) {
     const entry& e = each.second;

@@ -65,6 +65,7 @@ public:
   /// Notifies the actors of existing pods, and returns the new pods. Static pods are not in the API's list.
   std::vector<object_handle> forward_changes(const informer::update& u,
                                              const std::function<bool(const std::string& uid)>& is_static);
+  void on_node_changed();
   /// Returns null after a failure, which it reports.
   task<shared<runtime::inventory>> read_inventory();
   /// `existing` lists what the runtime already has, and may be null. A pod without a sandbox waits for `admit_pods`.

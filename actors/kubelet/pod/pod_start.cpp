@@ -143,6 +143,8 @@ private:
     if (name_.empty()) {
       if (const auto reason = node::sandbox_complaint(*context_.pod, config_.abilities); !reason.empty())
         throw pod_sandbox::creation_failed(reason);
+      if (const auto reason = context_.ctx->ingress_ports->conflict(*context_.pod); !reason.empty())
+        throw pod_sandbox::creation_failed(reason);
       co_await allocate_devices(context_);
       co_await services_.volumes.mount();
       co_await services_.resource_claims.prepare();

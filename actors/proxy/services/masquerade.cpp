@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/health/problem_kind.hpp"
+#include "net/cni/config.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/nftables/masquerade.hpp"
 #include "net/nftables/ruleset.hpp"
@@ -44,15 +45,13 @@ caf::behavior masquerade(stateful<masquerade_state>* self, const proxy_config& c
 
 bool keep_masquerade(caf::local_actor& self, nft::client& client, std::string_view listing,
                      const proxy_config& config) {
-  const auto has_table = [&](text::ip_family family) {
-    return nft::has_rule(listing, nft::masquerade_table(config.instance), "masquerade", family);
-  };
+  const auto has_table = [&](text::ip_family family) { return nft::has_masquerade(listing, config.instance, family); };
   if (std::ranges::all_of(policies::services::families_in(config.pod_cidr), has_table)) {
     masquerading_failed.set(self, config.pod_cidr, "");
     return true;
   }
-  const auto done =
-      client.run(nft::masquerade(config.instance, config.pod_cidr, {config.cluster_cidr, config.service_cidr}));
+  const auto done = client.run(nft::masquerade(config.instance, net::cni::bridge_name(config.instance), config.pod_cidr,
+                                               {config.cluster_cidr, config.service_cidr}));
   if (done) spdlog::info("proxy: masquerading_written pods={}", config.pod_cidr);
   masquerading_failed.set(self, config.pod_cidr, done ? "" : done.error());
   return false;

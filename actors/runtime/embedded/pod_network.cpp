@@ -32,8 +32,8 @@ pod_network::outcome pod_network::set_cidr(const std::string& cidr) {
 
 /// Pods keep their own address towards the cluster and get the node's towards the world.
 pod_network::outcome pod_network::masquerade(bool on) const {
-  auto script =
-      on ? net::nftables::masquerade(instance_, cidr_, cluster_cidrs_) : net::nftables::no_masquerade(instance_, cidr_);
+  auto script = on ? net::nftables::masquerade(instance_, cni::bridge_name(instance_), cidr_, cluster_cidrs_)
+                   : net::nftables::no_masquerade(instance_, cidr_);
   auto done = net::process::run({.argv = {"nft", "-f", "-"}, .input = script});
   if (!done.ok()) return tl::unexpected("nft: " + done.err);
   return {};

@@ -64,6 +64,13 @@ std::optional<refusal> refuse(corev1::pod pod, const node_abilities& node) {
   return std::nullopt;
 }
 
+std::uint16_t ingress_port_taken_by(corev1::pod pod, const std::set<std::uint16_t>& ingress_ports) {
+  if (ingress_ports.empty()) return 0;
+  for (const auto& port : host_ports(pod))
+    if (port.proto == oci::protocol::tcp && ingress_ports.contains(port.host_port)) return port.host_port;
+  return 0;
+}
+
 std::string sandbox_complaint(corev1::pod pod, const node_abilities& node) {
   if (auto error = host_port_error(pod, node); !error.empty()) return error;
   if (node.user_namespaces || pod.spec().host_users().value_or(true)) return {};

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ struct refusal {
 
 /// Why the node can make no sandbox for the pod; empty if it can. Tried again, as Kubernetes does.
 [[nodiscard]] std::string sandbox_complaint(corev1::pod pod, const node_abilities& node);
+
+/// Returns which of the ports on which the node serves Ingresses the pod has as a `hostPort`, or 0.
+[[nodiscard]] std::uint16_t ingress_port_taken_by(corev1::pod pod, const std::set<std::uint16_t>& ingress_ports);
 
 /// The AppArmor profile of a container: "" for none asked for, "unconfined", "runtime/default" or "localhost/" and a
 /// name. The container's field goes first, then its annotation, then the pod's field.

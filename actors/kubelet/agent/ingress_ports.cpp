@@ -1,0 +1,42 @@
+#include "actors/kubelet/agent/ingress_ports.hpp"
+#include "actors/framework/health/problem_kind.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/kubelet/pod/admission.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::kubelet {
+
+namespace {
+constexpr health::problem_kind ingress_port_taken{
+    "IngressPortTaken", "Delete the pod, or give the Ingresses the class of the controller that should serve them."};
+} // namespace
+
+bool ingress_port_guard::update(corev1::node node) {
+  const std::lock_guard guard(mutex_);
+  ports_ = policies::services::ingress_ports_of(node);
+  return !ports_.empty();
+}
+
+std::uint16_t ingress_port_guard::port_taken_by(corev1::pod pod) const {
+  const std::lock_guard guard(mutex_);
+  return policies::node::ingress_port_taken_by(pod, ports_);
+}
+
+std::string ingress_port_guard::conflict(corev1::pod pod) const {
+  const auto port = port_taken_by(pod);
+  if (port == 0) return {};
+  return fmt::format("hostPort {}/TCP is in use by the built-in ingress proxy; choose another port, or use an Ingress",
+                     port);
+}
+
+void ingress_port_guard::report(const health::reporter& problems, const std::string& subject,
+                                const pod_list& pods) const {
+  std::string cause;
+  for (const auto& pod : pods)
+    if (const auto port = port_taken_by(*pod); port != 0 && !corev1::pod(*pod).status().pod_ip().empty())
+      cause = fmt::format("pod {} has hostPort {} and receives the requests for the node's Ingresses",
+                          pod->key().text(), port);
+  ingress_port_taken.set(problems, subject, cause);
+}
+
+} // namespace troupe::actors::kubelet
