@@ -15,6 +15,7 @@
 #include "policies/runtime/interface/seccomp.hpp"
 #include "policies/runtime/mounts.hpp"
 #include "policies/runtime/pull_error.hpp"
+#include "policies/runtime/security_check.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -128,6 +129,22 @@ std::string mount_destination(const std::string& root, const std::string& path) 
   return rest.empty() ? "/" : rest;
 }
 
+/// The OCI runtime creates and opens files in these directories as root, before it confines the container. It would
+/// follow the links of an image or a volume to files of the host.
+backend::outcome check_system_directories(const std::string& rootfs, const oci::container_config& container) {
+  const std::string root = fs::canonical(rootfs);
+  for (const char* name : {"/dev", "/proc", "/sys"})
+    if (const auto found = fs::symlink_status(root + name); fs::exists(found) && !fs::is_directory(found))
+      return tl::unexpected(fmt::format("{} in the image must be a directory, not a link or a file", name));
+  if (container.secure.privileged) return {};
+  for (const auto& mount : container.mounts)
+    if (const auto path = mount_destination(root, mount.container_path);
+        oci::is_device_directory(path) && !oci::is_at_or_above("/dev", mount.host_path))
+      return tl::unexpected(
+          fmt::format("only a privileged container or a hostPath volume of /dev can replace {}", path));
+  return {};
+}
+
 /// An overlay lists the whiteouts of a directory that only one layer has. cp reports each of them and copies the rest.
 bool only_whiteouts_failed(const std::string& errors) {
   std::istringstream lines(errors);
@@ -164,7 +181,8 @@ create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::
   for (auto& m : pod_mounts)
     taken.insert(mount_destination(root, m.container_path));
   for (auto& path : wanted) {
-    if (path == "/" || std::ranges::any_of(taken, [&](auto& above) { return oci::is_at_or_above(above, path); }))
+    if (path == "/" || oci::is_device_directory(path) ||
+        std::ranges::any_of(taken, [&](auto& above) { return oci::is_at_or_above(above, path); }))
       continue;
     const bool present = resolve_in_root(root, path).has_value();
     if (present && !fs::is_directory(root + path, error)) continue;
@@ -393,6 +411,7 @@ backend::result<container_record> container_manager::create(const sandbox_record
       if (auto done = let_through(where_.run, where_.containers(), c.status.id, first); !done) return done;
     if (auto done = mount_root(s, c, *image); !done) return done;
     if (auto done = mount_image_volumes(c); !done) return done;
+    if (auto done = check_system_directories(directory + "/rootfs", config); !done) return done;
     auto in = spec_input(s, c, *image);
     if (!in) return tl::unexpected(in.error());
     c.status.uid = in->who.uid;
@@ -403,6 +422,8 @@ backend::result<container_record> container_manager::create(const sandbox_record
       return tl::unexpected(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
                                         c.status.id, spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
+    if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
+      return tl::unexpected("the container would violate its security context: " + error);
     // A variable from a Secret can have any bytes.
     const auto document = text::valid_utf8(api::json::serialize(*spec));
     if (auto done = files::write(directory + "/config.json", document); !done) return done;

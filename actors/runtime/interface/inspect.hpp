@@ -23,7 +23,7 @@ TROUPE_INSPECT(mount_point, x.host_path, x.container_path, x.read_only, x.spread
 TROUPE_INSPECT(device, x.host_path, x.container_path, x.permissions)
 TROUPE_INSPECT(security, x.run_as_user, x.run_as_group, x.supplemental_groups, x.add_capabilities, x.drop_capabilities,
                x.privileged, x.read_only_root, x.allow_privilege_escalation, x.unmasked_proc, x.seccomp,
-               x.only_these_groups, x.app_armor, x.se_linux)
+               x.only_these_groups, x.app_armor, x.se_linux, x.run_as_non_root)
 TROUPE_INSPECT(container_config, x.name, x.attempt, x.image, x.image_ref, x.command, x.args, x.env, x.working_dir,
                x.mounts, x.devices, x.labels, x.annotations, x.log_path, x.tty, x.in, x.in_once, x.secure, x.limits,
                x.stop_signal, x.termination_message, x.fallback_to_logs, x.target, x.cdi_devices)

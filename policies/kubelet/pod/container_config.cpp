@@ -19,11 +19,17 @@ std::int64_t run_as_user(corev1::pod pod, corev1::container container) {
       .value_or(-1);
 }
 
+bool runs_as_non_root(corev1::pod pod, corev1::container container) {
+  return first_set(container.security_context().run_as_non_root(), pod.spec().security_context().run_as_non_root())
+      .value_or(false);
+}
+
 oci::security security_of(corev1::pod pod, corev1::container container) {
   const auto own = container.security_context();
   const auto of_pod = pod.spec().security_context();
   oci::security s;
   s.run_as_user = run_as_user(pod, container);
+  s.run_as_non_root = runs_as_non_root(pod, container);
   s.run_as_group = first_set(own.run_as_group(), of_pod.run_as_group()).value_or(-1);
   for (auto group : of_pod.supplemental_groups())
     if (group >= 0) s.supplemental_groups.push_back(group);
@@ -71,9 +77,7 @@ or_text<void> expand_command_line(corev1::pod pod, corev1::container container, 
 
 /// Kubernetes' VerifyRunAsNonRoot.
 std::string root_complaint(corev1::pod pod, const container_ref& c, const container_inputs& in) {
-  const auto rule =
-      first_set(c.spec.security_context().run_as_non_root(), pod.spec().security_context().run_as_non_root());
-  if (!rule.value_or(false)) return {};
+  if (!runs_as_non_root(pod, c.spec)) return {};
   auto where = fmt::format("(pod: \"{}\", container: {})", pod_text(pod), c.name());
   auto user = run_as_user(pod, c.spec);
   if (user == 0) return fmt::format("{} {}", causes::root_user.text, where);
@@ -83,6 +87,9 @@ std::string root_complaint(corev1::pod pod, const container_ref& c, const contai
         "{} and image has non-numeric user ({}), cannot verify user is non-root {}", causes::root_image.text,
         in.image_user_name, where);
   if (in.image_user <= 0) return fmt::format("{} and image will run as root {}", causes::root_image.text, where);
+  if (in.image_user > std::numeric_limits<std::int32_t>::max())
+    return fmt::format("{} and image has an invalid user id ({}), which must be between 1 and 2147483647 {}",
+                       causes::root_image.text, in.image_user, where);
   return {};
 }
 

@@ -94,6 +94,7 @@ struct security {
   /// "", "unconfined", "runtime/default", or "localhost/" and the name of a profile that the kernel has.
   std::string app_armor;
   bool se_linux = false;          ///< it asks for a label
+  bool run_as_non_root = false;
 };
 
 /// Annotation of a container: the seconds that it has to end after its signal, for who ends it without the API.

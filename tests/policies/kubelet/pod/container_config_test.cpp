@@ -50,7 +50,9 @@ TEST(container_config, run_as_non_root) {
   EXPECT_TRUE(make(spec(R"(,"runAsUser":7)")));
   container_inputs in;
   in.image_user = 7;
-  EXPECT_TRUE(make(spec(""), in));
+  EXPECT_TRUE(make(spec(""), in).value().secure.run_as_non_root);
+  in.image_user = 4294967296;
+  EXPECT_FALSE(make(spec(""), in));
   in = {};
   in.image_user_name = "www";
   EXPECT_EQ(
