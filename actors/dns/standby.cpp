@@ -62,7 +62,7 @@ tl::expected<void, std::string> start_standby(const std::string& run_dir, const 
                   config.address.to_string(),
                   config.node_address.to_string(),
                   std::to_string(running.cluster_port()),
-                  config.external_network ? "external" : "builtin"};
+                  std::string(config.external_network ? "external" : "builtin")};
   standby.files = {{memory.number(), records_descriptor}, {listener->number(), listener_descriptor}};
   int next = first_socket_descriptor;
   for (const auto& pair : running.sockets())

@@ -179,12 +179,12 @@ tl::expected<void, std::string> daemon::bring_to(const routing_table& table) {
   auto present = running_digest();
   if (present == wanted.digest && update_servers(table)) return {};
   if (auto written = write_files(how_.directory, wanted); !written) return written;
-  std::vector<std::string> argv{program_, "-D", "-f", path_in(how_.directory, main_file)};
-  if (present) argv.insert(argv.end(), {"-x", path_in(how_.directory, socket_file)});
+  text::command_line argv{program_, "-D", "-f", path_in(how_.directory, main_file)};
+  if (present) argv.add({"-x", path_in(how_.directory, socket_file)});
   if (auto old = processes_of(how_.directory); !old.empty()) {
-    argv.emplace_back("-sf");
+    argv.add({"-sf"});
     for (int pid : old)
-      argv.push_back(std::to_string(pid));
+      argv.add({std::to_string(pid)});
   }
   auto ended = process::run({.argv = std::move(argv)});
   if (!ended.ok()) return tl::unexpected(first_alert(ended));

@@ -17,7 +17,7 @@ namespace {
 constexpr std::chrono::minutes nft_timeout{5};
 constexpr std::size_t nft_error_bytes_max = 2000; ///< nft repeats the failed command, which can be megabytes long
 
-tl::expected<std::string, std::string> run_nft(std::vector<std::string> argv) {
+tl::expected<std::string, std::string> run_nft(text::command_line argv) {
   auto done = process::run(
       {.argv = std::move(argv), .limit = nft_timeout, .output_limit = std::numeric_limits<std::size_t>::max()});
   if (done.ok()) return std::move(done.out);

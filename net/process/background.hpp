@@ -8,7 +8,7 @@ namespace troupe::net::process {
 /// kernel and cannot be killed: it is left behind then, and reaped when it has ended by another start.
 class background {
 public:
-  [[nodiscard]] static tl::expected<background, std::string> start(std::vector<std::string> argv,
+  [[nodiscard]] static tl::expected<background, std::string> start(command_line argv,
                                                                    std::vector<std::string> env = {});
   background(background&& other) noexcept;
   background& operator=(background&&) = delete;

@@ -8,7 +8,7 @@ namespace troupe::net::process {
 /// destroyed or this process dies, so the child can clean up even after SIGKILL.
 class companion {
 public:
-  [[nodiscard]] static tl::expected<std::unique_ptr<companion>, std::string> start(std::vector<std::string> argv,
+  [[nodiscard]] static tl::expected<std::unique_ptr<companion>, std::string> start(command_line argv,
                                                                                    std::vector<std::string> env = {});
   companion(child process, fd socket) : child_(std::move(process)), socket_(std::move(socket)) {}
   companion(const companion&) = delete;

@@ -117,6 +117,8 @@ void feed(fd& to, std::string_view& rest) {
 } // namespace
 
 tl::expected<child, std::string> start(const launch& what) {
+  const auto& name = what.argv.program();
+  if (!what.argv.error().empty()) return tl::unexpected(fmt::format("cannot run {}: {}", name, what.argv.error()));
   spawn_setup setup;
   std::vector<fd> moved;
   if (auto e = prepare_files(setup, what, moved)) return tl::unexpected(std::string(std::strerror(e)));
@@ -130,10 +132,10 @@ tl::expected<child, std::string> start(const launch& what) {
   posix_spawnattr_setflags(&setup.attributes, flags);
   auto env_list = what.env;
   if (env_list.empty()) env_list.push_back("PATH=" + search_path());
-  auto argv = pointers(what.argv), env = pointers(env_list);
-  auto program = what.argv.at(0).find('/') == std::string::npos ? find_program(what.argv[0]) : what.argv[0];
+  auto argv = pointers(what.argv.words()), env = pointers(env_list);
+  auto program = name.find('/') == std::string::npos ? find_program(name) : name;
   if (program.empty())
-    return tl::unexpected(fmt::format("exec: \"{}\": executable file not found in $PATH", what.argv[0]));
+    return tl::unexpected(fmt::format("exec: \"{}\": executable file not found in $PATH", name));
   // runc and crun execute a copy of themselves in memory. The bundle's launcher then finds its files by argv[0].
   if (is_bundled(program)) argv[0] = program.data();
   child out;

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/fd.hpp"
+#include "policies/text/command_line.hpp"
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -11,13 +12,15 @@
 /// never steal each other's children.
 namespace troupe::net::process {
 
+using text::command_line;
+
 /// Makes descriptor `target` of the child a copy of our `source`.
 struct passed {
   int source, target;
 };
 
 struct launch {
-  std::vector<std::string> argv; ///< argv[0] goes through `find_program` if it has no slash
+  command_line argv;             ///< The program goes through `find_program` if it has no slash
   std::vector<std::string> env;  ///< the whole environment, "NAME=value"; empty: PATH only
   std::vector<passed> files;     ///< standard streams that are not named are /dev/null; all other files are closed
   bool new_session = false;
@@ -38,7 +41,8 @@ struct child {
 [[nodiscard]] int reap(const child& c);
 
 struct command {
-  std::vector<std::string> argv, env;
+  command_line argv;
+  std::vector<std::string> env;
   std::string_view input;
   std::chrono::milliseconds limit{30'000};
   std::size_t output_limit = 4 * 1024 * 1024; ///< of each stream; what is more is dropped

@@ -101,6 +101,22 @@ std::optional<std::string> percent_decode(std::string_view input, bool plus_is_s
   return out;
 }
 
+std::string escape_controls(std::string_view input) {
+  const auto valid = valid_utf8(input);
+  std::string out;
+  for (std::size_t i = 0; i < valid.size(); ++i) {
+    const auto byte = static_cast<unsigned char>(valid[i]);
+    // U+009B and its neighbors also start escape sequences.
+    if (byte == 0xc2 && static_cast<unsigned char>(valid[i + 1]) < 0xa0)
+      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(valid[++i]));
+    else if ((byte < 0x20 && byte != '\n' && byte != '\t') || byte == 0x7f)
+      out += fmt::format("\\x{:02x}", byte);
+    else
+      out += valid[i];
+  }
+  return out;
+}
+
 std::string backslash_escape(std::string_view input, std::string_view named) {
   constexpr std::string_view controls = "\a\b\f\n\r\t\v", letters = "abfnrtv";
   std::string out;

@@ -31,6 +31,10 @@ void append_utf8(std::string& out, char32_t character);
 /// Writes the characters in `named` as short escapes, such as \n or \", and other control characters as \xNN.
 [[nodiscard]] std::string backslash_escape(std::string_view input, std::string_view named);
 
+/// Makes text from another program or host safe for a terminal. Writes control characters other than tabs and line
+/// feeds as \xNN, and replaces invalid UTF-8.
+[[nodiscard]] std::string escape_controls(std::string_view input);
+
 /// Puts a backslash before each character that is in `special`.
 [[nodiscard]] std::string escape_characters(std::string_view input, std::string_view special);
 

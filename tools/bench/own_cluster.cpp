@@ -115,7 +115,7 @@ tl::expected<void, std::string> own_cluster::spawn() {
                "--api-address",  "127.0.0.1",  "--runtime",  options_.runtime,
                "--log-level",    "warning"};
   if (options_.hollow_nodes > 0)
-    what.argv.insert(what.argv.end(), {"--hollow-nodes", std::to_string(options_.hollow_nodes)});
+    what.argv.add({"--hollow-nodes", std::to_string(options_.hollow_nodes)});
   what.env = environment();
   what.files = {{out.number(), 1}, {out.number(), 2}};
   // An interrupt from the terminal is for us: we end the cluster in order.
@@ -186,7 +186,8 @@ tl::expected<void, std::string> own_cluster::stop() {
 tl::expected<void, std::string> own_cluster::run(std::vector<std::string> words) const {
   words.insert(words.begin(), options_.program);
   words.insert(words.end(), {"--data-dir", data_dir()});
-  const auto got = process::run({.argv = words, .env = environment(), .limit = std::chrono::minutes(2)});
+  const auto got = process::run(
+      {.argv = process::command_line::trusted(words), .env = environment(), .limit = std::chrono::minutes(2)});
   if (!got.ok()) return failure(fmt::format("troupe {}: {}{}", words.at(1), got.out, got.err));
   return {};
 }

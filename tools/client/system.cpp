@@ -149,9 +149,9 @@ void write_log(std::string_view line) {
 }
 
 int run_program(const words& line, const words& more_environment, std::string* output, bool with_input) {
-  net::process::launch what{.argv = line, .env = more_environment};
+  net::process::launch what{.argv = net::process::command_line::trusted(line), .env = more_environment};
   // `start` searches only the system's directories, but users expect their own PATH to apply.
-  if (!has(line.front(), "/")) what.argv.front() = or_else(look_path(line.front()), line.front());
+  if (!has(line.front(), "/")) what.argv.set_program(or_else(look_path(line.front()), line.front()));
   for (char** each = environ; *each != nullptr; ++each) {
     const auto name = cut(*each, "=").first + "=";
     if (std::none_of(more_environment.begin(), more_environment.end(),

@@ -142,7 +142,7 @@ place::outcome<std::string> save_from_engine(const std::string& name, const std:
   for (const auto* engine : {"docker", "podman"}) {
     // `env` searches the PATH, and exits with 127 if the engine is not installed.
     const auto saved =
-        net::process::run({.argv = {"env", engine, "save", "--output", file, "--", name},
+        net::process::run({.argv = {"env", std::string(engine), "save", "--output", file, "--", name},
                            .env = net::process::inherited({"PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST",
                                                            "DOCKER_CONTEXT", "DOCKER_CONFIG", "CONTAINER_HOST"}),
                            .limit = std::chrono::hours(1)});
@@ -164,7 +164,8 @@ place::outcome<std::string> file_for(const std::string& source, const std::strin
 /// Only the unpacking runs in the user namespace, because Podman would take the user for root there.
 place::outcome<std::vector<std::string>> load_without_root(const std::string& data_dir, const std::string& path) {
   const auto result = net::process::run(
-      {.argv = local_cluster::in_new_user_namespace({"image", "load", "--data-dir", data_dir, "--", path}),
+      {.argv = net::process::command_line::trusted(
+           local_cluster::in_new_user_namespace({"image", "load", "--data-dir", data_dir, "--", path})),
        .limit = std::chrono::hours(1)});
   if (!result.ok()) return tl::unexpected(text::replace_all(text::trim(result.err), "error: " + path + ": ", ""));
   std::vector<std::string> names;

@@ -53,7 +53,7 @@ void mount_extra_paths(const chaos::live::first_process& host, const cluster_spe
   for (auto mount = mounts.begin(); mount != mounts.end(); ++mount) {
     // Each command enters the namespace again, and so sees a root directory that the previous one has replaced.
     const auto run = [&](const std::vector<std::string>& command) {
-      if (const auto result = host.run({.argv = command}); !result.ok())
+      if (const auto result = host.run({.argv = net::process::command_line::trusted(command)}); !result.ok())
         throw command_error(fmt::format("cannot mount {} on {} of {}: {}", mount->host_path, mount->node_path,
                                         spec.node_name(node), error_of(result)));
     };

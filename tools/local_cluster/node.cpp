@@ -65,7 +65,7 @@ void node::power_on() {
   if (const auto bound = host_.run({.argv = {"mount", "--bind", directory + "/var-log", "/var/log"}}); !bound.ok())
     throw command_error("cannot mount the node's /var/log: " + error_of(bound));
   // An ordinary user cannot create the mount point, but can cover /var/lib unless the cluster's files are there.
-  constexpr const char* own_kubelet_directory = R"(set -e
+  constexpr std::string_view own_kubelet_directory = R"(set -e
 if mkdir -p /var/lib/kubelet 2>/dev/null; then mount -t tmpfs -o mode=755 tmpfs /var/lib/kubelet
 else
   case "$(readlink -f "$0") $1" in /var/lib/* | *" /var/lib/"*) ;;
@@ -98,7 +98,7 @@ void node::power_off() {
   host_.stop();
   registries_.reset();
   for (const auto& command : chaos::live::unplug_commands(spec_.name, index))
-    static_cast<void>(process::run({.argv = command}));
+    static_cast<void>(process::run({.argv = process::command_line::trusted(command)}));
 }
 
 void node::write_etc_files() const {
@@ -125,7 +125,7 @@ void node::start(const std::vector<std::string>& join_flags) {
   std::ranges::copy(spec_.settings_of(number_).flags, std::back_inserter(argv));
   const auto log = open_log(spec_.node_directory(number_));
   auto ready = make_pipe();
-  process_ = unwrap(host_.start({.argv = std::move(argv),
+  process_ = unwrap(host_.start({.argv = process::command_line::trusted(argv),
                                  .env = node_environment(),
                                  .files = {{log.number(), 1}, {log.number(), 2}, {ready.writing.number(), 3}},
                                  .new_session = true}));
@@ -166,7 +166,7 @@ void node::shut_down() const { fmt::print(stderr, "{}", run({"down"}).err); }
 process::outcome node::run(std::vector<std::string> arguments) const {
   arguments.insert(arguments.begin(), program_path());
   arguments.insert(arguments.end(), {"--data-dir", spec_.data_dir(number_)});
-  return host_.run({.argv = std::move(arguments), .env = node_environment()});
+  return host_.run({.argv = process::command_line::trusted(arguments), .env = node_environment()});
 }
 
 } // namespace troupe::tools::local_cluster

@@ -49,7 +49,8 @@ command_line checked_unshare() {
   if (process::find_program("newuidmap").empty())
     throw command_error("a cluster without root needs newuidmap; on Debian, run: apt install uidmap");
   command_line unshare{"unshare", "--map-root-user", "--map-auto", "--"};
-  if (const auto trial = process::run({.argv = concatenated(unshare, {"unshare", "--net", "true"})}); !trial.ok())
+  const auto command = process::command_line::trusted(unshare).add({"unshare", "--net", "true"});
+  if (const auto trial = process::run({.argv = command}); !trial.ok())
     throw command_error(
         fmt::format("cannot create a user namespace: {}\n{}\nAlternatively, run this command with sudo.",
                     error_of(trial), user_namespace_advice(trial.err)));
@@ -60,8 +61,8 @@ command_line checked_unshare() {
 command_line delegating_scope() {
   const command_line scope{"systemd-run", "--user", "--scope", "--quiet", "--collect", "--property=Delegate=yes"};
   const auto trial =
-      process::run({.argv = concatenated(
-                        scope, {"sh", "-c", "cat /sys/fs/cgroup$(cut -d: -f3- /proc/self/cgroup)/cgroup.controllers"}),
+      process::run({.argv = process::command_line::trusted(scope).add(
+                        {"sh", "-c", "cat /sys/fs/cgroup$(cut -d: -f3- /proc/self/cgroup)/cgroup.controllers"}),
                     .env = process::inherited({"PATH", "XDG_RUNTIME_DIR", "DBUS_SESSION_BUS_ADDRESS"})});
   const auto controllers = text::split(text::trim(trial.out), ' ');
   for (const auto* needed : {"cpu", "memory", "pids"})

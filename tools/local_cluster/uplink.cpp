@@ -46,10 +46,11 @@ void publish(const published_port& port) {
 
 process::child start_uplink(const std::string& bridge, const std::vector<published_port>& ports) {
   auto ready = make_pipe();
-  auto child = unwrap(process::start(
-      {.argv = {"slirp4netns", "--cidr=10.77.0.0/16", "--disable-host-loopback", "--ready-fd=3",
-                fmt::format("--api-socket={}", control_socket), "--netns-type=path", "/run/netns/" + bridge, "tap0"},
-       .files = {{STDERR_FILENO, 2}, {ready.writing.number(), 3}}}));
+  auto child =
+      unwrap(process::start({.argv = {"slirp4netns", "--cidr=10.77.0.0/16", "--disable-host-loopback", "--ready-fd=3",
+                                      process::command_line::option("--api-socket=", control_socket),
+                                      "--netns-type=path", "/run/netns/" + bridge, "tap0"},
+                             .files = {{STDERR_FILENO, 2}, {ready.writing.number(), 3}}}));
   ready.writing.reset();
   if (char byte = 0; ::read(ready.reading.number(), &byte, 1) != 1) throw command_error("slirp4netns did not start");
   run_or_throw({"ip", "-n", bridge, "link", "set", "tap0", "master", "br0", "up"});
@@ -59,7 +60,8 @@ process::child start_uplink(const std::string& bridge, const std::vector<publish
 }
 
 void run_or_throw(const std::vector<std::string>& command, std::chrono::milliseconds timeout) {
-  if (const auto result = process::run({.argv = command, .limit = timeout}); !result.ok())
+  if (const auto result = process::run({.argv = process::command_line::trusted(command), .limit = timeout});
+      !result.ok())
     throw command_error(fmt::format("{}: {}", text::join(command, " "), error_of(result)));
 }
 

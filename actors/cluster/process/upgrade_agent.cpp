@@ -38,9 +38,10 @@ bool stop_signal_pending() {
 }
 
 net::process::child start_candidate(const std::string& binary, const net::process::fd& report) {
-  net::process::launch node{.argv = own_restart_arguments(), .files = {{1, 1}, {2, 2}, {report.number(), 3}}};
-  node.argv.front() = binary;
-  node.argv.insert(node.argv.end(), {"--ready-fd", "3"});
+  net::process::launch node{.argv = net::process::command_line::trusted(own_restart_arguments()),
+                            .files = {{1, 1}, {2, 2}, {report.number(), 3}}};
+  node.argv.set_program(binary);
+  node.argv.add({"--ready-fd", "3"});
   node.env.push_back(fmt::format("{}=1", on_trial_variable));
   for (char** variable = environ; *variable != nullptr; ++variable)
     if (!std::string_view(*variable).starts_with("NOTIFY_SOCKET=")) node.env.emplace_back(*variable);

@@ -16,9 +16,8 @@ constexpr std::chrono::seconds helper_timeout{10};
 
 std::string record_prefix(const std::string& instance) { return fmt::format("troupe-fault-{}-", instance); }
 
-std::vector<std::string> helper_command(std::vector<std::string> command, const api::json::object& record) {
-  command.insert(command.end(), {"disturb", api::json::serialize(record)});
-  return command;
+text::command_line helper_command(const std::vector<std::string>& command, const api::json::object& record) {
+  return text::command_line::trusted(command).add({"disturb", api::json::serialize(record)});
 }
 
 } // namespace

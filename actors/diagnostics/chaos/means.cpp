@@ -22,8 +22,9 @@ namespace {
 /// A keeper is done soon after its time.
 constexpr milliseconds patience{10'000};
 
-means::outcome hold(std::vector<std::string> keeper, milliseconds time) {
-  keeper.insert(keeper.end(), {"hold", std::to_string(::getpid()), std::to_string(time.count())});
+means::outcome hold(const std::vector<std::string>& helper, milliseconds time) {
+  auto keeper = text::command_line::trusted(helper);
+  keeper.add({"hold", std::to_string(::getpid()), std::to_string(time.count())});
   // The kernel resumes this process if the helper dies after it has stopped it.
   sigevent resume{};
   resume.sigev_notify = SIGEV_SIGNAL;

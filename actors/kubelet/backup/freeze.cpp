@@ -11,7 +11,7 @@ namespace troupe::actors::kubelet {
 namespace {
 
 // The same process freezes and thaws, so a stalled node cannot freeze a pod after the timeout.
-constexpr const char* freeze_script = R"(trap '' HUP INT TERM PIPE
+constexpr std::string_view freeze_script = R"(trap '' HUP INT TERM PIPE
 seconds=$1 frozen=$2 thawed=$3; shift 3
 for file; do echo "$frozen" > "$file"; done
 echo started
@@ -27,9 +27,10 @@ cgroup_freeze::cgroup_freeze(std::vector<std::string> files, std::chrono::millis
   if (files_.empty()) return;
   const bool v1 = is_v1_freezer(files_.front());
   const auto seconds = fmt::format("{:.3f}", std::chrono::duration<double>(timeout).count());
-  std::vector<std::string> command{"sh", "-c", freeze_script, "troupe-freeze", seconds};
-  command.insert(command.end(), {v1 ? "FROZEN" : "1", v1 ? "THAWED" : "0"});
-  command.insert(command.end(), files_.begin(), files_.end());
+  text::command_line command{"sh", "-c", freeze_script, "troupe-freeze", seconds};
+  command.add({std::string(v1 ? "FROZEN" : "1"), std::string(v1 ? "THAWED" : "0")});
+  for (const auto& file : files_)
+    command.add({file});
   watchdog_ = unwrap(net::process::companion::start(std::move(command)));
   if (watchdog_->read_line().empty()) throw command_error("the process that freezes the pod exited");
   const auto deadline = std::chrono::steady_clock::now() + timeout;

@@ -4,6 +4,7 @@
 #include "net/certificates/random.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
 #include <csignal>
@@ -68,25 +69,25 @@ void restic_runner::read_line(std::string_view line, api::json::object& summary,
   }
 }
 
-bool restic_runner::accepts(std::vector<std::string> arguments) const {
-  arguments.emplace_back("--help");
+bool restic_runner::accepts(text::command_line arguments) const {
   try {
-    run(std::move(arguments));
+    run(arguments.add({"--help"}));
     return true;
   } catch (const command_error&) {
     return false;
   }
 }
 
-api::json::object restic_runner::run(std::vector<std::string> arguments, std::uintmax_t free_bytes_min) const {
+api::json::object restic_runner::run(const text::command_line& arguments, std::uintmax_t free_bytes_min) const {
   channel_->throw_if_canceled();
-  const auto verb = arguments.at(0);
-  arguments.insert(arguments.begin(), {"restic", "--option=rest.connections=2", "--json"});
+  const auto& verb = arguments.words().at(0);
+  text::command_line command{"restic", "--option=rest.connections=2", "--json"};
+  command.append(arguments);
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw command_error(fmt::format("create a pipe: {}", std::strerror(errno)));
   const net::process::fd output(ends[0]);
   net::process::fd input(ends[1]);
-  net::process::launch launch{.argv = std::move(arguments), .env = environment_, .files = {{ends[1], 1}, {ends[1], 2}}};
+  net::process::launch launch{.argv = std::move(command), .env = environment_, .files = {{ends[1], 1}, {ends[1], 2}}};
   launch.directory = directory_;
   const auto child = unwrap(net::process::start(launch));
   input.reset();
@@ -117,7 +118,8 @@ api::json::object restic_runner::run(std::vector<std::string> arguments, std::ui
   channel_->throw_if_canceled();
   if (is_full) throw command_error("the disk is almost full; free some space, or choose another node");
   if (code != 0)
-    throw command_error(fmt::format("restic {} exited with status {}: {}", verb, code, text::trim(errors + line)));
+    throw command_error(fmt::format("restic {} exited with status {}: {}", verb, code,
+                                    text::escape_controls(text::trim(errors + line))));
   return summary;
 }
 

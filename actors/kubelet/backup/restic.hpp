@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/kubelet/backup/channel.hpp"
 #include "net/http/server.hpp"
+#include "policies/text/command_line.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -14,9 +15,9 @@ public:
 
   /// Returns the summary of a backup. The result of `rebuild-index` has "damaged" if files were missing or truncated.
   /// Fails if the disk's free space falls below `free_bytes_min`.
-  api::json::object run(std::vector<std::string> arguments, std::uintmax_t free_bytes_min = 0) const;
+  api::json::object run(const text::command_line& arguments, std::uintmax_t free_bytes_min = 0) const;
   /// Whether the installed version has this command with these flags.
-  [[nodiscard]] bool accepts(std::vector<std::string> arguments) const;
+  [[nodiscard]] bool accepts(text::command_line arguments) const;
 
 private:
   void read_line(std::string_view line, api::json::object& summary, std::string& errors) const;

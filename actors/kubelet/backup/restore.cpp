@@ -44,10 +44,10 @@ void extract_snapshot(const backup_job& job, const api::json::value& volume, con
       ::mount(nullptr, scratch.c_str(), nullptr, confined, nullptr) != 0)
     throw command_error(fmt::format("mount {}: {}", scratch.string(), std::strerror(errno)));
   job.channel->report("progress", fmt::format("restoring {} MiB", needed >> 20));
-  std::vector<std::string> command{"restore", "--no-lock", "--verify", "--target=."};
-  if (sparse) command.emplace_back("--sparse");
-  command.emplace_back(api::string_at(volume, {"snapshot"}));
-  restic.run(std::move(command), reserved_disk_bytes(scratch));
+  text::command_line command{"restore", "--no-lock", "--verify", "--target=."};
+  if (sparse) command.add({"--sparse"});
+  command.add({api::string_at(volume, {"snapshot"})});
+  restic.run(command, reserved_disk_bytes(scratch));
   unwrap(net::owned::directory(scratch.parent_path()).unmount(scratch.filename().string()));
   if (!std::filesystem::is_directory(std::filesystem::symlink_status(data)))
     throw command_error("the snapshot does not contain a volume");

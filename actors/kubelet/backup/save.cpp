@@ -114,9 +114,9 @@ void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, cons
 /// warning if files were lost.
 std::string repair_repository(const backup_job& job, const restic_runner& restic, const api::json::value& volume) {
   if (api::bool_at(volume, {"create"})) return {};
-  std::vector<std::string> command{"repair", "index"};
-  if (!restic.accepts(command)) command.assign(1, "rebuild-index");
-  if (!restic.run(std::move(command)).contains("damaged")) return {};
+  text::command_line command{"repair", "index"};
+  if (!restic.accepts(command)) command = {"rebuild-index"};
+  if (!restic.run(command).contains("damaged")) return {};
   std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
   job.problems().record({"VolumeBackupDamaged",
                          fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
@@ -168,7 +168,7 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
     if (writer.rules.pre_hook.empty()) continue;
     const auto hook = writer.hook("pre", writer.rules.pre_hook);
     job.channel->report("progress", "running " + hook.label);
-    co_await job.run_hook(hook);
+    co_await job.run_pre_hook(hook);
   }
   copy_while_frozen(job, staged, writers);
   const auto afterwards = co_await find_volume_writers(job, volumes);

@@ -91,7 +91,7 @@ task<> mounter_state::mount_share(const job& j) {
   const volumes::command_line check{"stat", "-t", j.path};
   const auto result = co_await programs.run(j.use->directory, check, config.answer_limit);
   if (result.code == 0) co_return;
-  const auto& source = command[command.size() - 2];
+  const auto& source = command.words().end()[-2];
   throw step_error(source + (result.timed_out ? " did not respond" : ": " + result.output));
 }
 
@@ -127,6 +127,8 @@ task<> mounter_state::mount_disk(job& j, std::string device, std::string_view wa
   const auto mounted = table();
   if (std::ranges::count(mounted, j.path, &volumes::mount_entry::path) == 0) {
     const std::string type(wanted_type.empty() ? "ext4" : wanted_type);
+    if (!volumes::is_disk_file_system(type))
+      throw step_error(fmt::format("fsType {:?} is not the name of a disk file system", type));
     // If another pod uses the disk, its file system is intact and must not be checked.
     const bool in_use = std::ranges::count(mounted, number_of(device), &volumes::mount_entry::device) > 0;
     std::string hint;
@@ -184,7 +186,7 @@ task<> mounter_state::expand(shared<kubelet::volume_use> use) {
     if (command.empty()) throw step_error(fmt::format("cannot expand a {} file system", mounted->type));
     const auto result = co_await programs.run(use->directory, command, config.repair_limit);
     if (result.code != 0)
-      throw step_error(fmt::format("{} failed: {}: {}", command.front(), result.status(), result.output));
+      throw step_error(fmt::format("{} failed: {}: {}", command.program(), result.status(), result.output));
   }
   auto status = policies::node::grown_status(use->what);
   status["allocatedResourceStatuses"] = nullptr; // A merge patch removes a field by null.

@@ -1,5 +1,6 @@
 #include "actors/kubelet/mounts/tools.hpp"
 #include "net/process/programs.hpp"
+#include "policies/text/encoding.hpp"
 #include <caf/scheduled_actor.hpp>
 #include <fmt/format.h>
 
@@ -18,8 +19,9 @@ std::string tools::find(const std::string& program) const {
 task<command_result> tools::run(std::string owner, policies::volumes::command_line command,
                                 std::chrono::seconds timeout) {
   command_result result;
-  const auto name = std::exchange(command.front(), find(command.front()));
-  if (command.front().empty()) {
+  const auto name = command.program();
+  command.set_program(find(name));
+  if (command.program().empty()) {
     result.output = fmt::format("exec: \"{}\": executable file not found in $PATH", name);
     co_return result;
   }
@@ -36,7 +38,7 @@ task<command_result> tools::run(std::string owner, policies::volumes::command_li
     co_await wait_for(self_, delay);
     if (auto done = own->program.look()) {
       result.code = done->code;
-      result.output = std::move(done->out);
+      result.output = text::escape_controls(done->out);
       break;
     }
     if (clock.now() < own->deadline) continue;

@@ -32,15 +32,15 @@ using outcome = tl::expected<void, std::string>;
 constexpr std::uint32_t device_route_metric = 10'000;
 
 /// Errors never include the standard output, which may contain the private key.
-tl::expected<std::string, std::string> output_of(const std::vector<std::string>& argv, std::string_view input = {}) {
+tl::expected<std::string, std::string> output_of(const text::command_line& argv, std::string_view input = {}) {
   const auto done = net::process::run({.argv = argv, .input = input, .limit = std::chrono::seconds(10)});
   if (done.ok()) return std::string(text::trim(done.out));
   const auto error = text::trim(done.err);
   const auto reason = done.timed_out ? "timed out" : error.substr(error.rfind('\n') + 1);
-  return tl::unexpected(fmt::format("'{} {}' failed: {}", argv[0], argv[1], reason));
+  return tl::unexpected(fmt::format("'{} {}' failed: {}", argv.program(), argv.words().at(1), reason));
 }
 
-outcome execute(const std::vector<std::string>& argv, std::string_view input = {}) {
+outcome execute(const text::command_line& argv, std::string_view input = {}) {
   return output_of(argv, input).map([](const std::string&) {});
 }
 
@@ -162,8 +162,9 @@ device_actor::behavior_type host_device_actor(stateful<host_device, device_actor
           },
           [&s](write_atom, const device_job& job) -> caf::result<bool> {
             const auto changes = policies::wireguard::peer_changes(job.present, job.wanted);
-            std::vector<std::string> argv{"wg", "set", s.interface};
-            argv.insert(argv.end(), changes.begin(), changes.end());
+            text::command_line argv{"wg", "set", s.interface};
+            for (const auto& change : changes)
+              argv.add({change});
             const auto done = changes.empty() ? outcome() : execute(argv);
             if (!done) return make_error(errc::unavailable, done.error());
             send_probes(policies::wireguard::probe_address(s.config.pods[0]), job.probes);

@@ -32,16 +32,17 @@ tl::expected<std::string, std::string> log_path_for_conmon(const conmon_launch& 
 /// The runtime inherits the container's streams, so without this file its warnings would be in the container's log.
 std::string runtime_log_of(const conmon_launch& w) { return w.bundle + "/runtime.log"; }
 
-std::vector<std::string> arguments(const conmon_launch& w, const std::string& log_path) {
-  std::vector<std::string> out{
-    "conmon", "--api-version", "1", "-c", w.id, "-u", w.id, "-n", w.name, "-b", w.bundle, "-r",
-    net::process::find_program(w.program), "--runtime-arg=--root", "--runtime-arg=" + w.state, "-p", w.bundle + "/pid",
-    "-P", w.bundle + "/conmon.pid", "--exit-dir", w.exit_dir, "--full-attach", "--no-sync-log", "--log-level", "error",
-    "-l", log_path.empty() ? "none" : "k8s-file:" + log_path};
-  out.insert(out.end(), {"--runtime-arg=--log=" + runtime_log_of(w), "--runtime-arg=--log-format=json"});
-  if (w.tty) out.emplace_back("-t");
-  if (w.in) out.emplace_back("-i");
-  if (w.in && !w.in_once) out.emplace_back("--leave-stdin-open");
+text::command_line arguments(const conmon_launch& w, const std::string& log_path) {
+  using text::command_line;
+  command_line out{"conmon", "--api-version", "1", "-c", w.id, "-u", w.id, "-n", w.name, "-b", w.bundle};
+  out.add({"-r", net::process::find_program(w.program), "--runtime-arg=--root",
+           command_line::option("--runtime-arg=", w.state)});
+  out.add({"-p", w.bundle + "/pid", "-P", w.bundle + "/conmon.pid", "--exit-dir", w.exit_dir, "--full-attach"});
+  out.add({"--no-sync-log", "--log-level", "error", "-l", log_path.empty() ? "none" : "k8s-file:" + log_path});
+  out.add({command_line::option("--runtime-arg=--log=", runtime_log_of(w)), "--runtime-arg=--log-format=json"});
+  if (w.tty) out.add({"-t"});
+  if (w.in) out.add({"-i"});
+  if (w.in && !w.in_once) out.add({"--leave-stdin-open"});
   return out;
 }
 

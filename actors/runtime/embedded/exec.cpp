@@ -54,7 +54,7 @@ public:
       : out_(io), err_(io), handle_(io), timer_(io), process_(std::move(process)),
         in_container_(std::move(in_container)), done_(std::move(done)) {}
 
-  void start(const std::vector<std::string>& argv, std::uint32_t limit_ms) {
+  void start(const text::command_line& argv, std::uint32_t limit_ms) {
     int o[2] = {-1, -1}, e[2] = {-1, -1};
     if (::pipe2(o, O_CLOEXEC) != 0 || ::pipe2(e, O_CLOEXEC) != 0) return fail("pipe: too many open files");
     fd out_write(o[1]), err_write(e[1]);
@@ -268,15 +268,14 @@ backend::result<std::string> process_file(const layout& where, const std::string
   return path;
 }
 
-std::vector<std::string> exec_arguments(const layout& where, const std::string& container, const std::string& process,
-                                        bool tty) {
+text::command_line exec_arguments(const layout& where, const std::string& container, const std::string& process,
+                                  bool tty) {
   auto program = program_of(where, container);
-  std::vector<std::string> out{program, "--root", where.state_of(program)};
-  out.insert(out.end(), {"--log=" + exec_log_of(process), "--log-format=json"});
-  out.insert(out.end(), {"exec", "--process", process, "--pid-file", process + ".pid"});
-  if (tty) out.emplace_back("--tty");
-  out.push_back(container);
-  return out;
+  text::command_line out{program, "--root", where.state_of(program)};
+  out.add({text::command_line::option("--log=", exec_log_of(process)), "--log-format=json"});
+  out.add({"exec", "--process", process, "--pid-file", process + ".pid"});
+  if (tty) out.add({"--tty"});
+  return out.add({container});
 }
 
 void run_command(const layout& where, io_thread& io, const std::string& container,

@@ -3,6 +3,7 @@
 #include "actors/runtime/embedded/io_thread.hpp"
 #include "actors/runtime/embedded/pump.hpp"
 #include "actors/runtime/interface/layout.hpp"
+#include "policies/text/command_line.hpp"
 
 namespace troupe::actors::runtime {
 
@@ -10,8 +11,8 @@ namespace troupe::actors::runtime {
 [[nodiscard]] backend::result<std::string> process_file(const layout& where, const std::string& container,
                                                         const std::vector<std::string>& command, bool tty);
 /// Returns the command line that runs this process in the container.
-[[nodiscard]] std::vector<std::string> exec_arguments(const layout& where, const std::string& container,
-                                                      const std::string& process, bool tty);
+[[nodiscard]] text::command_line exec_arguments(const layout& where, const std::string& container,
+                                                const std::string& process, bool tty);
 /// Opens an exec or attach session. Call it on the I/O thread.
 [[nodiscard]] std::shared_ptr<pump> open_command(const layout& where, io_thread& io, const session_request& r,
                                                  weak_handle<> session);

@@ -48,7 +48,7 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
   if (const auto until = backoff_until_[provider.name]; now < until && until - now <= provider_timeout_backoff * 2)
     return tl::unexpected(std::string("the credential provider timed out for an earlier pull"));
   net::process::command invocation{.argv = {directory_ + "/" + provider.name}};
-  invocation.argv.insert(invocation.argv.end(), provider.args.begin(), provider.args.end());
+  invocation.argv.append(text::command_line::trusted(provider.args));
   for (auto** variable = ::environ; variable && *variable; ++variable)
     invocation.env.emplace_back(*variable);
   for (const auto& [variable, value] : provider.env) {
@@ -67,7 +67,7 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
   }
   if (done.code < 0) return tl::unexpected("the credential provider did not start: " + done.err);
   if (!done.ok()) {
-    const auto output = without_token(done.err, sent);
+    const auto output = text::escape_controls(without_token(done.err, sent));
     return tl::unexpected(fmt::format("exit code {}: {}", done.code, text::trim(text::first_bytes(output, 500))));
   }
   auto response = policies::oci::parse_provider_answer(provider, image, done.out, sent);

@@ -17,12 +17,17 @@ std::string format_in(std::string_view answer) {
   return partitions ? "unknown data, probably partitions" : "";
 }
 
+bool is_disk_file_system(std::string_view type) noexcept {
+  // With a suffix, as in "fuse.sh", mount would run a program of that name.
+  return !type.empty() && !type.starts_with("fuse") &&
+         type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") == std::string_view::npos;
+}
+
 command_line format_command(std::string_view type, std::string_view device) {
   command_line out{fmt::format("mkfs.{}", type)};
-  if (type == "ext3" || type == "ext4") out.insert(out.end(), {"-F", "-m0"});
-  if (type == "xfs") out.emplace_back("-f");
-  out.emplace_back(device);
-  return out;
+  if (type == "ext3" || type == "ext4") out.add({"-F", "-m0"});
+  if (type == "xfs") out.add({"-f"});
+  return out.add({device});
 }
 
 command_line check_command(std::string_view device) { return {"fsck", "-a", std::string(device)}; }

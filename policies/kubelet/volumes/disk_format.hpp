@@ -12,6 +12,8 @@ namespace troupe::policies::volumes {
 [[nodiscard]] std::string format_in(std::string_view answer);
 
 [[nodiscard]] command_line format_command(std::string_view type, std::string_view device);
+/// Whether the `fsType` of a volume is a plain name. It becomes part of the names of programs.
+[[nodiscard]] bool is_disk_file_system(std::string_view type) noexcept;
 [[nodiscard]] command_line check_command(std::string_view device);
 /// Grows a mounted file system to the size of its disk. Empty if the type does not support that.
 [[nodiscard]] command_line grow_command(std::string_view type, std::string_view device, std::string_view mount_point);

@@ -27,14 +27,9 @@ std::vector<std::string> mount_options(corev1::persistent_volume volume, bool re
 
 command_line mount_command(std::string_view type, const std::vector<std::string>& options, std::string_view source,
                            std::string_view at) {
-  command_line out{"mount", "-t", std::string(type)};
-  if (!options.empty()) {
-    out.emplace_back("-o");
-    out.push_back(fmt::format("{}", fmt::join(options, ",")));
-  }
-  out.emplace_back(source);
-  out.emplace_back(at);
-  return out;
+  command_line out{"mount", "-t", type};
+  if (!options.empty()) out.add({"-o", fmt::format("{}", fmt::join(options, ","))});
+  return out.add({source, at});
 }
 
 command_line share_command(corev1::persistent_volume volume, bool read_only, std::string_view at) {
@@ -54,7 +49,7 @@ std::string end_text(const command_end& how) {
 std::string mount_problem(const command_line& command, const command_end& how) {
   if (how.code == -1 && !how.timed_out) return fmt::format("mount failed: {}", how.output);
   return fmt::format("mount failed: {}\nMounting command: {}\nMounting arguments: {}\nOutput: {}", end_text(how),
-                     command.front(), fmt::join(command.begin() + 1, command.end(), " "), how.output);
+                     command.program(), fmt::join(command.words().begin() + 1, command.words().end(), " "), how.output);
 }
 
 } // namespace troupe::policies::volumes

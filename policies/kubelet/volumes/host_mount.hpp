@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/command_line.hpp"
 #include <string>
 #include <string_view>
 #include <vector>
@@ -7,8 +8,7 @@
 /// Volumes that a node mounts by programs of its host, as somebody would at a prompt.
 namespace troupe::policies::volumes {
 
-/// A program and its arguments.
-using command_line = std::vector<std::string>;
+using text::command_line;
 
 /// Shares (`nfs`), disks on the network (`iscsi`), and what is on the node already (`local`) unless it is used raw.
 [[nodiscard]] bool is_mounted_by_host(corev1::persistent_volume volume) noexcept;

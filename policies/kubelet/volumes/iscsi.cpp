@@ -13,22 +13,15 @@ std::string with_port(std::string_view portal) {
   return has_port ? std::string(portal) : fmt::format("{}:3260", portal);
 }
 
-command_line iscsiadm(std::initializer_list<std::string_view> words, const command_line& rest = {}) {
-  command_line out{"iscsiadm"};
-  out.insert(out.end(), words.begin(), words.end());
-  out.insert(out.end(), rest.begin(), rest.end());
-  return out;
-}
+command_line with(command_line words, std::initializer_list<command_line::word> rest) { return words.add(rest); }
+
+command_line iscsiadm(std::initializer_list<command_line::word> words) { return with({"iscsiadm"}, words); }
 
 /// Changes settings of a record, each by a call of its own.
 void set_secrets(std::vector<tolerant_command>& out, const command_line& record, std::string_view prefix,
                  const secret_words& secrets) {
   auto set = [&](std::string_view name, std::string_view value) {
-    auto words = record;
-    for (auto word : {std::string_view("-o"), std::string_view("update"), std::string_view("-n"), name,
-                      std::string_view("-v"), value})
-      words.emplace_back(word);
-    out.push_back({std::move(words)});
+    out.push_back({with(record, {"-o", "update", "-n", name, "-v", command_line::value(value)})});
   };
   set(fmt::format("{}.authmethod", prefix), "CHAP");
   for (auto* part : {"username", "password", "username_in", "password_in"}) {
@@ -39,11 +32,6 @@ void set_secrets(std::vector<tolerant_command>& out, const command_line& record,
 
 command_line node_record(const iscsi_disk& disk, const std::string& portal) {
   return iscsiadm({"-m", "node", "-p", portal, "-T", disk.target, "-I", disk.interface});
-}
-
-command_line with(command_line words, std::initializer_list<std::string_view> rest) {
-  words.insert(words.end(), rest.begin(), rest.end());
-  return words;
 }
 
 } // namespace

@@ -120,7 +120,8 @@ void hosts::in(const std::string& where, const std::function<void()>& work) {
 std::string hosts::python(const std::string& where, const char* program, std::vector<std::string> words) {
   std::vector<std::string> argv{"ip", "netns", "exec", full(where), "python3", "-c", program};
   argv.insert(argv.end(), words.begin(), words.end());
-  auto done = net::process::run({.argv = argv, .env = environment, .limit = std::chrono::seconds(60)});
+  auto done = net::process::run({.argv = net::process::command_line::trusted(argv), .env = environment,
+                                 .limit = std::chrono::seconds(60)});
   return done.out + done.err;
 }
 
@@ -179,7 +180,7 @@ void hosts::filter(char node, const net::nftables::change& services) {
     auto table = net::nftables::table_name(v.instance);
     net::nftables::script_writer writer({table, to_text(v.services), to_text(v.cluster)});
     auto scripts = writer.replace(services);
-    scripts.push_back(net::nftables::masquerade(v.instance, to_text(v.self.pods),
+    scripts.push_back(net::nftables::masquerade(v.instance, "pods", to_text(v.self.pods),
                                                 {to_text(v.cluster), to_text(v.services)}));
     for (auto& s : scripts) {
       auto done = kernel.run(s);

@@ -62,7 +62,7 @@ TEST(firewall, rules_of_iptables_legacy_are_noticed) {
   in_scratch_network([] {
     auto legacy = [](std::vector<std::string> words) {
       words.insert(words.begin(), "iptables-legacy");
-      return process::run({.argv = words});
+      return process::run({.argv = process::command_line::trusted(words)});
     };
     if (!legacy({"-A", "INPUT", "-j", "REJECT"}).ok()) GTEST_SKIP() << "needs a kernel with ip_tables";
     legacy({"-P", "FORWARD", "DROP"});

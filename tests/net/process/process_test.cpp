@@ -98,5 +98,11 @@ TEST(process, a_started_child_is_seen_to_end_through_its_handle) {
   EXPECT_EQ(reap(*started), -1);
 }
 
+TEST(process, does_not_start_if_text_would_become_an_option) {
+  const auto done = run({.argv = {"echo", std::string("--version")}});
+  EXPECT_EQ(done.code, -1);
+  EXPECT_EQ(done.err, "cannot run echo: the argument \"--version\" must not start with a dash");
+}
+
 } // namespace
 } // namespace troupe::net::process

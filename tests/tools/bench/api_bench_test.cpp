@@ -30,7 +30,7 @@ protected:
 
   process::outcome bench(std::vector<std::string> words) const {
     words.insert(words.begin(), {TROUPE_PROGRAM, "bench"});
-    return process::run({.argv = std::move(words), .limit = std::chrono::seconds(100)});
+    return process::run({.argv = process::command_line::trusted(words), .limit = std::chrono::seconds(100)});
   }
 
   /// The results of a run that must succeed.

@@ -42,7 +42,7 @@ protected:
   json::array results(std::vector<std::string> words) const {
     std::vector<std::string> all{TROUPE_PROGRAM, "bench", "etcd", "--endpoint", endpoint_, "--pid", pid_, "-o", "json"};
     all.insert(all.end(), words.begin(), words.end());
-    const auto got = process::run({.argv = all, .limit = std::chrono::seconds(60)});
+    const auto got = process::run({.argv = process::command_line::trusted(all), .limit = std::chrono::seconds(60)});
     EXPECT_EQ(got.code, 0) << got.err;
     boost::system::error_code error;
     const auto document = json::parse(got.out, error);

@@ -37,7 +37,7 @@ void delete_abandoned_clusters() try {
   for (const auto& name : local_cluster::cluster_names()) {
     if (!local_cluster::is_abandoned({.name = name})) continue;
     fmt::print(stderr, "Deleting the temporary cluster {}, whose run was killed\n", name);
-    net::process::command deletion{.argv = troupe_command({"cluster", "delete", name}),
+    net::process::command deletion{.argv = {local_cluster::program_path(), "cluster", "delete", name},
                                    .limit = std::chrono::minutes(5)};
     for (char** each = environ; *each; ++each)
       deletion.env.emplace_back(*each);
@@ -54,7 +54,7 @@ cleanup::cleanup(const command_line& command, std::vector<std::string> environme
                        for try in 1 2 3 4 5; do output=$("$@" 2>&1) && exit; sleep 2; done; echo "$output" >&2)",
                     "sh"};
   argv.insert(argv.end(), command.begin(), command.end());
-  process_ = unwrap(net::process::companion::start(std::move(argv), std::move(environment)));
+  process_ = unwrap(net::process::companion::start(text::command_line::trusted(argv), std::move(environment)));
 }
 
 target_cluster::target_cluster(const run_settings& settings, const model::scenario& scenario)
@@ -132,9 +132,10 @@ model::object_list target_cluster::list(const std::string& path, const std::stri
   return objects_at(unwrap(client_->get(path + "?labelSelector=" + net::http::percent_encode(labels))), "items");
 }
 
-net::process::outcome target_cluster::run(command_line command, std::uint64_t timeout_ms) const {
-  return net::process::run(
-      {.argv = std::move(command), .env = environment_, .limit = std::chrono::milliseconds(timeout_ms)});
+net::process::outcome target_cluster::run(const command_line& command, std::uint64_t timeout_ms) const {
+  return net::process::run({.argv = text::command_line::trusted(command),
+                            .env = environment_,
+                            .limit = std::chrono::milliseconds(timeout_ms)});
 }
 
 command_line target_cluster::near_services(const command_line& command) const {

@@ -45,7 +45,7 @@ public:
   [[nodiscard]] api_client& client() const { return *client_; }
   [[nodiscard]] model::object_list list(const std::string& path, const std::string& labels = {}) const;
   /// Runs a command with `environment`.
-  [[nodiscard]] net::process::outcome run(command_line command, std::uint64_t timeout_ms = 30'000) const;
+  [[nodiscard]] net::process::outcome run(const command_line& command, std::uint64_t timeout_ms = 30'000) const;
   /// Returns the command line for a script of the scenario. Its processes end with the run.
   [[nodiscard]] command_line shell(const std::string& script) const;
   /// The user's environment, in which KUBECONFIG selects only this cluster and the application's namespace.

@@ -33,8 +33,8 @@ sampler::sampler(const target_cluster& cluster, model::check wanted, const std::
     : wanted_(std::move(wanted)) {
   if (wanted_.type == model::check_type::http) {
     const auto argument = prober_argument(wanted_, service_address(cluster, wanted_.target, ns));
-    prober_ =
-        unwrap(net::process::companion::start(cluster.near_services(troupe_command({"chaos", "probe", argument}))));
+    const auto command = cluster.near_services(troupe_command({"chaos", "probe", argument}));
+    prober_ = unwrap(net::process::companion::start(text::command_line::trusted(command)));
     thread_ = std::jthread([this](const std::stop_token& stop) {
       read_http_results();
       is_broken_ = !stop.stop_requested();

@@ -72,7 +72,7 @@ tl::expected<first_process, std::string> first_process::boot(const std::string& 
       return;
     }
     process::launch what;
-    what.argv = {"sh", "-c", set_up, "sh", folder};
+    what.argv = {"sh", "-c", std::string_view(set_up), "sh", folder};
     what.files = {{writing.number(), 1}, {writing.number(), 2}};
     what.new_session = true;
     made = process::start(what);

@@ -37,7 +37,9 @@ std::string path_variable() {
   return "PATH=" + process::search_path(path ? path : "");
 }
 
-process::outcome run(const words& argv) { return process::run({.argv = argv, .env = {path_variable()}}); }
+process::outcome run(const words& argv) {
+  return process::run({.argv = process::command_line::trusted(argv), .env = {path_variable()}});
+}
 
 /// Gives back the room that programs have reserved behind the ends of their files, which they would fill before they
 /// notice anything.
@@ -200,7 +202,8 @@ done hosts::boot(std::uint64_t node) {
   auto made = first_process::boot(namespace_of(state_.id, node), name(node), place);
   if (!made) return failure(made.error());
   h.first = std::move(*made);
-  auto created = h.first.run({.argv = create_bystanders_command(bystander_directory(node)), .env = {path_variable()}});
+  const auto create = process::command_line::trusted(create_bystanders_command(bystander_directory(node)));
+  auto created = h.first.run({.argv = create, .env = {path_variable()}});
   if (!created.ok())
     return failure(fmt::format("cannot create the canary resources on {}: {}", name(node), created.err));
   return {};
@@ -213,7 +216,8 @@ std::string hosts::bystander_directory(std::uint64_t node) const {
 void hosts::check_bystanders_of(std::uint64_t node) {
   auto& host_process = all_[node].first;
   if (!harm_.empty() || !host_process.running()) return;
-  auto got = host_process.run({.argv = check_bystanders_command(bystander_directory(node)), .env = {path_variable()}});
+  const auto check = process::command_line::trusted(check_bystanders_command(bystander_directory(node)));
+  auto got = host_process.run({.argv = check, .env = {path_variable()}});
   if (!got.ok())
     harm_ = fmt::format("the canary resources on {} cannot be checked: {}", name(node), got.err);
   else if (!got.out.empty())
@@ -232,7 +236,7 @@ done hosts::start(std::uint64_t node, const words& arguments) {
   process::fd log(::open((place + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   process::launch what;
   what.argv = {program_};
-  what.argv.insert(what.argv.end(), arguments.begin(), arguments.end());
+  what.argv.append(process::command_line::trusted(arguments));
   what.env = {path_variable(), "HOME=" + place};
   // How full the machine's disk is must not decide a run.
   if (!small_disks_ || node > shape_.control_plane)
@@ -250,7 +254,7 @@ tl::expected<std::string, std::string> hosts::call(std::uint64_t node, const wor
   if (auto ok = boot(node); !ok) return failure(ok.error());
   words argv{program_};
   argv.insert(argv.end(), arguments.begin(), arguments.end());
-  auto got = all_[node].first.run({.argv = argv, .env = {path_variable()}});
+  auto got = all_[node].first.run({.argv = process::command_line::trusted(argv), .env = {path_variable()}});
   if (!got.ok()) return failure(fmt::format("troupe {}: {}{}", arguments.front(), got.err, got.out));
   return got.out;
 }

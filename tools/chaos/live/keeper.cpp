@@ -30,7 +30,9 @@ namespace {
 constexpr int kill_tries = 100;
 constexpr auto look_again = std::chrono::milliseconds(50);
 
-net::process::outcome call(std::vector<std::string> argv) { return net::process::run({.argv = std::move(argv)}); }
+net::process::outcome call(const std::vector<std::string>& argv) {
+  return net::process::run({.argv = net::process::command_line::trusted(argv)});
+}
 
 /// Ends what has the namespace's network; false if something does not go.
 bool end_processes(const std::string& name, std::size_t& ended) {

@@ -29,5 +29,12 @@ TEST(disk_format, each_file_system_has_its_own_tool_to_grow) {
   EXPECT_TRUE(grow_command("vfat", "/dev/sdb", "/mnt").empty());
 }
 
+TEST(disk_format, a_file_system_type_names_no_other_program) {
+  for (const auto* type : {"ext4", "xfs", "ntfs-3g"})
+    EXPECT_TRUE(is_disk_file_system(type)) << type;
+  for (const auto* type : {"", "fuse.sh", "fuseblk", "ext4,nfs", "../sh"})
+    EXPECT_FALSE(is_disk_file_system(type)) << type;
+}
+
 } // namespace
 } // namespace troupe::policies::volumes

@@ -8,13 +8,13 @@ namespace {
 api::object_ptr volume_with(std::string_view spec) {
   return api::object::make({{"metadata", api::json::object{{"name", "v"}}}, {"spec", api::json::parse(spec)}});
 }
-std::string line_of(const command_line& words) { return fmt::format("{}", fmt::join(words, " ")); }
+std::string line_of(const command_line& words) { return fmt::format("{}", fmt::join(words.words(), " ")); }
 
 TEST(host_mount, a_share_is_mounted_with_the_options_of_its_volume) {
   auto share =
       volume_with(R"({"nfs":{"server":"files.test","path":"/a b"},"mountOptions":["vers=4.1","hard","hard"]})");
   EXPECT_EQ(line_of(share_command(*share, false, "/v")), "mount -t nfs -o hard,vers=4.1 files.test:/a b /v");
-  EXPECT_EQ(share_command(*share, false, "/v").size(), 7U);
+  EXPECT_EQ(share_command(*share, false, "/v").words().size(), 7U);
   auto six = volume_with(R"({"nfs":{"server":"fd00::1","path":"/","readOnly":true}})");
   EXPECT_EQ(line_of(share_command(*six, false, "/v")), "mount -t nfs -o ro [fd00::1]:/ /v");
   EXPECT_EQ(line_of(share_command(*volume_with(R"({"nfs":{"server":"a","path":"/"}})"), true, "/v")),

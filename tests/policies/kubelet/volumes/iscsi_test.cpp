@@ -13,7 +13,7 @@ iscsi_disk disk_with(std::string_view more) {
 std::vector<std::string> lines_of(const std::vector<tolerant_command>& all) {
   std::vector<std::string> out;
   for (auto& each : all)
-    out.push_back(fmt::format("{}", fmt::join(each.words, " ")));
+    out.push_back(fmt::format("{}", fmt::join(each.words.words(), " ")));
   return out;
 }
 

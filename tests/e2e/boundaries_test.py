@@ -1,0 +1,71 @@
+"""What a tenant's pods and images cannot do to the host. docs/guide/security.md lists the boundaries."""
+
+import io
+import pathlib
+import tarfile
+
+from generated_containers import ImageArchive, add_entry
+from harness import IMAGE, expect_equal, expect_in, pod, run_command, wait_for
+
+RUNS = "once"
+
+
+def layer(**entries):
+    """A value is the content of a file, or the target of a link if it is a path."""
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w") as archive:
+        for name, value in entries.items():
+            if isinstance(value, pathlib.Path):
+                add_entry(archive, name, type=tarfile.SYMTYPE, linkname=str(value))
+            else:
+                add_entry(archive, name, value)
+    return out.getvalue()
+
+
+def waits_with(k, name, text):
+    def message():
+        expect_in(text, k.json("get", "pod", name)["status"]["containerStatuses"][0]["state"]["waiting"]["message"])
+        return True
+
+    wait_for(f"{name} to be rejected", message)
+
+
+def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k):
+    with k.folder() as folder:
+        host = pathlib.Path(folder, "host")
+        host.mkdir()
+        (host / "ptmx").write_text("marker")
+        images = {name: ([layer(**{name: host})], {}) for name in ("dev", "proc", "sys")}
+        images["large"] = [layer(**{"etc/passwd": b"4294967296:x:0:0::/:/\n"})], {"User": "4294967296"}
+        images["unchanged"] = [layer(a=b"")], {"User": "4294967295"}
+        images["link"] = [layer(data=pathlib.Path("/dev"))], {}
+        archive = ImageArchive()
+        for name, (layers, config) in images.items():
+            archive.add(f"localhost/boundary-{name}:1", layers, config)
+        pathlib.Path(folder, "images.tar").write_bytes(archive.content())
+        k.cluster.load(f"{folder}/images.tar")
+        volume = {"volumes": [{"name": "v", "emptyDir": {}}]}
+        fields = {
+            "large": {"securityContext": {"runAsNonRoot": True}},
+            "link": {"spec": volume, "volumeMounts": [{"name": "v", "mountPath": "/data"}]},
+        }
+        k.apply(
+            *(pod(name, image=f"localhost/boundary-{name}:1", **fields.get(name, {})) for name in images),
+            pod("volume", image=IMAGE, spec=volume, volumeMounts=[{"name": "v", "mountPath": "/dev/pts"}]),
+        )
+        for name in ("dev", "proc", "sys"):
+            waits_with(k, name, f"/{name} in the image must be a directory")
+        waits_with(k, "large", "runAsNonRoot")
+        waits_with(k, "unchanged", "not a valid UID")
+        waits_with(k, "link", "can replace /dev")
+        waits_with(k, "volume", "can replace /dev/pts")
+        expect_equal([(each.name, each.read_text()) for each in host.iterdir()], [("ptmx", "marker")])
+        k.run("delete", "pods", "--all")
+        names = [f"localhost/boundary-{name}:1" for name in images]
+        run_command([k.cluster.troupe, "image", "rm", "--data-dir", k.cluster.dir, *names])
+
+
+def test_the_server_of_an_nfs_volume_is_no_option_of_mount(k):
+    volumes = [{"name": "v", "nfs": {"server": "--fstab=/none", "path": "/table"}}]
+    k.apply(pod("reader", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
+    wait_for("the event", lambda: "must not start with a dash" in k.run("get", "events"))
