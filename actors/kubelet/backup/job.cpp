@@ -6,7 +6,6 @@
 #include "net/user_files/text_file.hpp"
 #include "policies/api/storage/pod_claim.hpp"
 #include "policies/text/encoding.hpp"
-#include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include <fmt/format.h>
 
@@ -15,6 +14,8 @@ namespace troupe::actors::kubelet {
 namespace {
 
 constexpr std::string_view backup_scratch_prefix = ".backup-";
+/// How long the post hooks of a canceled job can delay the node's next job.
+constexpr std::chrono::seconds canceled_hook_grace{10};
 
 struct backup_job_state {
   static inline const char* name = "volume_backup_job";
@@ -87,15 +88,25 @@ task<pod_list> backup_job::pods_using(api::json::array volumes) const {
   co_return users;
 }
 
-task<> backup_job::run_hook(backup_hook hook) const {
-  const auto client = cri().with_timeout(hook.timeout + std::chrono::seconds(30));
-  const auto limit = static_cast<std::uint32_t>(hook.timeout.count());
-  const auto ended = co_await client.exec(hook.container, hook.command, limit).or_error();
-  if (!ended) throw command_error(fmt::format("{} failed: {}", hook.label, user_text(ended.error())));
-  if (ended->timed_out) throw command_error(hook.label + " timed out; raise troupe.dev/backup-hook-timeout");
-  if (ended->exit_code != 0)
-    throw command_error(fmt::format("{} exited with status {}: {}", hook.label, ended->exit_code,
-                                    text::trim(ended->err + ended->out).substr(0, 300)));
+hook_result_ptr backup_job::queue_hook(const backup_hook& hook) {
+  auto& last = last_hooks_[hook.container];
+  return last = start_hook(core_.self(), config.node, hook, last);
+}
+
+task<bool> backup_job::await_hook(hook_result_ptr result, std::chrono::milliseconds grace) {
+  while (!result->done) {
+    if (channel->canceled && !canceled_at_) canceled_at_ = steady_now();
+    if (canceled_at_ && steady_now() - *canceled_at_ >= grace) co_return false;
+    co_await wait_for(core_, std::chrono::milliseconds(10));
+  }
+  co_return true;
+}
+
+task<> backup_job::run_pre_hook(backup_hook hook) {
+  const auto result = queue_hook(hook);
+  co_await await_hook(result, std::chrono::milliseconds(0));
+  channel->throw_if_canceled();
+  if (!result->failure.empty()) throw command_error(result->failure);
 }
 
 std::string backup_job::path_of(const api::json::value& volume) const {
@@ -152,11 +163,11 @@ task<std::string> backup_job::resume_pods() {
                            std::chrono::milliseconds(api::int_at(saved, {"timeoutMs"}))};
     // If the node is stopping, this throws, and the hook stays in the journal for the next start.
     co_await cri().status();
-    try {
-      co_await run_hook(hook);
-    } catch (const command_error& error) {
-      failure = error.what();
-    }
+    const auto result = queue_hook(hook);
+    const bool finished = co_await await_hook(result, canceled_hook_grace);
+    if (!finished) co_await cri().status();
+    if (!finished || !result->failure.empty())
+      failure = finished ? result->failure : hook.label + " has not finished, and continues in the background";
   }
   journal_.erase("hooks");
   co_return failure;

@@ -1,18 +1,13 @@
 #pragma once
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/backup/channel.hpp"
+#include "actors/kubelet/backup/hook.hpp"
 #include "actors/kubelet/volumes/volume_agents.hpp"
 
 namespace troupe::actors::kubelet {
 
 /// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
 inline constexpr const char* backup_journal_name = ".backup-journal";
-
-struct backup_hook {
-  std::string label{}, container{}; ///< A name for errors, and the container's ID
-  std::vector<std::string> command{};
-  std::chrono::milliseconds timeout{};
-};
 
 /// The context of one backup, restore or prune on a node. It has its own thread, and its methods throw on failure.
 class backup_job {
@@ -25,7 +20,8 @@ public:
   [[nodiscard]] runtime::client cri() const;
   [[nodiscard]] health::reporter problems() const { return health::reporter(core_.self()); }
   [[nodiscard]] probe_pauses::instant steady_now() const { return core_.self().clock().now(); }
-  task<> run_hook(backup_hook hook) const;
+  /// Stops waiting for the hook if the job is canceled.
+  task<> run_pre_hook(backup_hook hook);
   [[nodiscard]] std::string path_of(const api::json::value& volume) const;
 
   // These three write the journal first.
@@ -45,7 +41,13 @@ public:
   const std::shared_ptr<backup_channel> channel;
 
 private:
+  hook_result_ptr queue_hook(const backup_hook& hook);
+  /// Returns false if the hook is still running `grace` after the job was canceled.
+  task<bool> await_hook(hook_result_ptr result, std::chrono::milliseconds grace);
+
   actor_core& core_;
+  std::map<std::string, hook_result_ptr> last_hooks_; ///< By container ID
+  std::optional<probe_pauses::instant> canceled_at_;
   api::json::object journal_;
 };
 
