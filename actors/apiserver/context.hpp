@@ -4,6 +4,7 @@
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/store/interface/values.hpp"
+#include "policies/api/hardening.hpp"
 #include "policies/api/schema/description.hpp"
 #include "policies/apiserver/authentication/providers.hpp"
 #include "policies/apiserver/strategy/service_allocator.hpp"
@@ -82,6 +83,7 @@ struct server_context {
   int workers = 1;                              ///< Each has `seats` seats.
   std::shared_ptr<injected_faults> faults{};    ///< Null unless the node allows chaos tests.
   std::vector<std::string> disabled_admission_plugins{};
+  policies::hardening profile{};
   /// Validates the ConfigMap or the Secret with the cluster's settings. May be null.
   api::result<void> (*validate_settings)(const api::json::object& object, bool is_secret) = nullptr;
   bool lacks_settings = false; ///< The policies are unknown, so the server only lets administrators repair them.

@@ -1,6 +1,7 @@
 #include "actors/apiserver/settings.hpp"
 #include "actors/apiserver/context.hpp"
 #include "actors/apiserver/settings_files.hpp"
+#include "policies/api/hardening.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "policies/text/address_span.hpp"
 #include "policies/text/formats.hpp"
@@ -59,6 +60,18 @@ std::string oidc_conflict(const access_options& c) {
                                            c.groups_claim, c.groups_prefix, c.required_claims},
                                           "");
   return issuer ? "" : issuer.error();
+}
+
+void declare_profile(settings::table& table) {
+  using policies::cluster::component;
+  auto& hardening = table.edit<policies::hardening>();
+  table.add("pod-security-exempt-namespaces", "NAME", &hardening.exempt_namespaces,
+            "Namespaces that the hardened profile does not restrict, in addition to kube-system");
+  table
+      .add("profile", "PROFILE", &hardening.profile,
+           "With hardened, restrict pods, deny external IPs and names, and write an audit log")
+      .one_of({"default", "hardened"})
+      .stored_for({component::apiserver, component::kubelet, component::ingress});
 }
 
 void declare_access(settings::table& table) {
@@ -166,6 +179,7 @@ void declare_settings(settings::table& table) {
       .add("admission-control-config-file", "FILE", &table.edit<server_context>().admission_config_file,
            "Static admission policies and webhooks, or an AdmissionConfiguration that names their directories")
       .file(admission_config_format);
+  declare_profile(table);
   declare_access(table);
 }
 

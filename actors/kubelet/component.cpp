@@ -14,6 +14,7 @@
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/logind/shutdown_delay.hpp"
+#include "policies/api/hardening.hpp"
 #include "policies/api/release.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"
@@ -197,6 +198,7 @@ kubelet_config real_kubelet_config(const node_inputs& inputs) {
   config.node_logs_dir = "/var/log";
   config.pods_api_dir = host.data_dir + "/pods-api";
   config.seccomp_dir = host.data_dir + "/seccomp";
+  config.seccomp_default = host.options.get<policies::hardening>().is_enabled();
   config.abilities.kernel = config.facts.kernel;
   config.abilities.unsafe_sysctls =
       policies::node::sysctl_patterns(options.unsafe_sysctls).value_or(std::vector<std::string>{});

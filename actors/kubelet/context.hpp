@@ -45,6 +45,7 @@ struct kubelet_config {
   std::string logs_dir;                ///< "<data dir>/logs/pods", as /var/log/pods; empty: no logs
   std::string node_logs_dir;           ///< Served as /logs; empty: nothing is served.
   std::string seccomp_dir;             ///< profiles of the type Localhost: "<data dir>/seccomp"
+  bool seccomp_default = false;        ///< A container without a profile gets RuntimeDefault.
   std::string pods_api_dir{};          ///< Empty if the node does not serve the Pods API
   std::string node_hosts;              ///< text of the node's /etc/hosts, for pods with host network
   std::vector<policies::health::problem> host_problems; ///< Only a restart can end these.

@@ -13,6 +13,7 @@
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/proxy/wireguard/mesh_actor.hpp"
 #include "net/cni/config.hpp"
+#include "policies/api/hardening.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/text/address_span.hpp"
 #include <fmt/format.h>
@@ -48,6 +49,7 @@ child_list ingress_children(const process_config& host, const environment_ptr& e
                             const directory::directory_actor& directory) {
   if (host.runs(component::ingress)) {
     auto config = host.options.get<ingress::router_config>();
+    if (host.options.get<policies::hardening>().is_enabled()) config.denies_external_names = true;
     config.node_name = host.node_name;
     config.has_node = host.worker;
     config.node_ip = host.node_ip;

@@ -4,6 +4,7 @@
 #include "policies/cluster/settings/rollout.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/placement_client.hpp"
+#include "tools/troupe/profile_preview.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <fmt/format.h>
 #include <thread>
@@ -17,7 +18,7 @@ constexpr const char* settings_path = "/troupe/v1/settings";
 struct config_arguments : cluster_choice {
   std::vector<std::string> words;
   std::string name, timeout = "10m";
-  bool wait = true, all = false;
+  bool wait = true, all = false, force = false;
 };
 
 api::json::object settings_call(placement_client& cluster, const api::json::object& body = {}) {
@@ -79,6 +80,7 @@ std::vector<api::json::object> differing_hosts(const api::json::object& status) 
 
 int diff_settings(placement_client& cluster, const config_arguments& arguments) {
   const bool previews = !arguments.words.empty();
+  if (previews) preview_profile(cluster, settings_call(cluster), {{"set", parse_assignments(arguments.words)}});
   const auto items =
       previews ? objects_at(settings_call(cluster, {{"set", parse_assignments(arguments.words)}, {"dryRun", true}}),
                             "changes")
@@ -134,8 +136,11 @@ api::json::object await_rollout(placement_client& cluster, api::json::object sta
 }
 
 void change_settings(placement_client& cluster, const config_arguments& arguments, const api::json::object& change) {
-  (void)cluster.list();   // This finds the other API servers.
-  settings_call(cluster); // This explains an older release.
+  (void)cluster.list();                       // This finds the other API servers.
+  const auto before = settings_call(cluster); // This explains an older release.
+  if (preview_profile(cluster, before, change) > 0 && !arguments.force)
+    throw command_error("nothing was changed; fix these objects, give their namespaces a Pod Security label, list "
+                        "them in pod-security-exempt-namespaces, or add --force");
   auto status = settings_call(cluster, change);
   if (arguments.wait) status = await_rollout(cluster, std::move(status), arguments);
   const auto phase = cell(status, "phase");
@@ -187,6 +192,7 @@ command_runner declare_config(CLI::App& app) {
 
   for (auto* each : {set, unset}) {
     each->add_flag("--wait,!--no-wait", arguments->wait, "Wait until the rollout has ended");
+    each->add_flag("--force", arguments->force, "Apply the hardened profile even if it would break objects");
     add_with_default(*each, "--timeout", arguments->timeout, "How long to wait for the rollout")
         ->type_name("DURATION")
         ->check([](const std::string& input) {

@@ -41,6 +41,7 @@ write::write(operation_ptr o, object_handle before, api::json::object b, const a
                            .host = {knows_zone, pair_complaint},
                            .advise = op->advise,
                            .manager = op->owners_noted ? std::string() : op->manager,
-                           .disabled_plugins = env.config().disabled_admission_plugins} {}
+                           .disabled_plugins = env.config().disabled_admission_plugins,
+                           .profile = &env.config().profile} {}
 
 } // namespace troupe::actors::apiserver

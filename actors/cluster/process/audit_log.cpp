@@ -1,15 +1,36 @@
 #include "actors/cluster/process/audit_log.hpp"
 #include "net/user_files/text_file.hpp"
+#include "policies/api/hardening.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::cluster {
 
-tl::expected<audit_log, std::string> open_audit_log(const apiserver::audit_options& c, const environment_ptr& env) {
-  if (c.policy_file.empty() && c.log_path.empty()) return audit_log{};
-  if (c.policy_file.empty())
+namespace {
+
+/// It has no request bodies, so it stores no Secrets, and it leaves out the heartbeats.
+constexpr std::string_view hardened_audit_policy = R"(apiVersion: audit.k8s.io/v1
+kind: Policy
+omitStages: [RequestReceived]
+rules:
+- {level: None, resources: [{group: coordination.k8s.io, resources: [leases]}]}
+- {level: None, nonResourceURLs: ["/healthz*", "/livez*", "/readyz*"]}
+- {level: Metadata}
+)";
+constexpr int hardened_audit_backups = 5;
+
+} // namespace
+
+tl::expected<audit_log, std::string> open_audit_log(const process_config& config, const environment_ptr& env) {
+  auto c = config.options.get<apiserver::audit_options>();
+  const bool is_unset = c.policy_file.empty() && c.log_path.empty();
+  if (is_unset && !config.options.get<policies::hardening>().is_enabled()) return audit_log{};
+  if (is_unset) {
+    c.log_path = config.data_dir + "/logs/audit.log";
+    if (c.rotation.backups == 0 && c.rotation.days == 0) c.rotation.backups = hardened_audit_backups;
+  } else if (c.policy_file.empty())
     return tl::make_unexpected("--audit-log-path needs --audit-policy-file to select the requests to log");
   if (c.log_path.empty()) return tl::make_unexpected("--audit-policy-file needs --audit-log-path to name the log file");
-  const auto text = net::user_files::read_bytes(c.policy_file);
+  const auto text = is_unset ? std::string(hardened_audit_policy) : net::user_files::read_bytes(c.policy_file);
   if (!text) return tl::make_unexpected("cannot read the audit policy: " + text.error());
   auto rules = policies::audit::read_policy(*text);
   if (!rules)

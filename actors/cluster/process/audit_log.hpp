@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/audit/writer.hpp"
 #include "actors/apiserver/settings.hpp"
+#include "actors/framework/settings/process_config.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include <memory>
 #include <string>
@@ -14,7 +15,7 @@ struct audit_log {
   std::shared_ptr<audit::log_file> file;
 };
 /// Reads the policy and opens the log. The error names the file and what is wrong in it.
-[[nodiscard]] tl::expected<audit_log, std::string> open_audit_log(const apiserver::audit_options& options,
+[[nodiscard]] tl::expected<audit_log, std::string> open_audit_log(const process_config& config,
                                                                   const environment_ptr& env);
 /// Its part of `/metrics`.
 [[nodiscard]] std::string metrics_of(const audit_log& log);

@@ -177,6 +177,7 @@ apiserver::context_ptr cluster_process::impl::make_context() {
   constexpr std::uint32_t seats_of_a_server = 600; // As many as kube-apiserver has.
   const auto& listener = config.api_listener();
   auto context = std::make_shared<apiserver::server_context>(config.options.get<apiserver::server_context>());
+  context->profile = config.options.get<policies::hardening>();
   context->env = env;
   context->description = std::make_shared<policies::schema::description>(
       text::join_host_port(listener.vip.empty() ? config.node_ip : listener.vip, config.api_port));
@@ -392,7 +393,7 @@ tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::sta
       });
   const bool has_api_server = i->config.runs(component::apiserver);
   if (has_api_server) {
-    i->audit = unwrap(open_audit_log(i->config.options.get<apiserver::audit_options>(), i->env));
+    i->audit = unwrap(open_audit_log(i->config, i->env));
     i->providers =
         unwrap(read_access_providers(i->config.options.get<apiserver::access_options>(), i->options.read_webhook));
     auto& server = i->config.options.edit<apiserver::server_context>();

@@ -143,6 +143,7 @@ cluster::api_server_parts host::api_parts() {
   const auto& config = machine_.config;
   const auto& keys = *node_->loaded;
   auto context = std::make_shared<apiserver::server_context>(config.options.get<apiserver::server_context>());
+  context->profile = config.options.get<policies::hardening>();
   context->env = env_;
   context->description = documents;
   context->services = policies::strategy::service_network::parse(config.service_cidr).value();

@@ -276,6 +276,7 @@ private:
     inputs_.image_user_name = image.user_name;
     inputs_.memory = node::memory_of(config_.facts);
     inputs_.seccomp_dir = config_.seccomp_dir;
+    inputs_.seccomp_default = config_.seccomp_default;
     if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *context_.pod, name_, attempt_);
     if (const auto name = corev1::ephemeral_container(spec().document()).target_container_name(); !name.empty())
       if (const auto& run = context_.record.of(name).current; run && run->state == node::run_state::running)

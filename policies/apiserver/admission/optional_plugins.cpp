@@ -47,7 +47,9 @@ std::string disabled_plugin_error(std::string_view name) {
 }
 
 api::result<void> check_optional(const std::vector<std::string>& enabled, const request& req) {
-  if (std::ranges::find(enabled, deny_external_ips_name) != enabled.end()) return deny_new_external_ips(req);
+  const bool is_hardened = req.profile && req.profile->is_enabled();
+  if (is_hardened || std::ranges::find(enabled, deny_external_ips_name) != enabled.end())
+    return deny_new_external_ips(req);
   return {};
 }
 

@@ -72,9 +72,16 @@ outcome check_labels(const request& req) {
   return api::failure(api::invalid(req.kind.group, req.kind.kind, req.name, errors));
 }
 
+security::reading policy_of(const request& req, const api::object& space) {
+  if (!req.profile || !req.profile->restricts(req.ns)) return security::read_labels(space.labels());
+  json::object labels = space.labels();
+  labels.emplace(security::enforce_label, "restricted"); // An existing label stays.
+  return security::read_labels(labels);
+}
+
 /// `enforced`: it is a pod, not something that pods are made from.
 outcome judge(const request& req, const api::object& space, const json::object& pod, bool enforced) {
-  auto [asked, errors] = security::read_labels(space.labels());
+  auto [asked, errors] = policy_of(req, space);
   if (asked.silent() && errors.empty()) {
     if (enforced) annotate(req, "enforce-policy", security::text_of(asked.enforce));
     return {};

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/hardening.hpp"
 #include "policies/api/notes.hpp"
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
@@ -71,6 +72,7 @@ struct request {
   api::notes* notes = nullptr;     ///< takes warnings and audit annotations; may be null
   const permission* may = nullptr; ///< null: no other rights
   std::span<const std::string> disabled_plugins{};
+  const hardening* profile = nullptr; ///< Null stands for the default profile.
 };
 
 } // namespace troupe::policies::admission

@@ -33,6 +33,7 @@ admission::request admission_request(const write_context& ctx, admission::operat
   req.random = &ctx.random;
   req.notes = ctx.notes;
   req.disabled_plugins = ctx.disabled_plugins;
+  req.profile = ctx.profile;
   if (ctx.may) req.may = &ctx.may;
   return req;
 }

@@ -29,6 +29,7 @@ struct write_context {
   /// Who owns the fields that the write changes; empty if that is noted in the body already.
   std::string manager = {};
   std::span<const std::string> disabled_plugins{};
+  const hardening* profile = nullptr;
   /// The write as admission sees it, made by the first step that asks it; the steps of a write come one after another.
   mutable std::optional<admission::request> asked = {};
 };

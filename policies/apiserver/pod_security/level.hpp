@@ -16,6 +16,8 @@ enum class level { privileged, baseline, restricted };
 /// The policy of Kubernetes 1.N by its minor number, or the newest one.
 inline constexpr int latest = std::numeric_limits<int>::max();
 
+inline constexpr std::string_view enforce_label = "pod-security.kubernetes.io/enforce";
+
 struct standard {
   level what = level::privileged;
   int version = latest;

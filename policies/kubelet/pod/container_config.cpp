@@ -48,16 +48,16 @@ oci::security security_of(corev1::pod pod, corev1::container container) {
 }
 
 /// Kubernetes' fieldSeccompProfile.
-or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, const std::string& directory) {
+or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, const container_inputs& in) {
   const auto profile =
       first_set(container.security_context().seccomp_profile(), pod.spec().security_context().seccomp_profile());
   const auto type = profile.type();
-  if (type == "RuntimeDefault") return std::string(type);
+  if (type == "RuntimeDefault" || (type.empty() && in.seccomp_default)) return std::string("RuntimeDefault");
   if (type != "Localhost") return std::string("Unconfined");
   auto file = profile.localhost_profile().value_or("");
   if (file.empty())
     return tl::unexpected(std::string("localhostProfile must be set if seccompProfile type is Localhost."));
-  return fmt::format("{}{}/{}", oci::seccomp_file_prefix, directory, file);
+  return fmt::format("{}{}/{}", oci::seccomp_file_prefix, in.seccomp_dir, file);
 }
 
 or_text<void> expand_command_line(corev1::pod pod, corev1::container container, oci::container_config& config) {
@@ -186,7 +186,7 @@ or_text<oci::container_config> container_config_of(corev1::pod pod, const contai
   c.in = spec.stdin_();
   c.in_once = spec.stdin_once();
   c.secure = security_of(pod, spec);
-  auto seccomp = seccomp_of(pod, spec, in.seccomp_dir);
+  auto seccomp = seccomp_of(pod, spec, in);
   if (!seccomp) return tl::unexpected(seccomp.error());
   c.secure.seccomp = std::move(*seccomp);
   c.limits = container_limits(pod, spec, in.memory);

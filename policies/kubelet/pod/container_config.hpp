@@ -27,6 +27,7 @@ struct container_inputs {
   node_memory memory;                      ///< of the node
   std::string target;                      ///< id of the container whose processes an ephemeral one sees
   std::string seccomp_dir;                 ///< where profiles of the type Localhost lie
+  bool seccomp_default = false;            ///< A container without a profile gets RuntimeDefault.
 };
 
 /// The runtime's configuration of a container: command and arguments expanded, security contexts of pod and container

@@ -137,13 +137,15 @@ void network::serve(int pod) {
 
 std::string network::ask(const std::string& where, const std::string& address, int port) {
   auto done = net::process::run(
-      {.argv = {"ip", "netns", "exec", full(where), "python3", "-c", std::string(client_program), address, std::to_string(port)},
+      {.argv = {"ip", "netns", "exec", full(where), "python3", "-c", std::string(client_program), address,
+                std::to_string(port)},
        .env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}});
   return done.out + done.err;
 }
 
 std::string network::answers(const std::string& where, const std::string& address, int port, int times) {
-  auto done = net::process::run({.argv = {"ip", "netns", "exec", full(where), "python3", "-c", std::string(many_program), address,
+  auto done = net::process::run({.argv = {"ip", "netns", "exec", full(where), "python3", "-c",
+                                          std::string(many_program), address,
                                           std::to_string(port), std::to_string(times)},
                                  .env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}});
   return done.out + done.err;
