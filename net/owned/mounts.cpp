@@ -6,7 +6,9 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
+#include <map>
 #include <sys/mount.h>
+#include <sys/stat.h>
 
 namespace troupe::net::owned {
 
@@ -31,6 +33,35 @@ std::string mount_point_in(std::string_view line) {
 
 bool is_inside(std::string_view path, std::string_view parent) {
   return path.size() > parent.size() && path.starts_with(parent) && path[parent.size()] == '/';
+}
+
+/// Like `mount_points`, but without the mounts that a mount at or above the open directory hides. They keep their paths
+/// in the mount table, but no path leads to them.
+std::vector<std::string> reachable_mount_points(int directory, const std::string& path) {
+  struct statx status{};
+  if (::statx(directory, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &status) != 0 ||
+      (status.stx_mask & STATX_MNT_ID) == 0)
+    return mount_points(path);
+  std::map<std::uint64_t, std::uint64_t> parents;
+  std::vector<std::pair<std::uint64_t, std::string>> candidates;
+  std::ifstream table("/proc/thread-self/mountinfo");
+  for (std::string line; std::getline(table, line);) {
+    char* rest = nullptr;
+    const auto id = std::strtoull(line.c_str(), &rest, 10);
+    parents[id] = std::strtoull(rest, nullptr, 10);
+    if (auto point = mount_point_in(line); point == path || is_inside(point, path))
+      candidates.emplace_back(id, std::move(point));
+  }
+  std::vector<std::string> out;
+  for (auto& [first, point] : candidates) {
+    // The root is its own parent, and a table that changes while it is read can have other cycles.
+    auto id = first;
+    for (auto steps = parents.size(); steps > 0 && id != status.stx_mnt_id && parents.contains(id); --steps)
+      id = parents[id];
+    if (id == status.stx_mnt_id) out.push_back(std::move(point));
+  }
+  std::ranges::sort(out);
+  return out;
 }
 
 } // namespace
@@ -91,7 +122,7 @@ outcome directory::detach_all(std::string_view path) const {
   const auto root = std::filesystem::read_symlink(path_of_descriptor(handle_.number()), error).string();
   if (error) return tl::unexpected(fmt::format("resolve {}: {}", path_, error.message()));
   auto mounted = [&] {
-    auto points = mount_points(path.empty() ? root : fmt::format("{}/{}", root, path));
+    auto points = reachable_mount_points(handle_.number(), path.empty() ? root : fmt::format("{}/{}", root, path));
     std::erase(points, root);
     return points;
   };

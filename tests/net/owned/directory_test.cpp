@@ -160,6 +160,19 @@ TEST_F(owned_directory, unmounts_stacked_and_recursive_mounts_but_not_their_orig
   if (!ran) GTEST_SKIP() << "needs the privilege to mount";
 }
 
+TEST_F(owned_directory, ignores_mounts_that_are_hidden_by_a_mount_above_it) {
+  const bool ran = with_mounts([&] {
+    for (auto& path : {own + "/a/c", own, own + "/a/c"}) {
+      fs::create_directories(path);
+      ASSERT_EQ(::mount("tmpfs", path.c_str(), "tmpfs", 0, nullptr), 0);
+    }
+    const auto done = directory(own + "/a").unmount("c");
+    EXPECT_TRUE(done) << done.error();
+    EXPECT_EQ(mount_points(own + "/a").size(), 1u);
+  });
+  if (!ran) GTEST_SKIP() << "needs the privilege to mount";
+}
+
 TEST_F(owned_directory, new_directories_get_their_mode_and_old_ones_keep_theirs) {
   fs::permissions(own, fs::perms(0700));
   EXPECT_TRUE(make_directories(own + "/x/y", 0777));
