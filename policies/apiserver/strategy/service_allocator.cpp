@@ -199,6 +199,7 @@ private:
       const auto size = std::int64_t{1} << std::min(cidr.base.bits() - cidr.bits, 62);
       const auto band = size <= 16 ? 0 : std::clamp<std::int64_t>(size / 16, 16, 256);
       const auto last = size - (cidr.base.v6 ? 1 : 2); // IPv6 has no broadcast address.
+      if (last < 1) continue;
       const auto at = [&](std::int64_t offset) { return cidr.base.plus(static_cast<std::uint64_t>(offset)); };
       const auto chosen = pick(1, std::clamp<std::int64_t>(band, 1, last), last, random_,
                                [&](std::int64_t offset) { return held_.holds_address(at(offset)); });

@@ -42,6 +42,13 @@ TEST(service_allocator, a_service_gets_an_address_of_the_upper_band) {
     EXPECT_FALSE(api::string_at(a.allocate(plain), {"spec", "clusterIP"}).starts_with("10.96.0.")) << "the lower band";
 }
 
+TEST(service_allocator, a_service_cidr_without_host_addresses_is_skipped) {
+  allocator a;
+  a.network.cidrs = {{0x0A600000, 32}};
+  a.network.additional = {{0x0A610000, 31}};
+  EXPECT_TRUE(a.refuse(plain).ends_with("range is full"));
+}
+
 TEST(service_allocator, gives_nothing_out_before_what_was_asked_for_is_valid) {
   allocator a;
   auto body = parse(plain);
