@@ -4,7 +4,11 @@
 #include "policies/apiserver/authorization/escalation.hpp"
 #include "policies/apiserver/validation/report.hpp"
 #include "policies/text/base64.hpp"
+#include <algorithm>
 #include <fmt/format.h>
+#include <memory>
+#include <openssl/err.h>
+#include <openssl/x509.h>
 
 namespace troupe::policies::admission {
 
@@ -20,36 +24,42 @@ bool may_with_signer(const request& req, std::string_view verb, std::string_view
          (*req.may)(verb, signers, "", fmt::format("{}/*", signer.substr(0, signer.find('/'))));
 }
 
-/// The DER bytes of a signing request: base64 of a PEM block.
-std::optional<std::string> decode_request(std::string_view text) {
-  constexpr std::string_view begin = "-----BEGIN CERTIFICATE REQUEST-----", end = "-----END";
-  auto pem = troupe::text::decode_base64(text);
-  if (!pem) return {};
-  auto from = pem->find(begin), to = from == std::string::npos ? from : pem->find(end, from + begin.size());
-  if (to == std::string::npos) return {};
-  auto body = pem->substr(from + begin.size(), to - from - begin.size());
-  std::erase_if(body, [](char c) { return c == '\n' || c == '\r' || c == ' ' || c == '\t'; });
-  return troupe::text::decode_base64(body);
+struct request_subject {
+  std::vector<std::string> common_names, organizations;
+};
+
+std::vector<std::string> subject_values(const X509_NAME* name, int kind) {
+  std::vector<std::string> out;
+  for (int at = -1; (at = X509_NAME_get_index_by_NID(name, kind, at)) >= 0;) {
+    unsigned char* value = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&value, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at)));
+    if (size >= 0) out.emplace_back(value, value + size);
+    OPENSSL_free(value);
+  }
+  return out;
 }
 
-/// True if the subject has that organization: object identifier 2.5.4.10, and a text of any kind.
-bool has_organization(std::string_view der, std::string_view name) {
-  constexpr std::string_view organization("\x06\x03\x55\x04\x0a", 5);
-  for (auto at = der.find(organization); at != std::string_view::npos; at = der.find(organization, at + 1)) {
-    auto value = der.substr(at + organization.size());
-    if (value.size() > 2 + name.size() && static_cast<std::size_t>(value[1]) == name.size() &&
-        value.substr(2, name.size()) == name)
-      return true;
-  }
-  return false;
+/// ASN.1 has many encodings of one name, so this must use the parser that the signer and the TLS server use.
+std::optional<request_subject> subject_of(const json::object& object) {
+  const auto pem = troupe::text::decode_base64(api::string_at(object, {"spec", "request"}));
+  const auto blocks = trust::parse_pem(pem.value_or(""));
+  if (blocks.empty() || blocks[0].type != "CERTIFICATE REQUEST") return {};
+  const auto* der = reinterpret_cast<const unsigned char*>(blocks[0].der.data());
+  const std::unique_ptr<X509_REQ, decltype(&X509_REQ_free)> parsed(
+      d2i_X509_REQ(nullptr, &der, std::ssize(blocks[0].der)), X509_REQ_free);
+  std::optional<request_subject> out;
+  if (const auto* name = parsed ? X509_REQ_get_subject_name(parsed.get()) : nullptr)
+    out = {subject_values(name, NID_commonName), subject_values(name, NID_organizationName)};
+  ERR_clear_error(); // An error that stays in the thread's queue would fail a later TLS call.
+  return out;
 }
 
 /// Nobody becomes an administrator of the cluster by a certificate that somebody approves in passing.
 outcome check_subject(const request& req) {
   if (api::string_at(*req.object, {"spec", "signerName"}) != client_signer) return {};
-  auto der = decode_request(api::string_at(*req.object, {"spec", "request"}));
-  if (!der) return refuse(req, "failed to parse CSR: PEM block type must be CERTIFICATE REQUEST");
-  if (!has_organization(*der, "system:masters")) return {};
+  const auto subject = subject_of(*req.object);
+  if (!subject) return refuse(req, "failed to parse CSR: PEM block type must be CERTIFICATE REQUEST");
+  if (std::ranges::count(subject->organizations, "system:masters") == 0) return {};
   return refuse(req, fmt::format("use of {} signer with system:masters group is not allowed", client_signer));
 }
 
@@ -77,6 +87,17 @@ outcome check_pod_signing(const request& req) {
 }
 
 } // namespace
+
+outcome check_node_signing_request(const request& req, std::string_view node) {
+  if (req.what != operation::create || !req.object) return {};
+  const auto signer = api::string_at(*req.object, {"spec", "signerName"});
+  if (signer != "kubernetes.io/kubelet-serving" && signer != "kubernetes.io/kube-apiserver-client-kubelet") return {};
+  const auto subject = subject_of(*req.object);
+  if (!subject) return refuse(req, "unable to parse csr: PEM block type must be CERTIFICATE REQUEST");
+  const auto own_name = fmt::format("system:node:{}", node);
+  if (subject->common_names == std::vector{own_name}) return {};
+  return refuse(req, "can only create a node CSR with CN=" + own_name);
+}
 
 outcome check_certificates(const request& req) {
   if (req.resource == trust::bundles_type) return check_attestation(req);

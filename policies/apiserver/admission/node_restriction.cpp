@@ -244,6 +244,8 @@ outcome restrict_node(const request& req, const lookup& view) {
     if (resource == "serviceaccounts" && req.subresource == "token") return check_token(req, view, node);
   }
   if (req.resource == trust::pod_requests_type) return check_certificate_subjects(req, view, node);
+  if (group == "certificates.k8s.io" && resource == "certificatesigningrequests")
+    return check_node_signing_request(req, node);
   if (group == "coordination.k8s.io" && resource == "leases") return check_lease(req, node);
   if (group == "storage.k8s.io" && resource == "csinodes" && asked_name(req) != node)
     return refuse(req, "can only access CSINode with the same name as the requesting node");

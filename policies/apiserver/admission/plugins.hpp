@@ -43,6 +43,8 @@ void taint_new_node(request& req);
 [[nodiscard]] outcome check_token_audience(const request& req, const lookup& view, const api::object& pod);
 /// Who may approve and sign certificates, and what they may not say.
 [[nodiscard]] outcome check_certificates(const request& req);
+/// A node can request kubelet certificates only for its own name.
+[[nodiscard]] outcome check_node_signing_request(const request& req, std::string_view node);
 [[nodiscard]] outcome check_pod_security(const request& req, const lookup& view);
 [[nodiscard]] outcome check_priority_class(const request& req, const lookup& view);
 [[nodiscard]] outcome apply_runtime_class(request& req, const lookup& view);

@@ -1,4 +1,6 @@
+#include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include "tests/policies/apiserver/admission/world.hpp"
 #include <set>
 
@@ -21,6 +23,25 @@ constexpr auto named_masters = "-----BEGIN CERTIFICATE REQUEST-----\n"
                                "ADAKBggqhkjOPQQDAgNIADBFAiEAwakRSUka0dCiYJqhVJcCvlgKzeRh/ubI2xbu\n"
                                "va9A+aUCIE426puag0Sz+028NeldPx02W+WWu70e54n8xAawMTLp\n"
                                "-----END CERTIFICATE REQUEST-----\n";
+
+std::string der_value(char tag, const std::string& content) {
+  const auto size = static_cast<char>(content.size());
+  return (content.size() < 128 ? std::string{tag, size} : std::string{tag, '\x81', size}) + content;
+}
+
+std::string name_entry(char attribute, const std::string& value) {
+  return der_value(0x31, der_value(0x30, der_value(0x06, {'\x55', '\x04', attribute}) + value));
+}
+std::string common_name(const std::string& name) { return name_entry(0x03, der_value(0x0c, name)); }
+std::string organization(const std::string& value) { return name_entry(0x0a, value); }
+
+/// Replaces the subject of a request. Admission does not verify the signature.
+std::string with_subject(const std::string& entries) {
+  const auto der = trust::parse_pem(of_masters).at(0).der;
+  const auto information = der.substr(6, 3) + der_value(0x30, entries) + der.substr(50, 93);
+  return trust::encode_pem("CERTIFICATE REQUEST", der_value(0x30, der_value(0x30, information) + der.substr(143, 12) +
+                                                                      der_value(0x03, std::string(2, '\0'))));
+}
 
 struct certificates_test : world, testing::Test {
   std::set<std::string> rights; ///< "approve example.com/robots"
@@ -51,6 +72,38 @@ TEST_F(certificates_test, nobody_asks_to_become_an_administrator) {
   EXPECT_EQ(checked(), "") << "another signer decides for itself";
   ask(signer, "nonsense");
   EXPECT_NE(checked(), "");
+}
+
+TEST_F(certificates_test, no_encoding_hides_the_group_of_administrators) {
+  constexpr auto signer = "kubernetes.io/kube-apiserver-client";
+  const std::string group = "system:masters";
+  std::string utf16;
+  for (const char each : group)
+    utf16 += {'\0', each};
+  ask(signer, with_subject(organization(der_value(0x0c, "staff"))));
+  EXPECT_EQ(checked(), "");
+  for (const auto& value : {der_value(0x0c, group), der_value(0x1e, utf16), "\x0c\x81\x0e" + group}) {
+    ask(signer, with_subject(organization(value)));
+    EXPECT_TRUE(checked().ends_with("system:masters group is not allowed")) << text::to_hex(value);
+  }
+  const auto hidden = text::replace_all(of_masters, "CERTIFICATE REQUEST", "NEW CERTIFICATE REQUEST");
+  ask(signer, hidden + named_masters);
+  EXPECT_NE(checked(), "") << "the signer reads the first block";
+}
+
+TEST_F(certificates_test, a_node_requests_kubelet_certificates_only_for_itself) {
+  req.by = {"system:node:m", {"system:nodes"}};
+  const auto own = common_name("system:node:m"), other = common_name("system:node:n");
+  for (const auto* signer : {"kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet"}) {
+    ask(signer, with_subject(own));
+    EXPECT_EQ(mutated(), "");
+    for (const auto& entries : {other, own + other, other + own}) {
+      ask(signer, with_subject(entries));
+      EXPECT_TRUE(mutated().ends_with("can only create a node CSR with CN=system:node:m"));
+    }
+  }
+  ask("example.com/robots", with_subject(other));
+  EXPECT_EQ(mutated(), "");
 }
 
 TEST_F(certificates_test, writing_the_trust_bundle_of_a_signer_needs_attest) {
