@@ -164,7 +164,7 @@ result<void> verify(std::string_view certificate_pem, std::string_view authority
   const std::unique_ptr<X509_STORE, releaser<X509_STORE_free>> store(X509_STORE_new());
   const std::unique_ptr<X509_STORE_CTX, releaser<X509_STORE_CTX_free>> context(X509_STORE_CTX_new());
   const auto bundle = reader(authority_pem);
-  while (const x509_ptr trusted{PEM_read_bio_X509(bundle.get(), nullptr, nullptr, nullptr)})
+  while (const x509_ptr trusted{PEM_read_bio_X509(bundle.get(), nullptr, no_passphrase, nullptr)})
     X509_STORE_add_cert(store.get(), trusted.get());
   ERR_clear_error();
   if (X509_STORE_CTX_init(context.get(), store.get(), leaf.get(), nullptr) != 1) return crypto_failure("verify");

@@ -43,13 +43,13 @@ result<key> key::make_rsa() {
 result<key> key::from_pem(std::string_view pem) {
   auto* cache = parse_cache::current;
   if (cache && cache->keys.contains(std::string(pem))) return cache->keys.at(std::string(pem));
-  if (auto* raw = PEM_read_bio_PrivateKey(reader(pem).get(), nullptr, nullptr, nullptr)) {
+  if (auto* raw = PEM_read_bio_PrivateKey(reader(pem).get(), nullptr, no_passphrase, nullptr)) {
     auto parsed = adopt(raw, true);
     if (cache && parsed) cache->keys.emplace(pem, *parsed);
     return parsed;
   }
   ERR_clear_error();
-  if (auto* raw = PEM_read_bio_PUBKEY(reader(pem).get(), nullptr, nullptr, nullptr)) return adopt(raw, false);
+  if (auto* raw = PEM_read_bio_PUBKEY(reader(pem).get(), nullptr, no_passphrase, nullptr)) return adopt(raw, false);
   return crypto_failure("read a key", errc::malformed);
 }
 

@@ -11,7 +11,7 @@ failure crypto_failure(std::string action, errc code) {
 }
 
 x509_ptr parse_certificate(std::string_view pem) {
-  const auto parse = [pem] { return x509_ptr(PEM_read_bio_X509(reader(pem).get(), nullptr, nullptr, nullptr)); };
+  const auto parse = [pem] { return x509_ptr(PEM_read_bio_X509(reader(pem).get(), nullptr, no_passphrase, nullptr)); };
   if (parse_cache::current == nullptr) return parse();
   auto& cached = parse_cache::current->certificates[std::string(pem)];
   if (!cached) cached = parse();

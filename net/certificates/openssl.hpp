@@ -6,7 +6,7 @@
 namespace troupe::net::certificates {
 
 using tls::key_ptr, tls::names_ptr, tls::number_ptr, tls::releaser, tls::x509_ptr;
-using tls::reader, tls::to_pem, tls::writer, tls::written;
+using tls::no_passphrase, tls::reader, tls::to_pem, tls::writer, tls::written;
 using digest_ptr = std::unique_ptr<EVP_MD_CTX, releaser<EVP_MD_CTX_free>>;
 
 /// Appends OpenSSL's reason to `action`, and clears its error queue.

@@ -15,7 +15,7 @@ using extensions_ptr = std::unique_ptr<STACK_OF(X509_EXTENSION), releaser<free_e
 
 request_ptr parse_request(std::string_view pem) {
   if (pem.size() > request_max) return nullptr;
-  return request_ptr(PEM_read_bio_X509_REQ(reader(pem).get(), nullptr, nullptr, nullptr));
+  return request_ptr(PEM_read_bio_X509_REQ(reader(pem).get(), nullptr, no_passphrase, nullptr));
 }
 
 names_ptr alternative_names(X509_REQ* request) {

@@ -16,16 +16,16 @@ using step = tl::expected<void, std::string>;
 
 step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_view key_pem) {
   const auto source = reader(certificate_pem);
-  const x509_ptr leaf(PEM_read_bio_X509_AUX(source.get(), nullptr, nullptr, nullptr));
+  const x509_ptr leaf(PEM_read_bio_X509_AUX(source.get(), nullptr, no_passphrase, nullptr));
   if (!leaf || SSL_CTX_use_certificate(ctx, leaf.get()) != 1)
     return failure(fmt::format("cannot read the certificate: {}", take_error()));
-  while (auto* next = PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr))
+  while (auto* next = PEM_read_bio_X509(source.get(), nullptr, no_passphrase, nullptr))
     if (SSL_CTX_add0_chain_cert(ctx, next) != 1) {
       X509_free(next);
       return failure(fmt::format("cannot use the certificate chain: {}", take_error()));
     }
   ERR_clear_error();
-  const key_ptr key(PEM_read_bio_PrivateKey(reader(key_pem).get(), nullptr, nullptr, nullptr));
+  const key_ptr key(PEM_read_bio_PrivateKey(reader(key_pem).get(), nullptr, no_passphrase, nullptr));
   if (!key) return failure(fmt::format("cannot read the private key: {}", take_error()));
   if (SSL_CTX_use_PrivateKey(ctx, key.get()) != 1 || SSL_CTX_check_private_key(ctx) != 1)
     return failure(fmt::format("the private key does not match the certificate: {}", take_error()));
@@ -37,7 +37,7 @@ step trust(SSL_CTX* ctx, std::string_view ca_pem, bool announce) {
   auto* store = SSL_CTX_get_cert_store(ctx);
   int count = 0;
   while (BIO_pending(source.get()) > 0) {
-    const x509_ptr ca(PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr));
+    const x509_ptr ca(PEM_read_bio_X509(source.get(), nullptr, no_passphrase, nullptr));
     if (!ca) continue; // Go skips a damaged block too, so that it does not hide the certificates after it.
     if (X509_STORE_add_cert(store, ca.get()) != 1 || (announce && SSL_CTX_add_client_CA(ctx, ca.get()) != 1))
       return failure(fmt::format("cannot use the CA certificate: {}", take_error()));

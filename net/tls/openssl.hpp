@@ -22,6 +22,9 @@ using names_ptr = std::unique_ptr<GENERAL_NAMES, releaser<GENERAL_NAMES_free>>;
 /// The oldest reason in OpenSSL's error queue of this thread, which is emptied; "unknown error" if there is none.
 [[nodiscard]] std::string take_error();
 
+/// Pass this to every PEM reader. OpenSSL's default waits for a passphrase on the terminal or on standard input.
+inline int no_passphrase(char*, int, int, void*) { return -1; }
+
 [[nodiscard]] bio_ptr reader(std::string_view text);
 [[nodiscard]] bio_ptr writer();
 [[nodiscard]] std::string written(BIO* out);

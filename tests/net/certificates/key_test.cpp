@@ -2,6 +2,7 @@
 #include <cstdio>
 #include <fstream>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 namespace troupe::net::certificates {
 namespace {
@@ -25,6 +26,17 @@ TEST(key, survives_a_trip_through_pem) {
     EXPECT_FALSE(shown->is_private());
     EXPECT_EQ(shown->id(), made.id());
   }
+}
+
+TEST(key, an_encrypted_key_is_rejected_without_a_prompt) {
+  const auto pem = run("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -aes128 -pass pass:secret");
+  ASSERT_NE(pem.find("ENCRYPTED"), std::string::npos);
+  const auto read_with_passphrase_on_stdin = [&] {
+    ::setsid(); // Without a terminal, OpenSSL would read standard input.
+    ::dup2(::fileno(::popen("echo secret", "r")), 0);
+    std::_Exit(key::from_pem(pem) ? 1 : 0);
+  };
+  EXPECT_EXIT(read_with_passphrase_on_stdin(), testing::ExitedWithCode(0), "");
 }
 
 // The fabric8 client for Java reads no other form.
