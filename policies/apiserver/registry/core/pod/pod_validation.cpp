@@ -2,6 +2,7 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/apiserver/registry/core/pod/profile_annotations.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/text/strings.hpp"
@@ -76,6 +77,7 @@ void check_token_volumes(report& out, const json::object& spec) {
 void check_pod(report& out, const json::object& body) {
   auto& spec = spec_of(body);
   check_pod_annotations(out, body);
+  check_profile_annotations(out, annotations_at, spec_at, body);
   check_pod_spec(out, spec_at, spec, &object_or_empty(body, {"metadata"}));
   check_token_volumes(out, spec);
   check_images(out, spec);

@@ -1,6 +1,7 @@
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/apiserver/registry/core/pod/profile_annotations.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -17,6 +18,7 @@ void check_template(report& out, const field_path& at, const json::object& pod) 
   check_labels(out, at / "labels", api::object_at(pod, {"metadata", "labels"}));
   check_annotations(out, at / "annotations", api::object_at(pod, {"metadata", "annotations"}));
   auto pod_at = at / "spec";
+  check_profile_annotations(out, at / "annotations", pod_at, pod);
   check_pod_spec(out, pod_at, spec_of(pod), nullptr);
   if (has_items(pod, {"spec", "ephemeralContainers"}))
     out.forbidden(pod_at / "ephemeralContainers", "ephemeral containers not allowed in pod template");

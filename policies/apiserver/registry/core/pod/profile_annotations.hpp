@@ -1,0 +1,11 @@
+#pragma once
+#include "policies/apiserver/validation/report.hpp"
+
+namespace troupe::policies::validation {
+
+/// Validates the seccomp and AppArmor annotations of a new pod or template. `at` is the path of the annotations.
+/// Updates skip this, because earlier releases stored objects that break these rules.
+void check_profile_annotations(report& out, const field_path& at, const field_path& pod_spec_at,
+                               const json::object& pod);
+
+} // namespace troupe::policies::validation
