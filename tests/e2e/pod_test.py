@@ -217,6 +217,8 @@ def test_runtime_classes(k):
 
 
 def test_disk_limits(k):
-    k.apply(pod("greedy", "head -c 3000000 /dev/zero > /large; sleep 1000", resources={"limits": {"ephemeral-storage": "1Mi"}}))
-    wait_for("the eviction", lambda: k.json("get", "pod", "greedy")["status"].get("reason") == "Evicted", 60)
-    expect_in("exceeds the total limit of containers 1Mi", k.json("get", "pod", "greedy")["status"]["message"])
+    files, limits = {"layer": "/large", "hosts": "/etc/hosts", "message": "/dev/termination-log"}, {"ephemeral-storage": "1Mi"}
+    k.apply(*(pod(name, f"head -c 3000000 /dev/zero > {path}; sleep 1000", resources={"limits": limits}) for name, path in files.items()))
+    for name in files:
+        wait_for(f"the eviction of {name}", lambda: k.json("get", "pod", name)["status"].get("reason") == "Evicted", 60)
+        expect_in("exceeds the total limit of containers 1Mi", k.json("get", "pod", name)["status"]["message"])

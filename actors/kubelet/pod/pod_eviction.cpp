@@ -25,8 +25,8 @@ task<> pod_eviction::measure_disk_usage() {
   const auto places = node::volume_places(*context_.pod, context_.directory());
   if (!places) co_return;
   const auto& config = context_.config();
-  auto limits =
-      node::disk_limits(*context_.pod, context_.record, *places, node::log_directory(config.logs_dir, *context_.pod));
+  auto limits = node::disk_limits(*context_.pod, context_.record, *places, context_.directory(),
+                                  node::log_directory(config.logs_dir, *context_.pod));
   const auto started = context_.now();
   const auto exceeded = co_await context_.files().check_limits(share(std::move(limits))).or_error();
   if (!exceeded) {

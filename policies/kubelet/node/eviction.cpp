@@ -45,14 +45,16 @@ bool has_disk_limits(corev1::pod pod) {
 }
 
 std::vector<disk_limit> disk_limits(corev1::pod pod, const pod_record& record, const std::vector<volume_place>& places,
-                                    const std::string& log_directory) {
+                                    const std::string& pod_directory, const std::string& log_directory) {
   std::vector<disk_limit> out, single;
   add_volumes(pod, places, out);
   disk_limit whole;
   for (auto& place : places)
     if (place.kind == volume_kind::empty || (place.kind == volume_kind::content && !place.in_memory))
       whole.directories.push_back(place.path);
-  whole.directories.push_back(log_directory);
+  // Containers can also write to their /etc/hosts and to the files for termination messages.
+  whole.directories.insert(whole.directories.end(),
+                           {log_directory, pod_directory + "/etc-hosts", pod_directory + "/containers"});
   api::quantity sum;
   for (auto& c : containers_of(pod)) {
     if (!is_long_lived(c)) continue;

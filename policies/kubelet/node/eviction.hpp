@@ -31,6 +31,6 @@ struct disk_limit {
 /// from the kernel.
 [[nodiscard]] std::vector<disk_limit> disk_limits(corev1::pod pod, const pod_record& record,
                                                   const std::vector<volume_place>& places,
-                                                  const std::string& log_directory);
+                                                  const std::string& pod_directory, const std::string& log_directory);
 
 } // namespace troupe::policies::node

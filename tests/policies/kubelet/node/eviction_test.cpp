@@ -21,7 +21,7 @@ TEST(eviction, volumes_on_disk_with_a_limit_are_watched) {
     {"name":"fast","emptyDir":{"medium":"Memory","sizeLimit":"10Mi"}}, {"name":"free","emptyDir":{}},
     {"name":"none","emptyDir":{"sizeLimit":"0"}}, {"name":"host","hostPath":{"path":"/"}})");
   ASSERT_TRUE(has_disk_limits(*pod));
-  auto found = disk_limits(*pod, {}, evicted_places, "/logs");
+  auto found = disk_limits(*pod, {}, evicted_places, "/pod", "/logs");
   ASSERT_EQ(found.size(), 1u);
   EXPECT_THAT(found[0].directories, ElementsAre("/v/cache"));
   EXPECT_EQ(found[0].bytes_max, 10 * 1024 * 1024);
@@ -37,11 +37,11 @@ TEST(eviction, a_container_answers_for_its_logs_and_layer_and_the_pod_for_all_to
   record.containers["a"].current = container_run{.state = run_state::running, .pid = 7};
   record.containers["b"].current = container_run{.state = run_state::running, .pid = 8};
   record.containers["c"].current = container_run{.state = run_state::exited, .pid = 9};
-  auto found = disk_limits(*pod, record, {evicted_places[0], evicted_places[1]}, "/logs");
+  auto found = disk_limits(*pod, record, {evicted_places[0], evicted_places[1]}, "/pod", "/logs");
   ASSERT_EQ(found.size(), 3u);
   EXPECT_EQ(found[0].exceeded, "Pod ephemeral local storage usage exceeds the total limit of containers 7Mi. ");
   EXPECT_EQ(found[0].bytes_max, 7 * 1024 * 1024);
-  EXPECT_THAT(found[0].directories, ElementsAre("/v/cache", "/logs"));
+  EXPECT_THAT(found[0].directories, ElementsAre("/v/cache", "/logs", "/pod/etc-hosts", "/pod/containers"));
   EXPECT_THAT(found[0].processes, ElementsAre(7, 8));
   EXPECT_EQ(found[1].exceeded, "Container a exceeded its local ephemeral storage limit \"4Mi\". ");
   EXPECT_THAT(found[1].directories, ElementsAre("/logs/a"));
@@ -62,7 +62,7 @@ TEST(eviction, the_limit_of_a_pod_covers_its_init_containers) {
   const auto pod = api::object::parse(R"({"spec":{
       "initContainers":[{"name":"download","resources":{"limits":{"ephemeral-storage":"1Gi"}}}],
       "containers":[{"name":"app","resources":{"limits":{"ephemeral-storage":"1Mi"}}}]}})");
-  EXPECT_EQ(disk_limits(*pod, {}, {}, "/logs").at(0).bytes_max, 1 << 30);
+  EXPECT_EQ(disk_limits(*pod, {}, {}, "/pod", "/logs").at(0).bytes_max, 1 << 30);
 }
 
 } // namespace
