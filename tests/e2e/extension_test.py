@@ -129,6 +129,8 @@ def adapter(request: Request) -> Document:
     if path.endswith("/v1beta1"):
         queue = {"name": "queue", "namespaced": True, "kind": "ExternalMetricValueList", "verbs": ["get"]}
         return {"kind": "APIResourceList", "groupVersion": path.removeprefix("/apis/"), "resources": [queue]}
+    if path.endswith("/moved"):
+        return {"code": 302, "location": "/version"}
     return {"kind": "ExternalMetricValueList", "items": [{"metricName": "queue", "value": "30"}]}
 
 
@@ -150,6 +152,7 @@ def test_api_service_and_external_metrics(outer: Kubectl) -> None:
             heard = next(r.headers for r in server.seen if r.headers["X-Remote-User"] == "ann")
             expect("system:masters" in heard.get_all("X-Remote-Group", []), heard)
             expect_not_in("impersonate", str(heard).lower())
+            expect_in("attempted to redirect", k.fails("get", "--raw", path.replace("queue", "moved")))
 
             metric = {
                 "type": "External",

@@ -56,6 +56,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         document = self.server.handler(self)
         text = json.dumps(document).encode()
         self.send_response(document.get("code", 200))
+        if "location" in document:
+            self.send_header("Location", document["location"])
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()

@@ -98,16 +98,26 @@ void outbound_state::pass_on(call what, const http::responder& to) {
     unavailable(why.message);
     gone();
   };
+  // A client would send its credentials to the target of a redirect.
+  auto redirected = std::make_shared<bool>(false);
   j.back.on_head = [=](int status, const http::headers& fields) {
+    *redirected = status / 100 == 3 && fields.contains("location");
+    if (*redirected) {
+      to.respond(502, {{"Content-Type", "text/plain; charset=utf-8"}},
+                 "the backend attempted to redirect this request, which is not permitted\n");
+      return;
+    }
     *writer = to.stream(status, end_to_end(fields));
     writer->on_close(gone);
   };
-  j.back.on_data = [writer](std::string_view bytes) { writer->write(std::string(bytes)); };
+  j.back.on_data = [writer](std::string_view bytes) {
+    if (*writer) writer->write(std::string(bytes));
+  };
   j.back.on_end = [=](std::optional<http::client_error> error) {
-    if (!*writer)
-      unavailable(error ? error->message : "no response");
-    else
+    if (*writer)
       error ? writer->abort() : writer->finish();
+    else if (!*redirected)
+      unavailable(error ? error->message : "no response");
     gone();
   };
   if (j.what.request.fields.contains("upgrade"))
