@@ -41,10 +41,7 @@ std::vector<std::string> in_parallel(const std::vector<Item>& items, Remove remo
 
 machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io_thread> io)
   : config_(std::move(config)), env_(std::move(env)), io_(std::move(io)) {
-  if (auto done = cgroups_.open_top(); !done)
-    spdlog::error("runtime: control_groups_closed why=\"{}\" hint=\"to run pods inside a container, give it a writable "
-                  "/sys/fs/cgroup and its own cgroup namespace\"",
-                  done.error());
+  if (!cgroup_setup_) spdlog::error("runtime: control_groups_closed why=\"{}\"", cgroup_setup_.error());
   // Configurations of containers lie there, with what their environment has from Secrets.
   for (auto& path :
        {where_.run, where_.sandboxes(), where_.containers(), where_.exits(), where_.layers()})
@@ -54,6 +51,14 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
 std::vector<condition> machine::conditions() {
   auto out = probe_machine(config_);
   network_.report(out);
+  if (!cgroup_setup_) cgroup_setup_ = cgroups_.open_top();
+  // In the host's root cgroup, the init system may already have enabled the controllers that pods need.
+  if (!cgroup_setup_)
+    out.push_back({"NoCgroupControllers",
+                   fmt::format("cannot enable the cgroup controllers: {}; to run pods inside a container, give it a "
+                               "writable /sys/fs/cgroup and its own cgroup namespace",
+                               cgroup_setup_.error()),
+                   files::exists("/sys/fs/cgroup/cgroup.events")});
   return out;
 }
 

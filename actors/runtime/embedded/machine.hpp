@@ -69,6 +69,7 @@ private:
   std::shared_ptr<io_thread> io_;
   layout where_{config_};
   cgroups cgroups_;
+  outcome cgroup_setup_ = cgroups_.open_top();
   exit_watcher exits_{io_};
   container_manager containers_{config_, *env_, cgroups_, exits_, *this};
   sandbox_network network_{config_, *this}; ///< It has threads, so it is destroyed first.
