@@ -183,6 +183,7 @@ command_runner declare(CLI::App& app) {
       return 0;
     }
     if (*exec) replace_process(in_node_network(load_spec(o->spec.name), o->node, o->command));
+    if (!*create) require_cluster(o->spec.name);
     if (::geteuid() != 0) restart_in_user_namespace(*create || *start);
     if (*create) return create_and_report(*o);
     if (*supervisor) return supervise(load_spec(o->spec.name));

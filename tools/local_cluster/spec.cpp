@@ -156,10 +156,14 @@ net::process::fd lock_cluster(const std::string& name) {
   }
 }
 
-cluster_spec load_spec(const std::string& name) {
-  const auto file = directory_of(name) + spec_file;
-  if (::access(file.c_str(), F_OK) != 0 && errno != EACCES)
+void require_cluster(const std::string& name) {
+  if (::access((directory_of(name) + spec_file).c_str(), F_OK) != 0 && errno != EACCES)
     throw command_error(fmt::format("there is no cluster {} in {}", name, clusters_directory()));
+}
+
+cluster_spec load_spec(const std::string& name) {
+  require_cluster(name);
+  const auto file = directory_of(name) + spec_file;
   const auto document = api::parse_or_null(unwrap(read_bytes(file)));
   if (const auto format = api::int_at(document, {"format"}); format != basic_format && format != extended_format)
     throw command_error(fmt::format("{} is damaged, or was written by a newer version", file));

@@ -72,6 +72,8 @@ void create_directory(const cluster_spec& spec);
 void save_spec(const cluster_spec& spec);
 /// Waits for other commands that change the cluster, and excludes them while the result lives.
 [[nodiscard]] net::process::fd lock_cluster(const std::string& name);
+/// Throws a `command_error` if the cluster does not exist.
+void require_cluster(const std::string& name);
 [[nodiscard]] cluster_spec load_spec(const std::string& name);
 /// Also accepts a damaged file, so that the cluster can be listed and deleted. The result then has no nodes.
 [[nodiscard]] cluster_spec load_spec_if_intact(const std::string& name);

@@ -2,6 +2,7 @@
 #include "actors/cluster/process/version.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
+#include "net/process/error_text.hpp"
 #include "net/process/process.hpp"
 #include "net/process/programs.hpp"
 #include "net/registry/digest.hpp"
@@ -125,7 +126,7 @@ void installation::unpack(const std::string& sha256) const {
       {.argv = {"tar", "-xpzf", upload().string(), "-C", target.string(), "--strip-components=1", "--no-same-owner"},
        .limit = std::chrono::seconds(90)});
   remove_entry(upload());
-  if (!tar.ok()) throw command_error(fmt::format("cannot unpack the tarball: {}", text::trim(tar.err)));
+  if (!tar.ok()) throw command_error("cannot unpack the tarball: " + net::process::error_of(tar));
   // The marker must not reach the disk before the files do.
   const net::process::fd directory(::open(target.c_str(), O_RDONLY | O_CLOEXEC));
   check_call(::syncfs(directory.number()) == 0, "sync", target);
