@@ -32,8 +32,15 @@ class Server(threading.local):
     def __init__(self, tls: ssl.SSLContext, client_host: Host, address: str, timeout: int) -> None:
         self.connection = Connection(tls, client_host, (address, API_PORT), timeout)
 
-    def request(self, method: str, path: str, body: Any = None, content_type: str = "application/json") -> Response:
-        headers = {"Content-Type": content_type, "Accept": "application/json"}
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        content_type: str = "application/json",
+        headers: dict[str, str] | None = None,
+    ) -> Response:
+        headers = {"Content-Type": content_type, "Accept": "application/json", **(headers or {})}
         try:
             self.connection.request(method, path, None if body is None else json.dumps(body), headers)
             response = self.connection.getresponse()
@@ -118,7 +125,8 @@ class ApiserverSuite(Suite):
             f"--service-account-signing-key-file={key}",
             "--service-account-issuer=https://kubernetes.default.svc",
             f"--service-cluster-ip-range={SERVICE_CIDR}",
-            "--authorization-mode=RBAC",
+            "--authorization-mode=Node,RBAC",
+            "--enable-admission-plugins=NodeRestriction",
             "--allow-privileged",
         )
         tls = ssl.create_default_context(cafile=certificate)

@@ -22,7 +22,7 @@ sys.dont_write_bytecode = True
 sys.path[0] = str(HERE.parent)
 
 # The package must be imported first, because it adds the directories of the other test modules to the path.
-from upstream import apiserver_suite, cmd_suite, e2e_suite, images, results, suite, updates_suite  # noqa: E402
+from upstream import apiserver_suite, cmd_suite, e2e_suite, identities_suite, images, results, suite, updates_suite  # noqa: E402
 
 # isort: split
 from harness import Failure  # noqa: E402
@@ -56,6 +56,10 @@ EXAMPLES = {
     "updates": """\
   # Compare every transition of every NetworkPolicy field, with every method
   %(prog)s --kube-apiserver k8s/kube-apiserver --set all --all-pairs --focus '^NetworkPolicy '
+""",
+    "identities": """\
+  # Compare the requests of a node
+  %(prog)s --kube-apiserver k8s/kube-apiserver --focus '^node: '
 """,
 }
 
@@ -136,9 +140,13 @@ def add_run_flags(parser: argparse.ArgumentParser, name: str, jobs: int, timeout
     add("--record", type=label, metavar="TEXT", help="Write the results to that list; TEXT names the commit and the versions")
 
 
-def add_updates_flags(sub: argparse.ArgumentParser) -> None:
+def add_reference_flags(sub: argparse.ArgumentParser) -> None:
     add_binary(sub, "--kube-apiserver", "kube-apiserver binary", required=True)
     add_binary(sub, "--etcd", "etcd binary", default="etcd")
+
+
+def add_updates_flags(sub: argparse.ArgumentParser) -> None:
+    add_reference_flags(sub)
     sub.add_argument("--all-pairs", action="store_true", help="Make every transition instead of visiting each state once")
     sub.add_argument("--seed", type=int, default=1, metavar="NUMBER", help="Seed for the default set (default: 1)")
     sub.add_argument(
@@ -207,8 +215,7 @@ def parse_arguments() -> argparse.Namespace:
     sub.set_defaults(suite=cmd_suite.CmdSuite)
 
     sub = command("apiserver", "Compare the responses of Troupe and kube-apiserver")
-    add_binary(sub, "--kube-apiserver", "kube-apiserver binary", required=True)
-    add_binary(sub, "--etcd", "etcd binary", default="etcd")
+    add_reference_flags(sub)
     manifests = sub.add_mutually_exclusive_group(required=True)
     manifests.add_argument("--source", **source)
     manifests.add_argument("--manifests", type=directory, metavar="DIR", help="Manifests to use instead of those in the source")
@@ -217,6 +224,10 @@ def parse_arguments() -> argparse.Namespace:
     add_run_flags(sub, "apiserver", jobs=1, timeout=60, sets=suite.SETS)
     sub.set_defaults(suite=apiserver_suite.ApiserverSuite)
     add_updates_flags(command("updates", "Compare the updates and patches of Troupe and kube-apiserver"))
+    sub = command("identities", "Compare what Troupe and kube-apiserver allow a node and a tenant to do")
+    add_reference_flags(sub)
+    add_run_flags(sub, "identities", jobs=1, timeout=60, sets=suite.SETS)
+    sub.set_defaults(suite=identities_suite.IdentitiesSuite)
     options = parser.parse_args()
     if options.command == "cmd" and options.built_in:
         commands.choices["cmd"].set_defaults(results="build/upstream/cmd-built-in", expected=HERE / "expected/cmd-built-in.tsv")
