@@ -29,6 +29,19 @@ def ports_reached(sender, host):
         return reached
 
 
+def reaches_loopback(sender, host):
+    """The sender routes a loopback address through the host. A second packet shows that the first would have arrived."""
+    sender.run("sysctl", "net.ipv4.conf.all.route_localnet=1")
+    sender.run("ip", "route", "add", "127.0.0.9", "via", host.address, "table", "local")
+    with socket_in(host, socket.SOCK_DGRAM) as server, socket_in(sender, socket.SOCK_DGRAM) as client:
+        server.bind(("", OTHER))
+        server.settimeout(20)
+        client.bind((sender.address, 0))
+        for address in ("127.0.0.9", host.address):
+            client.sendto(address.encode(), (address, OTHER))
+        return server.recv(99) == b"127.0.0.9"
+
+
 def test_a_tenant_takes_over_neither_the_tunnel_nor_the_ingress_proxy(c):
     with Hosts(1) as hosts, contextlib.ExitStack() as stack:
         fleet, node = Fleet(c, hosts, "embedded"), hosts[0]
@@ -42,6 +55,7 @@ def test_a_tenant_takes_over_neither_the_tunnel_nor_the_ingress_proxy(c):
         k.apply(first.manifest)
         first.find(k)
         expect_equal([ports_reached(first, each) for each in (node, hosts.outside)], [[OTHER], [OTHER]])
+        expect_equal(reaches_loopback(hosts.outside, node), False)
 
         loop = annotated("loop", auth_url=f"http://{node.address}/check")
         del loop["spec"]["rules"][0]["host"]

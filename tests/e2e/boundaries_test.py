@@ -18,7 +18,7 @@ def layer(**entries):
             if isinstance(value, pathlib.Path):
                 add_entry(archive, name, type=tarfile.SYMTYPE, linkname=str(value))
             else:
-                add_entry(archive, name, value)
+                add_entry(archive, name, value, mode=0o755)
     return out.getvalue()
 
 
