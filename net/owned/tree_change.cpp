@@ -96,7 +96,8 @@ struct stat tree_entry::status() const {
 }
 
 net::process::fd tree_entry::reopen(int flags) const {
-  return net::process::fd(::open(path_of_descriptor(handle.number()).c_str(), flags | O_CLOEXEC));
+  // _FORTIFY_SOURCE requires a mode, because the flags could include O_CREAT.
+  return net::process::fd(::open(path_of_descriptor(handle.number()).c_str(), flags | O_CLOEXEC, 0));
 }
 
 extended_attributes tree_entry::attributes() const {
