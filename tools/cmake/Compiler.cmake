@@ -88,7 +88,7 @@ endif()
 
 # A precompiled header has different bytes in each build. ccache reads this checksum of its input instead.
 function(_troupe_write_pch_checksum target header)
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -E -P ${header}
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -I${CMAKE_SOURCE_DIR} -E -P ${header}
                   OUTPUT_VARIABLE text ERROR_QUIET RESULT_VARIABLE result)
   if(result EQUAL 0)
     string(TOUPPER "${CMAKE_BUILD_TYPE}" config)
@@ -112,6 +112,9 @@ function(_troupe_profile name header)
     if(CCACHE_PROGRAM)
       _troupe_write_pch_checksum(${target} ${CMAKE_CURRENT_LIST_DIR}/${header})
     endif()
+  elseif(name MATCHES "^actor")
+    target_compile_options(troupe_profile_${name} INTERFACE
+      -include${CMAKE_SOURCE_DIR}/actors/framework/base/spawn_without_arguments.hpp)
   endif()
 endfunction()
 

@@ -13,3 +13,6 @@
 #include <caf/typed_response_promise.hpp>
 #include <mutex>
 #include <random>
+
+// This corrects CAF, so it must precede every use of CAF.
+#include "actors/framework/base/spawn_without_arguments.hpp"
