@@ -67,4 +67,14 @@ std::string security_violation(const sandbox_config& pod, const security& wanted
   return capability_violation(wanted, spec);
 }
 
+std::string_view replaced_device_directory(std::string_view mountinfo) {
+  using device_mount = std::pair<std::string_view, std::string_view>;
+  std::vector<device_mount> found;
+  for (const auto line : text::split(mountinfo, '\n'))
+    if (const auto fields = text::split(line, ' '); fields.size() > 4 && is_device_directory(fields[4]))
+      found.emplace_back(fields[4], line.find(" - devpts ") == line.npos ? "other" : "devpts");
+  if (std::ranges::count(found, "/dev", &device_mount::first) != 1) return "/dev";
+  return found.size() == 2 && std::ranges::count(found, device_mount("/dev/pts", "devpts")) == 1 ? "" : "/dev/pts";
+}
+
 } // namespace troupe::policies::oci

@@ -14,4 +14,8 @@ namespace troupe::policies::oci {
   return path == "/dev" || path == "/dev/pts";
 }
 
+/// Returns the device directory that a volume has replaced in the mountinfo file of a created container, or an empty
+/// string. A mount point can lead there through links in other volumes, so its path does not show this.
+[[nodiscard]] std::string_view replaced_device_directory(std::string_view mountinfo);
+
 } // namespace troupe::policies::oci

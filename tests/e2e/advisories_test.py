@@ -138,7 +138,7 @@ def test_a_pod_does_not_start_without_its_confinement(k: Kubectl) -> None:
     k.apply(pod("empty", securityContext={"seccompProfile": {"type": "Localhost", "localhostProfile": ""}}))
     waits_with(k, "empty", "seccomp")
     k.apply(pod("git", spec={"volumes": [{"name": "v", "gitRepo": {"repository": "/"}}]}))
-    wait_for("the event about the volume", lambda: "gitRepo" in k.run("events", "--for=pod/git"))
+    wait_for("the event about the volume", lambda: "no volume plugin matched" in k.run("events", "--for=pod/git"))
     expect_equal(k.json("get", "pod", "git")["status"]["phase"], "Pending")
 
 

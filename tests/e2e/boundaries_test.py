@@ -5,7 +5,7 @@ import pathlib
 import tarfile
 
 from generated_containers import ImageArchive, add_entry
-from harness import IMAGE, expect_equal, expect_in, pod, run_command, wait_for
+from harness import IMAGE, container, expect_equal, expect_in, pod, run_command, wait_for
 
 RUNS = "once"
 
@@ -49,15 +49,21 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
             "large": {"securityContext": {"runAsNonRoot": True}},
             "link": {"spec": volume, "volumeMounts": [{"name": "v", "mountPath": "/data"}]},
         }
+        outer = {"name": "v", "mountPath": "/v"}
+        linker = container("ln -s /dev /v/link", "linker", volumeMounts=[outer])
         k.apply(
             *(pod(name, image=f"localhost/boundary-{name}:1", **fields.get(name, {})) for name in images),
             pod("volume", image=IMAGE, spec=volume, volumeMounts=[{"name": "v", "mountPath": "/dev/pts"}]),
+            pod(
+                "nested", spec=volume | {"initContainers": [linker]}, volumeMounts=[outer, {"name": "v", "mountPath": "/v/link"}]
+            ),
         )
         for name in ("dev", "proc", "sys"):
             waits_with(k, name, f"/{name} in the image must be a directory")
         waits_with(k, "large", "runAsNonRoot")
         waits_with(k, "unchanged", "not a valid UID")
-        waits_with(k, "link", "can replace /dev")
+        for name in ("link", "nested"):
+            wait_for(f"{name} to be rejected", lambda name=name: "can replace /dev" in k.run("events", f"--for=pod/{name}"))
         waits_with(k, "volume", "can replace /dev/pts")
         expect_equal([(each.name, each.read_text()) for each in host.iterdir()], [("ptmx", "marker")])
         k.run("delete", "pods", "--all")

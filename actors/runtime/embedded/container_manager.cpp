@@ -129,6 +129,10 @@ std::string mount_destination(const std::string& root, const std::string& path) 
   return rest.empty() ? "/" : rest;
 }
 
+backend::outcome device_directory_error(std::string_view path) {
+  return tl::unexpected(fmt::format("only a privileged container or a hostPath volume of /dev can replace {}", path));
+}
+
 /// The OCI runtime creates and opens files in these directories as root, before it confines the container. It would
 /// follow the links of an image or a volume to files of the host.
 backend::outcome check_system_directories(const std::string& rootfs, const oci::container_config& container) {
@@ -140,9 +144,24 @@ backend::outcome check_system_directories(const std::string& rootfs, const oci::
   for (const auto& mount : container.mounts)
     if (const auto path = mount_destination(root, mount.container_path);
         oci::is_device_directory(path) && !oci::is_at_or_above("/dev", mount.host_path))
-      return tl::unexpected(
-          fmt::format("only a privileged container or a hostPath volume of /dev can replace {}", path));
+      return device_directory_error(path);
   return {};
+}
+
+/// Checks the mounts that the OCI runtime has really created, before the container's command runs. A sandboxing runtime
+/// has no such mounts on the host.
+backend::outcome check_device_mounts(const std::string& program, std::uint32_t pid,
+                                     const oci::container_config& container) {
+  constexpr std::size_t bytes_max = 16 << 20;
+  const auto is_host_device = [](const auto& mount) { return oci::is_at_or_above("/dev", mount.host_path); };
+  const auto name = fs::path(program).filename();
+  if ((name != "runc" && name != "crun") || container.secure.privileged ||
+      std::ranges::any_of(container.mounts, is_host_device))
+    return {};
+  const auto mountinfo = files::read(fmt::format("/proc/{}/mountinfo", pid), bytes_max);
+  if (!mountinfo || mountinfo->size() >= bytes_max) return tl::unexpected(std::string("cannot read its mount table"));
+  const auto path = oci::replaced_device_directory(*mountinfo);
+  return path.empty() ? backend::outcome() : device_directory_error(path);
 }
 
 /// An overlay lists the whiteouts of a directory that only one layer has. cp reports each of them and copies the rest.
@@ -468,6 +487,8 @@ backend::result<container_record> container_manager::start(const container_recor
                            .in = status.config.in,
                            .in_once = status.config.in_once});
   if (!pid) return fail("failed to create task: " + pid.error());
+  if (auto done = check_device_mounts(program, *pid, status.config); !done)
+    return fail("failed to create task: " + done.error());
   status.pid = *pid;
   started.start_ticks = start_ticks(*pid);
   status.state = container_state::running;

@@ -57,5 +57,15 @@ TEST(security_check, accepts_every_combination_of_added_and_dropped_capabilities
     }
 }
 
+TEST(security_check, finds_a_volume_that_covers_a_device_directory) {
+  const std::string dev = "2 1 0:2 / /dev rw - tmpfs tmpfs rw\n", pts = "3 2 0:3 / /dev/pts rw - devpts devpts rw\n";
+  const auto volume = [](const std::string& path) { return "4 2 8:1 /v " + path + " rw shared:1 - ext4 /dev/a rw\n"; };
+  EXPECT_EQ(replaced_device_directory(dev + pts + volume("/dev/shm") + volume("/host/dev")), "");
+  EXPECT_EQ(replaced_device_directory(dev + pts + volume("/dev")), "/dev");
+  EXPECT_EQ(replaced_device_directory(dev + pts + volume("/dev/pts")), "/dev/pts");
+  EXPECT_EQ(replaced_device_directory(volume("/dev") + volume("/dev/pts")), "/dev/pts") << "another root hides both";
+  EXPECT_EQ(replaced_device_directory(""), "/dev");
+}
+
 } // namespace
 } // namespace troupe::policies::oci
