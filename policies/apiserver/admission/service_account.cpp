@@ -1,4 +1,5 @@
 #include "policies/api/generated_name.hpp"
+#include "policies/api/pod_references.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include "policies/framework/events/causes.hpp"
@@ -121,8 +122,10 @@ bool debugs(const request& req) {
 
 outcome check_mirror(const request& req, corev1::pod_spec spec) {
   if (!spec.service_account_name().empty()) return refuse(req, "a mirror pod may not reference service accounts");
+  bool has_secrets = false;
+  authorization::visit_secrets(req.object, [&](std::string_view) { has_secrets = true; });
+  if (has_secrets) return refuse(req, "a mirror pod may not reference secrets");
   for (const auto volume : spec.volumes()) {
-    if (volume.secret()) return refuse(req, "a mirror pod may not reference secrets");
     for (const auto source : volume.projected().sources())
       if (source.service_account_token())
         return refuse(req, "a mirror pod may not use ServiceAccountToken volume projections");

@@ -131,6 +131,13 @@ void check_node_update(report& out, const json::object& body, const json::object
     out.forbidden(spec_at / "externalID", "may not be updated");
 }
 
+/// Earlier releases stored invalid amounts, so only changed ones are validated.
+void check_node_status(report& out, const json::object& body, const json::object& old) {
+  check_node_update(out, body, old);
+  if (!same_at(body, old, {"status", "capacity"}) || !same_at(body, old, {"status", "allocatable"}))
+    check_amounts(out, body);
+}
+
 void warn_node(texts& out, const change& c) {
   if (!absent(c.spec(), "configSource")) out.emplace_back("spec.configSource: the feature is removed");
   if (!api::string_at(c.spec(), {"externalID"}).empty())
@@ -194,7 +201,7 @@ constexpr column node_columns[] = {
 
 kind node_kind() {
   return {.defaults = set_node,
-          .valid = {.always = check_node, .update = check_node_update, .status = check_node_update},
+          .valid = {.always = check_node, .update = check_node_update, .status = check_node_status},
           .warn = warn_node,
           .columns = table_columns<node_columns>};
 }

@@ -88,6 +88,8 @@ TEST(service_account, mirror_pods_have_none) {
 "spec":{"containers":[{"name":"c"}]}})");
   EXPECT_EQ(w.mutated(), "");
   EXPECT_EQ(w.at_path({"spec", "serviceAccountName"}), "-");
+  api::set_at(w.body, {"spec", "imagePullSecrets"}, api::json::parse(R"([{"name":"a"}])"));
+  EXPECT_EQ(w.checked(), "pods \"p\" is forbidden: a mirror pod may not reference secrets");
   api::set_at(w.body, {"spec", "serviceAccountName"}, "default");
   EXPECT_EQ(w.checked(), "pods \"p\" is forbidden: a mirror pod may not reference service accounts");
 }

@@ -104,6 +104,9 @@ void check_pod_create(report& out, const json::object& body) {
     check_container_count(out, spec_at / "containers", *spec);
     check_mount_count(out, *spec);
   }
+  if (has_items(body, {"spec", "resourceClaims"}) &&
+      api::find(body, {"metadata", "annotations", "kubernetes.io/config.mirror"}))
+    out.forbidden(field_path(), "static pods do not support resource claims");
   if (has_items(body, {"spec", "ephemeralContainers"}))
     out.forbidden(spec_at / "ephemeralContainers", "cannot be set on create");
   if (!api::string_at(body, {"spec", "nodeName"}).empty() && has_items(body, {"spec", "schedulingGates"}))

@@ -47,4 +47,10 @@ TEST(node, of_an_update) {
         {"spec.providerID: Forbidden: node updates may not change providerID except from \"\" to valid"}}});
 }
 
+TEST(node, a_status_update_cannot_report_a_negative_capacity) {
+  run_update_rules("v1", "Node", node,
+                   {{"negative", {{"status.capacity.cpu", R"("-1")"}}, {"status.capacity[cpu]: Invalid value: ..."}}},
+                   write::status);
+}
+
 } // namespace troupe::policies::validation
