@@ -137,7 +137,8 @@ def test_an_image_reads_neither_the_host_nor_another_image(k: Kubectl) -> None:
 def test_a_pod_does_not_start_without_its_confinement(k: Kubectl) -> None:
     k.apply(pod("empty", securityContext={"seccompProfile": {"type": "Localhost", "localhostProfile": ""}}))
     waits_with(k, "empty", "seccomp")
-    k.apply(pod("git", spec={"volumes": [{"name": "v", "gitRepo": {"repository": "/"}}]}))
+    volumes = [{"name": "v", "gitRepo": {"repository": "/"}}]
+    k.apply(pod("git", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
     wait_for("the event about the volume", lambda: "no volume plugin matched" in k.run("events", "--for=pod/git"))
     expect_equal(k.json("get", "pod", "git")["status"]["phase"], "Pending")
 

@@ -38,7 +38,7 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
         images = {name: ([layer(**{name: host})], {}) for name in ("dev", "proc", "sys")}
         images["large"] = [layer(**{"etc/passwd": b"4294967296:x:0:0::/:/\n"})], {"User": "4294967296"}
         images["unchanged"] = [layer(a=b"")], {"User": "4294967295"}
-        images["link"] = [layer(data=pathlib.Path("/dev"))], {}
+        images["link"] = [layer(data=pathlib.Path("/dev"), sh=b"#!/none")], {"Env": ["PATH=/"]}
         archive = ImageArchive()
         for name, (layers, config) in images.items():
             archive.add(f"localhost/boundary-{name}:1", layers, config)
@@ -49,14 +49,12 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
             "large": {"securityContext": {"runAsNonRoot": True}},
             "link": {"spec": volume, "volumeMounts": [{"name": "v", "mountPath": "/data"}]},
         }
-        outer = {"name": "v", "mountPath": "/v"}
+        outer, inner = ({"name": "v", "mountPath": path} for path in ("/v", "/v/link"))
         linker = container("ln -s /dev /v/link", "linker", volumeMounts=[outer])
         k.apply(
             *(pod(name, image=f"localhost/boundary-{name}:1", **fields.get(name, {})) for name in images),
             pod("volume", image=IMAGE, spec=volume, volumeMounts=[{"name": "v", "mountPath": "/dev/pts"}]),
-            pod(
-                "nested", spec=volume | {"initContainers": [linker]}, volumeMounts=[outer, {"name": "v", "mountPath": "/v/link"}]
-            ),
+            pod("nested", spec=volume | {"initContainers": [linker]}, volumeMounts=[outer, inner]),
         )
         for name in ("dev", "proc", "sys"):
             waits_with(k, name, f"/{name} in the image must be a directory")
