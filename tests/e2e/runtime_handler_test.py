@@ -7,6 +7,7 @@ import shutil
 from fleet import Fleet
 from harness import IDLE, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
+from long_tests import long_only
 
 RUNS = "hosts"
 
@@ -76,3 +77,21 @@ def test_a_container_keeps_its_custom_runtime_when_the_handler_is_removed(c):
         expect_equal(container_id("wrapped"), wrapped)
         k.run("delete", "pod", "wrapped", "--timeout=60s")
         wait_for("the removal of the container", lambda: f"delete --force {wrapped}" in calls.read_text())
+
+
+@long_only("hardened_profile.one_setting_hardens_the_cluster_after_a_preview")
+def test_a_node_restarts_while_its_runtime_hangs(c):
+    with Hosts(1) as hosts:
+        host, fleet = hosts[0], Fleet(c, hosts, "embedded")
+        program = pathlib.Path(host.folder, "hangs")
+        program.write_text('#!/bin/sh\ncase "$*" in *create*) touch "$0.called"; exec sleep 100 ;; esac\n')
+        program.chmod(0o755)
+        node = fleet.up(host, "--runtime-handlers", f"hangs={program}")
+        fleet.load_image(host)
+        k = fleet.kubectl(host)
+        k.apply(runtime_class("hangs"))
+        k.apply(pod("stuck", spec={"runtimeClassName": "hangs"}))
+        wait_for("the call of the runtime", program.with_suffix(".called").exists)
+        host.call(c.troupe, "config", "set", "profile=hardened", "--force", "--kubeconfig", f"{host.data}/kubeconfig")
+        node.says("shutdown timed out", 90)
+        wait_for("the new setting", lambda: "PodSecurity" in k.call("run", "new", "--image=a", "--dry-run=server").stderr)

@@ -146,7 +146,14 @@ struct process_owner {
   /// Returns the exit status if the process must end. After a successful restart, it does not return.
   std::optional<int> exit_if_requested(cluster_process& cluster, int ready_fd) const {
     if (control->requested == process_exit::none) return std::nullopt;
-    cluster.stop();
+    const auto restart = [&] {
+      prepare_upgrade_restart();
+      return process.restart(ready_fd);
+    };
+    // A worker that is stuck in a mount or in the OCI runtime must not turn a restart into an outage.
+    cluster.stop([&] {
+      if (control->requested == process_exit::restart) restart();
+    });
     if (control->requested == process_exit::cloned) {
       local_host().remove_pods(cluster.config(), false);
       return exit_as_clone(cluster.config(), ready_fd);
@@ -155,8 +162,7 @@ struct process_owner {
       starter(ready_fd).failed(removed_text(cluster.config().data_dir));
       return leave(cluster.config());
     }
-    prepare_upgrade_restart();
-    return process.restart(ready_fd);
+    return restart();
   }
 
   /// Requests a restart with the previous settings if a component has failed during the trial of new ones.

@@ -160,7 +160,7 @@ void hand_over(caf::actor_system& system, const directory::directory_actor& dire
     if (shard != 0 && status.leading) hand_over_shard(system, client, shard);
 }
 
-void await_actor_exits(caf::actor_system& system) {
+void await_actor_exits(caf::actor_system& system, const std::function<void()>& on_timeout) {
   auto living = [] { return probe_table::instance().rows(); };
   // Listing the actors holds a lock that each of them needs in order to exit, so CAF's counter is checked first.
   auto all_exited = [&] { return system.registry().running() == 0 && living().empty(); };
@@ -176,6 +176,7 @@ void await_actor_exits(caf::actor_system& system) {
   if (all_exit_within(std::chrono::seconds(20))) return;
   // systemd cannot restart a process that hangs, and the store is safe without a clean shutdown.
   spdlog::error("troupe: shutdown timed out");
+  if (on_timeout) on_timeout();
   spdlog::shutdown();
   std::_Exit(1);
 }

@@ -3,6 +3,7 @@
 #include "actors/cluster/link/messages.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include <caf/actor_system.hpp>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,8 @@ struct node_readiness {
 /// Transfers the leadership of every shard that this process leads, so that no write waits for an election.
 void hand_over(caf::actor_system& system, const directory::directory_actor& directory);
 
-/// Waits until all actors of this process have exited. If some hang, logs them and exits the process with status 1.
-void await_actor_exits(caf::actor_system& system);
+/// Waits until all actors of this process have exited. If some hang, logs them, calls `on_timeout` if it is set, and
+/// exits the process with status 1.
+void await_actor_exits(caf::actor_system& system, const std::function<void()>& on_timeout);
 
 } // namespace troupe::actors::cluster

@@ -454,7 +454,7 @@ node_readiness cluster_process::readiness() const {
 
 constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< Enough for calls; watches never finish.
 
-void cluster_process::stop() {
+void cluster_process::stop(const std::function<void()>& on_timeout) {
   if (!impl_->system) return;
   impl_->watchdog.reset();
   // Clients move to another API server before this one drains.
@@ -473,7 +473,7 @@ void cluster_process::stop() {
   impl_->directory = nullptr;
   impl_->entry->set({});
   impl_->kubelet_entrance->lead_to(nullptr);
-  await_actor_exits(*impl_->system);
+  await_actor_exits(*impl_->system, on_timeout);
   impl_->system->await_all_actors_done();
   impl_->outside->stop();
   impl_->window->stop();

@@ -40,8 +40,9 @@ public:
   [[nodiscard]] const cluster_config& config() const noexcept;
   /// Returns the administrator's context in the kubeconfig.
   [[nodiscard]] const merged_context& admin_context() const noexcept;
-  /// Drains requests and stops the components in order. Containers keep running.
-  void stop();
+  /// Drains requests and stops the components in order. Containers keep running. If an actor hangs, the process exits,
+  /// unless `on_timeout` replaces it.
+  void stop(const std::function<void()>& on_timeout = {});
   /// Whether the root supervisor has exited.
   [[nodiscard]] bool failed() const noexcept;
   /// Describes the damage to the store and its fix, if that is why the node has failed.
