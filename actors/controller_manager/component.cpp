@@ -125,7 +125,7 @@ child_list make_signers(const process_config& host, const environment_ptr& env,
     out.back().restart_on = authority_pem.changes();
   }
   if (!parts.certificates.sign) return out;
-  const controllers::reserved_names reserved{host.service_cidr, parts.server_names};
+  const controllers::reserved_names reserved{host.service_cidr, parts.server_names, host.cluster_cidr};
   out.push_back(controller_child(env, directory, [=] { return signing_requests(parts.certificates); }));
   out.push_back(controller_child(env, directory, [=] { return node_approval(parts.certificates, reserved); }));
   return out;

@@ -63,6 +63,9 @@ std::string serving_objection(const node_approval_view& view, const api::object&
   for (const auto& address : wish.ip_addresses) {
     if (!reports_address(node, address)) return fmt::format("{} is not an address of the Node", address);
     if (names_api_server(view, address)) return fmt::format("{} is an address of an API server or Service", address);
+    const auto pods = text::parse_cidr(services::item_for(text::family_of(address), view.reserved.cluster_cidr));
+    if (const auto ip = text::parse_ip(address); ip && pods && pods->contains(*ip))
+      return fmt::format("{} is an address for pods", address);
     for (const auto& other : view.nodes)
       if (other.get() != &node && (reports_address(*other, address) || other->name() == address))
         return fmt::format("{} is also an address of the Node {}", address, other->name());

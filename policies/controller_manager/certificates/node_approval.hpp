@@ -9,6 +9,7 @@ namespace troupe::policies::controllers {
 struct reserved_names {
   std::string service_cidr;
   std::vector<std::string> names; ///< The values of --tls-san
+  std::string cluster_cidr{};
 };
 
 struct node_approval_view {

@@ -12,7 +12,7 @@ struct node_approval : testing::Test {
   std::vector<cluster::node_record> members{{.id = 1, .name = "server", .control_plane = true, .address = "10.0.0.1"},
                                             {.id = 2, .name = "worker", .address = "10.0.0.2"},
                                             {.id = 3, .name = "former", .removed = true}};
-  reserved_names reserved{"10.96.0.0/16", {"API.example.com", "*.lb.example.com", "10.0.0.99"}};
+  reserved_names reserved{"10.96.0.0/16", {"API.example.com", "*.lb.example.com", "10.0.0.99"}, "10.244.0.0/16"};
 
   void add_node(std::string_view name, std::string_view address) {
     w.put(nodes, document(fmt::format("{{'metadata':{{'name':'{}'}},'status':{{'addresses':[{{'address':'{}'}}]}}}}",
@@ -76,7 +76,8 @@ TEST_F(node_approval, a_serving_certificate_names_only_its_own_node) {
   EXPECT_EQ(server("worker", "worker", "10.0.0.2"), "");
   EXPECT_EQ(server("a", "b", "10.0.0.5"), "NotAutoApproved");
   EXPECT_EQ(server("a", "a", "10.0.0.6"), "NotAutoApproved");
-  for (const auto* address : {"10.0.0.1", "10.0.0.2", "10.0.0.99", "10.96.0.1", "127.0.0.1", "::ffff:10.0.0.1"}) {
+  for (const auto* address :
+       {"10.0.0.1", "10.0.0.2", "10.0.0.99", "10.96.0.1", "10.244.0.4", "127.0.0.1", "::ffff:10.0.0.1"}) {
     add_node("a", address);
     EXPECT_EQ(server("a", "a", address), "NotAutoApproved") << address;
   }
