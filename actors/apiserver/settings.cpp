@@ -62,11 +62,20 @@ std::string oidc_conflict(const access_options& c) {
   return issuer ? "" : issuer.error();
 }
 
+std::string namespace_list_error(std::string_view list) {
+  for (const auto name : text::split(list, ','))
+    if (!name.empty() && !policies::validation::is_dns_label(name).empty())
+      return fmt::format("\"{}\" is not a namespace name; separate the names with commas and no spaces", name);
+  return {};
+}
+
 void declare_profile(settings::table& table) {
   using policies::cluster::component;
   auto& hardening = table.edit<policies::hardening>();
-  table.add("pod-security-exempt-namespaces", "NAME", &hardening.exempt_namespaces,
-            "Namespaces that the hardened profile does not restrict, in addition to kube-system");
+  table
+      .add("pod-security-exempt-namespaces", "NAME", &hardening.exempt_namespaces,
+           "Namespaces that the hardened profile does not restrict, in addition to kube-system")
+      .check(namespace_list_error);
   table
       .add("profile", "PROFILE", &hardening.profile,
            "With hardened, restrict pods, deny external IPs and names, and write an audit log")

@@ -9,12 +9,15 @@ namespace troupe::tools {
 
 namespace {
 
-constexpr std::array<std::pair<std::string_view, std::string_view>, 8> previewed_kinds{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 11> previewed_kinds{
     {{"Namespace", "/api/v1/namespaces"},
      {"Deployment", "/apis/apps/v1/deployments"},
      {"StatefulSet", "/apis/apps/v1/statefulsets"},
      {"DaemonSet", "/apis/apps/v1/daemonsets"},
      {"CronJob", "/apis/batch/v1/cronjobs"},
+     {"Job", "/apis/batch/v1/jobs"},
+     {"ReplicaSet", "/apis/apps/v1/replicasets"},
+     {"ReplicationController", "/api/v1/replicationcontrollers"},
      {"Pod", "/api/v1/pods"},
      {"Service", "/api/v1/services"},
      {"Ingress", "/apis/networking.k8s.io/v1/ingresses"}}};

@@ -9,12 +9,17 @@ namespace troupe::policies::pod_security {
 
 namespace {
 
-/// A pod needs no line of its own if it has finished, or if its workload is listed.
-bool is_listed_alone(corev1::pod pod) {
-  const auto owner = pod.metadata().owner_references()[0].kind();
-  const auto phase = pod.status().phase();
-  return phase != "Succeeded" && phase != "Failed" && owner != "StatefulSet" && owner != "DaemonSet" &&
-         !pod.labels().contains("pod-template-hash");
+/// A pod or a workload needs no line of its own if it has finished, or if its owner is listed.
+bool is_listed_alone(const json::object& object) {
+  const auto owner = corev1::pod(object).metadata().owner_references()[0].kind();
+  for (const std::string_view kind :
+       {"CronJob", "DaemonSet", "Deployment", "Job", "ReplicaSet", "ReplicationController", "StatefulSet"})
+    if (owner == kind) return false;
+  for (const auto& condition : api::list_at(object, {"status", "conditions"}))
+    if (const auto type = api::string_at(condition, {"type"}); type == "Complete" || type == "Failed")
+      if (api::string_at(condition, {"status"}) == "True") return false;
+  const auto phase = api::string_at(object, {"status", "phase"});
+  return phase != "Succeeded" && phase != "Failed";
 }
 
 bool has_foreign_auth_url(networkingv1::ingress ingress) {
@@ -35,7 +40,7 @@ bool has_foreign_auth_url(networkingv1::ingress ingress) {
 std::string hardening_preview::check_workload(std::string_view kind, const json::object& object) const {
   const auto ns = api::string_at(object, {"metadata", "namespace"});
   if (!wanted_.restricts(ns) || labeled_namespaces_.contains(ns)) return {};
-  if (kind == "Pod" && !is_listed_alone(object)) return {};
+  if (!is_listed_alone(object)) return {};
   const auto& job = kind == "CronJob" ? api::object_or_empty(object, {"spec", "jobTemplate"}) : object;
   const auto& pod = kind == "Pod" ? object : api::object_or_empty(job, {"spec", "template"});
   const auto found =

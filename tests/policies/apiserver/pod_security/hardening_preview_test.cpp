@@ -25,6 +25,9 @@ TEST_F(hardening_preview_test, lists_each_workload_once_where_no_label_or_exempt
   EXPECT_EQ(check("CronJob", "shop", R"("jobTemplate":{"spec":{)" + workload + "}}"), reason);
   EXPECT_EQ(check("Pod", "shop", pod), reason);
   EXPECT_EQ(check("Pod", "shop", pod, R"(,"ownerReferences":[{"kind":"DaemonSet"}])"), "");
+  EXPECT_EQ(check("Job", "shop", workload), reason);
+  EXPECT_EQ(check("ReplicaSet", "shop", workload, R"(,"ownerReferences":[{"kind":"Rollout"}])"), reason);
+  EXPECT_EQ(check("ReplicaSet", "shop", workload, R"(,"ownerReferences":[{"kind":"Deployment"}])"), "");
 }
 
 TEST_F(hardening_preview_test, lists_external_addresses_even_in_exempt_namespaces) {
