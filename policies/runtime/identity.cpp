@@ -88,6 +88,14 @@ tl::expected<identity, std::string> resolve_identity(std::string_view image_user
   out.groups.push_back(out.gid);
   std::sort(out.groups.begin(), out.groups.end());
   out.groups.erase(std::unique(out.groups.begin(), out.groups.end()), out.groups.end());
+  // runc looks a GID up as a name first, by which an image could choose other groups.
+  if (secure.only_these_groups)
+    for (const auto line : text::split(group, '\n')) {
+      const auto parts = text::split(text::trim(line), ':');
+      const auto named = text::parse_integer<std::uint32_t>(parts.empty() ? "" : parts[0]);
+      if (named && std::ranges::binary_search(out.groups, *named) && (parts.size() < 3 || parts[2] != parts[0]))
+        return tl::unexpected("the group named " + std::string(parts[0]) + " in /etc/group has another GID");
+    }
   return out;
 }
 

@@ -7,6 +7,13 @@ namespace {
 constexpr auto passwd = "root:x:0:0:root:/root:/bin/sh\nbroken\nweb:x:1000:100::/home/web:/bin/sh\n";
 constexpr auto group = "root:x:0:\nusers:x:100:\naudio:x:29:root,web\nvideo:x:44:web\n";
 
+TEST(identity, a_numeric_group_name_cannot_replace_a_strict_group) {
+  security strict{.run_as_user = 1000, .run_as_group = 1000};
+  strict.only_these_groups = true;
+  EXPECT_TRUE(resolve_identity("", strict, "", "1000:x:1000:\n7:x:0:\n"));
+  EXPECT_FALSE(resolve_identity("", strict, "", "1000:x:0:\n"));
+}
+
 TEST(identity, the_security_context_goes_before_the_image) {
   struct {
     std::string_view name, image_user;
