@@ -67,6 +67,10 @@ std::string security_violation(const sandbox_config& pod, const security& wanted
   return capability_violation(wanted, spec);
 }
 
+std::string device_directory_error(std::string_view path) {
+  return fmt::format("only a privileged container or a hostPath volume of /dev can replace {}", path);
+}
+
 std::string_view replaced_device_directory(std::string_view mountinfo) {
   using device_mount = std::pair<std::string_view, std::string_view>;
   std::vector<device_mount> found;

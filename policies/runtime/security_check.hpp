@@ -14,8 +14,10 @@ namespace troupe::policies::oci {
   return path == "/dev" || path == "/dev/pts";
 }
 
+[[nodiscard]] std::string device_directory_error(std::string_view path);
+
 /// Returns the device directory that a volume has replaced in the mountinfo file of a created container, or an empty
-/// string. A mount point can lead there through links in other volumes, so its path does not show this.
+/// string. This finds a link that was added to a volume after `mount_layout` had checked it.
 [[nodiscard]] std::string_view replaced_device_directory(std::string_view mountinfo);
 
 } // namespace troupe::policies::oci

@@ -11,12 +11,14 @@ RUNS = "once"
 
 
 def layer(**entries):
-    """A value is the content of a file, or the target of a link if it is a path."""
+    """A value is the content of a file, the target of a link if it is a path, or None for a named pipe."""
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w") as archive:
         for name, value in entries.items():
             if isinstance(value, pathlib.Path):
                 add_entry(archive, name, type=tarfile.SYMTYPE, linkname=str(value))
+            elif value is None:
+                add_entry(archive, name, type=tarfile.FIFOTYPE)
             else:
                 add_entry(archive, name, value, mode=0o755)
     return out.getvalue()
@@ -38,7 +40,8 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
         images = {name: ([layer(**{name: host})], {}) for name in ("dev", "proc", "sys")}
         images["large"] = [layer(**{"etc/passwd": b"4294967296:x:0:0::/:/\n"})], {"User": "4294967296"}
         images["unchanged"] = [layer(a=b"")], {"User": "4294967295"}
-        images["link"] = [layer(data=pathlib.Path("/dev"), sh=b"#!/none")], {"Env": ["PATH=/"]}
+        images["link"] = [layer(data=pathlib.Path("/dev"))], {}
+        images["pipe"] = [layer(**{"etc/passwd": None})], {}
         archive = ImageArchive()
         for name, (layers, config) in images.items():
             archive.add(f"localhost/boundary-{name}:1", layers, config)
@@ -49,19 +52,22 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
             "large": {"securityContext": {"runAsNonRoot": True}},
             "link": {"spec": volume, "volumeMounts": [{"name": "v", "mountPath": "/data"}]},
         }
-        outer, inner = ({"name": "v", "mountPath": path} for path in ("/v", "/v/link"))
-        linker = container("ln -s /dev /v/link", "linker", volumeMounts=[outer])
+        outer = {"name": "v", "mountPath": "/v"}
+        linker = container(f"cd /v; ln -s /dev devices; ln -s / root; ln -s {host} dev", "linker", volumeMounts=[outer])
+        nested = {"spec": volume | {"initContainers": [linker]}}
         k.apply(
             *(pod(name, image=f"localhost/boundary-{name}:1", **fields.get(name, {})) for name in images),
             pod("volume", image=IMAGE, spec=volume, volumeMounts=[{"name": "v", "mountPath": "/dev/pts"}]),
-            pod("nested", spec=volume | {"initContainers": [linker]}, volumeMounts=[outer, inner]),
+            *(pod(name, volumeMounts=[outer, outer | {"mountPath": f"/v/{name}"}], **nested) for name in ("devices", "root")),
         )
         for name in ("dev", "proc", "sys"):
             waits_with(k, name, f"/{name} in the image must be a directory")
         waits_with(k, "large", "runAsNonRoot")
         waits_with(k, "unchanged", "not a valid UID")
-        for name in ("link", "nested"):
-            wait_for(f"{name} to be rejected", lambda name=name: "can replace /dev" in k.run("events", f"--for=pod/{name}"))
+        waits_with(k, "pipe", "/etc/passwd must be a regular file")
+        waits_with(k, "link", "can replace /dev")
+        waits_with(k, "devices", "can replace /dev")
+        waits_with(k, "root", "the volume at /v/root would replace /")
         waits_with(k, "volume", "can replace /dev/pts")
         expect_equal([(each.name, each.read_text()) for each in host.iterdir()], [("ptmx", "marker")])
         k.run("delete", "pods", "--all")

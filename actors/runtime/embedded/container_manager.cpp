@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/root_checks.hpp"
 #include "actors/runtime/embedded/root_path.hpp"
 #include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
@@ -127,41 +128,6 @@ std::string mount_destination(const std::string& root, const std::string& path) 
     if (at.has_filename()) rest.insert(0, "/" + at.filename().native());
   }
   return rest.empty() ? "/" : rest;
-}
-
-backend::outcome device_directory_error(std::string_view path) {
-  return tl::unexpected(fmt::format("only a privileged container or a hostPath volume of /dev can replace {}", path));
-}
-
-/// The OCI runtime creates and opens files in these directories as root, before it confines the container. It would
-/// follow the links of an image or a volume to files of the host.
-backend::outcome check_system_directories(const std::string& rootfs, const oci::container_config& container) {
-  const std::string root = fs::canonical(rootfs);
-  for (const char* name : {"/dev", "/proc", "/sys"})
-    if (const auto found = fs::symlink_status(root + name); fs::exists(found) && !fs::is_directory(found))
-      return tl::unexpected(fmt::format("{} in the image must be a directory, not a link or a file", name));
-  if (container.secure.privileged) return {};
-  for (const auto& mount : container.mounts)
-    if (const auto path = mount_destination(root, mount.container_path);
-        oci::is_device_directory(path) && !oci::is_at_or_above("/dev", mount.host_path))
-      return device_directory_error(path);
-  return {};
-}
-
-/// Checks the mounts that the OCI runtime has really created, before the container's command runs. A sandboxing runtime
-/// has no such mounts on the host.
-backend::outcome check_device_mounts(const std::string& program, std::uint32_t pid,
-                                     const oci::container_config& container) {
-  constexpr std::size_t bytes_max = 16 << 20;
-  const auto is_host_device = [](const auto& mount) { return oci::is_at_or_above("/dev", mount.host_path); };
-  const auto name = fs::path(program).filename();
-  if ((name != "runc" && name != "crun") || container.secure.privileged ||
-      std::ranges::any_of(container.mounts, is_host_device))
-    return {};
-  const auto mountinfo = files::read(fmt::format("/proc/{}/mountinfo", pid), bytes_max);
-  if (!mountinfo || mountinfo->size() >= bytes_max) return tl::unexpected(std::string("cannot read its mount table"));
-  const auto path = oci::replaced_device_directory(*mountinfo);
-  return path.empty() ? backend::outcome() : device_directory_error(path);
 }
 
 /// An overlay lists the whiteouts of a directory that only one layer has. cp reports each of them and copies the rest.
@@ -430,7 +396,7 @@ backend::result<container_record> container_manager::create(const sandbox_record
       if (auto done = let_through(where_.run, where_.containers(), c.status.id, first); !done) return done;
     if (auto done = mount_root(s, c, *image); !done) return done;
     if (auto done = mount_image_volumes(c); !done) return done;
-    if (auto done = check_system_directories(directory + "/rootfs", config); !done) return done;
+    if (auto done = check_system_directories(directory + "/rootfs"); !done) return done;
     auto in = spec_input(s, c, *image);
     if (!in) return tl::unexpected(in.error());
     c.status.uid = in->who.uid;
@@ -443,6 +409,8 @@ backend::result<container_record> container_manager::create(const sandbox_record
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
       return tl::unexpected("the container would violate its security context: " + error);
+    if (!config.secure.privileged)
+      if (auto done = check_mount_points(directory + "/rootfs", *spec); !done) return done;
     // A variable from a Secret can have any bytes.
     const auto document = text::valid_utf8(api::json::serialize(*spec));
     if (auto done = files::write(directory + "/config.json", document); !done) return done;

@@ -1,0 +1,18 @@
+#pragma once
+#include "actors/runtime/interface/files.hpp"
+#include "policies/api/json.hpp"
+#include "policies/runtime/interface/config.hpp"
+
+/// The OCI runtime creates and opens files in a container's root as root, before it confines the container. These
+/// checks keep images and volumes from leading it to files of the host.
+namespace troupe::actors::runtime {
+
+/// Fails unless /dev, /proc and /sys in the image are directories or missing.
+[[nodiscard]] files::outcome check_system_directories(const std::string& root);
+/// Checks the mounts in the OCI configuration of an unprivileged container, and the account files that they lead to.
+[[nodiscard]] files::outcome check_mount_points(const std::string& root, const api::json::object& spec);
+/// Checks the mounts that the OCI runtime has really created, before the container's command runs.
+[[nodiscard]] files::outcome check_device_mounts(const std::string& program, std::uint32_t pid,
+                                                 const policies::oci::container_config& container);
+
+} // namespace troupe::actors::runtime

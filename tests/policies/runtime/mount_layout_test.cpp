@@ -1,0 +1,54 @@
+#include "policies/runtime/mount_layout.hpp"
+#include <gmock/gmock.h>
+
+namespace troupe::policies::oci {
+namespace {
+
+struct mount_layout_test : ::testing::Test {
+  std::map<std::string, std::string> links{{"/image/run", "var/run"}, {"/image/loop", "loop"},
+                                           {"/image/pts", "dev/pts"}, {"/a/root", "/"},
+                                           {"/a/up", ".."},           {"/b/deep", "/x/y"}};
+  mount_layout layout{"/image", [this](const std::string& path) { return links[path]; }};
+
+  std::string add(std::string_view source, std::string_view destination) {
+    const auto done = layout.add(api::json::object{{"source", source}, {"destination", destination}});
+    return done ? "" : done.error();
+  }
+  void SetUp() override {
+    for (const auto* path : {"/proc", "/dev", "/dev/pts", "/sys"})
+      ASSERT_EQ(add("kernel", path), "");
+    ASSERT_EQ(add("/a", "/v"), "");
+  }
+};
+
+TEST_F(mount_layout_test, follows_the_links_of_the_image_and_of_visible_volumes) {
+  EXPECT_EQ(add("/b", "/run/data/"), "");
+  EXPECT_EQ(layout.resolve("/v/root/var/run/data/file").value().host_path, "/b/file");
+  EXPECT_EQ(layout.resolve("/v/up/../run/data/deep").value().path, "/x/y");
+  EXPECT_EQ(add("/c", "/var"), "");
+  EXPECT_EQ(layout.resolve("/run/data/deep").value().host_path, "/c/run/data/deep");
+}
+
+TEST_F(mount_layout_test, accepts_the_usual_mounts_in_system_directories) {
+  for (const auto* path : {"/dev/shm", "/dev/termination-log", "/proc/meminfo", "/sys/fs/cgroup", "/v/../w"})
+    EXPECT_EQ(add("/b", path), "") << path;
+  EXPECT_EQ(add("/dev", "/dev"), "");
+}
+
+TEST_F(mount_layout_test, rejects_each_route_to_the_root_or_a_device_directory) {
+  ASSERT_EQ(add("/b", "/w"), "");
+  for (const auto& [path, error] : std::map<std::string, std::string>{{"/", "replace /"},
+                                                                      {"/v/root", "replace /"},
+                                                                      {"/v/up/dev", "replace /dev"},
+                                                                      {"/pts", "replace /dev/pts"},
+                                                                      {"/proc/self/root", "through /proc/self"},
+                                                                      {"/proc/net/../root", "through /proc/net/.."},
+                                                                      {"/w/deep/../../dev", "replace /dev"},
+                                                                      {"/w/deep/../z", "after a link"},
+                                                                      {"/loop", "levels of links"},
+                                                                      {std::string(5000, 'a'), "too long"}})
+    EXPECT_THAT(add("/c", path), testing::EndsWith(error)) << path;
+}
+
+} // namespace
+} // namespace troupe::policies::oci
