@@ -26,6 +26,7 @@
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/kubelet/node/node_options.hpp"
+#include "policies/text/strings.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/client/endpoint.hpp"
 #include "tools/dashboard/site.hpp"
@@ -35,6 +36,7 @@
 #include "tools/troupe/discovery.hpp"
 #include <atomic>
 #include <csignal>
+#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
@@ -138,6 +140,13 @@ int stop_on_signal(cluster_process& cluster) {
   return 0;
 }
 
+/// Listeners that were not stopped would otherwise keep their ports in the next process image.
+void close_all_on_exec() {
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd"))
+    if (const auto number = text::parse_integer<int>(entry.path().filename().native()); number > STDERR_FILENO)
+      ::fcntl(*number, F_SETFD, FD_CLOEXEC);
+}
+
 /// Carries out what the lifecycle actor requests of the process.
 struct process_owner {
   restarter process;
@@ -152,7 +161,9 @@ struct process_owner {
     };
     // A worker that is stuck in a mount or in the OCI runtime must not turn a restart into an outage.
     cluster.stop([&] {
-      if (control->requested == process_exit::restart) restart();
+      if (control->requested != process_exit::restart) return;
+      close_all_on_exec();
+      restart();
     });
     if (control->requested == process_exit::cloned) {
       local_host().remove_pods(cluster.config(), false);
