@@ -157,8 +157,8 @@ TEST(translation, external_names_can_be_denied) {
 TEST(translation, denying_external_names_keeps_auth_urls_in_their_namespace) {
   const auto web = named("a/web", R"("spec": {"ports": [{"name": "http", "port": 80}]})");
   const auto with_url = [&](const std::string& host) {
-    const auto ingress = named("a/i", R"("spec": {)" + one_rule("/", to_service("web")) + "}",
-                               R"("annotations": {"nginx.ingress.kubernetes.io/auth-url": "http://)" + host + R"(/"})");
+    const auto nginx = R"("nginx": {"annotations": {"auth-url": "http://)" + host + R"(/"}})";
+    const auto ingress = named("a/i", R"("spec": {)" + one_rule("/", to_service("web")) + "}, " + nginx);
     return translate(table_of({ingress}), table_of({web}), {}, {}, false);
   };
   for (const auto* host : {"db.b.svc", "10.0.0.1", "nas.lan", "db.b"}) {
