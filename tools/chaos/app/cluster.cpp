@@ -108,9 +108,9 @@ void target_cluster::create(const model::scenario& scenario) {
   owner_lock_ = make_temporary(local_cluster::load_spec(local_name_));
 }
 
-std::string target_cluster::run_step(const std::string& title, command_line command) const {
+std::string target_cluster::run_step(const std::string& title, const command_line& command) const {
   if (!title.empty()) fmt::print(stderr, "{}\n", title);
-  const auto result = run(std::move(command), setup_timeout_ms);
+  const auto result = run(command, setup_timeout_ms);
   if (!result.ok())
     throw command_error(fmt::format("{}: {}", title.empty() ? "Preparing the run" : title, error_of(result)));
   for (const auto line : text::split(result.err, '\n'))

@@ -38,7 +38,7 @@ public:
   [[nodiscard]] const std::string& local_name() const { return local_name_; }
   [[nodiscard]] bool is_temporary() const { return deletion_.has_value(); }
   /// Prints the title, and runs a command that must succeed. Returns its output.
-  std::string run_step(const std::string& title, command_line command) const;
+  std::string run_step(const std::string& title, const command_line& command) const;
   /// Prevents the deletion of a temporary cluster, and prints how to use it.
   void keep() const;
 

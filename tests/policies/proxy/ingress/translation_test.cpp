@@ -164,7 +164,7 @@ TEST(translation, denying_external_names_keeps_auth_urls_in_their_namespace) {
   for (const auto* host : {"db.b.svc", "10.0.0.1", "nas.lan", "db.b"}) {
     const auto t = with_url(host);
     EXPECT_EQ(reasons_of(t), "i:UnsupportedBackend ") << host;
-    EXPECT_EQ(t.table.backends.at("auth a/i").options->remote_host, "") << host;
+    EXPECT_EQ(t.table.backends.at("auth a/i").options.value().remote_host, "") << host;
     EXPECT_EQ(t.services.size(), 1U) << host;
   }
   for (const auto* host : {"web.a.svc.cluster.local", "$host"})
