@@ -1,4 +1,5 @@
 #include "policies/runtime/mounts.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <sstream>
 
@@ -27,9 +28,19 @@ json::object bind_mount(std::string_view destination, std::string_view source, b
   return {{"destination", destination}, {"type", "bind"}, {"source", source}, {"options", std::move(options)}};
 }
 
-std::string trimmed(std::string path) {
-  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  return path;
+/// Keeps "..", whose meaning depends on the links before it.
+std::string without_empty_names(const std::string& path) {
+  std::string out;
+  for (const auto name : text::split(path, '/'))
+    if (!name.empty() && name != ".") out.append("/").append(name);
+  return out.empty() ? "/" : out;
+}
+
+int mount_depth(const mount_point& mount) {
+  int depth = 0;
+  for (const auto name : text::split(mount.container_path, '/'))
+    if (!name.empty()) depth = name == ".." ? std::max(depth - 1, 0) : depth + 1;
+  return depth;
 }
 
 } // namespace
@@ -71,7 +82,7 @@ json::array spec_mounts(const container_config& container, const sandbox_files& 
   for (auto& option : cgroup_options) defaults.back().at("options").as_array().emplace_back(option);
 
   auto own = container.mounts;
-  for (auto& m : own) m.container_path = trimmed(m.container_path);
+  for (auto& m : own) m.container_path = without_empty_names(m.container_path);
   auto add_unless_replaced = [&](const std::string& from, const std::string& to, bool read_only) {
     if (!from.empty() && std::none_of(own.begin(), own.end(), [&](auto& m) { return m.container_path == to; }))
       own.push_back({.host_path = from, .container_path = to, .read_only = read_only});
@@ -79,10 +90,7 @@ json::array spec_mounts(const container_config& container, const sandbox_files& 
   add_unless_replaced(files.shm, "/dev/shm", false);
   add_unless_replaced(files.hostname, "/etc/hostname", container.secure.read_only_root);
   add_unless_replaced(files.resolv_conf, "/etc/resolv.conf", container.secure.read_only_root);
-  std::stable_sort(own.begin(), own.end(), [](auto& a, auto& b) {
-    auto depth = [](auto& m) { return std::count(m.container_path.begin(), m.container_path.end(), '/'); };
-    return depth(a) < depth(b);
-  });
+  std::ranges::stable_sort(own, {}, mount_depth);
   json::array out;
   for (auto& d : defaults) {
     std::string at(d["destination"].as_string());

@@ -40,6 +40,15 @@ TEST(mounts, parents_come_before_children) {
   EXPECT_NE(all.find("/1>/a /1b>/z /2>/a/b /3>/a/b/c "), std::string::npos) << all;
 }
 
+TEST(mounts, the_spelling_of_a_path_does_not_change_the_order) {
+  for (const auto* parent : {"//a/", "/a/./", "/./a", "/x/../a"}) {
+    container_config c;
+    c.mounts = {{"/child", "/a/c"}, {"/parent", parent}};
+    const auto all = text(spec_mounts(c, {}));
+    EXPECT_LT(all.find("/parent>"), all.find("/child>")) << all;
+  }
+}
+
 TEST(mounts, options_follow_the_mount) {
   container_config c;
   c.mounts = {{"/1", "/ro", true}, {"/2", "/slave", false, propagation::host_to_container},
