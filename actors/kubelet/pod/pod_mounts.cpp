@@ -144,7 +144,8 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     descriptor target(open_sub_path(root.number(), m));
     if (!target)
       throw std::runtime_error(fmt::format("failed to prepare subPath for volumeMount of \"{}\": {}",
-                                           m.mount.container_path, std::strerror(errno)));
+                                           m.mount.container_path,
+                                           errno == EXDEV ? "a link leads out of the volume" : std::strerror(errno)));
     auto name = std::to_string(number - 1);
     const bool pinned = !pins.empty() && bind(target.number(), pins, name);
     out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
