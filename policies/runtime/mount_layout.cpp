@@ -1,6 +1,7 @@
 #include "policies/runtime/mount_layout.hpp"
 #include "policies/runtime/mounts.hpp"
 #include "policies/runtime/security_check.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -22,11 +23,30 @@ bool may_leave_kernel_directory(const mount_layout::location& at, const std::str
   return at.host_path.empty() && (name == ".." || (at.path == "/proc" && is_process));
 }
 
+/// The mounts in a tree already have their options, which a recursive option would replace.
+api::json::object mount_of_tree(api::json::object outermost, const std::string& tree) {
+  api::json::array options{"rbind", "rslave"};
+  for (const auto& option : api::list_at(outermost, {"options"}))
+    if (option != "bind" && option != "rbind" && option != "rprivate" && option != "rslave")
+      options.push_back(option == "rro" ? "ro" : option);
+  outermost["options"] = std::move(options);
+  outermost["source"] = fmt::format("{}{}", tree, api::string_at(outermost, {"destination"}));
+  return outermost;
+}
+
 } // namespace
+
+const mount_layout::placed_mount* mount_layout::mount_above(std::string path) const {
+  while (!path.empty()) {
+    path.resize(path.rfind('/'));
+    if (const auto found = visible_.find(path); found != visible_.end()) return &mounts_[found->second];
+  }
+  return nullptr;
+}
 
 mount_layout::location mount_layout::child_of(const location& parent, const std::string& name) const {
   const auto path = parent.path + "/" + name;
-  if (const auto found = sources_.find(path); found != sources_.end()) return {path, found->second};
+  if (const auto found = visible_.find(path); found != visible_.end()) return {path, mounts_[found->second].source};
   return {path, parent.host_path.empty() ? "" : parent.host_path + "/" + name};
 }
 
@@ -48,7 +68,7 @@ tl::expected<mount_layout::location, std::string> mount_layout::resolve(std::str
     constexpr std::size_t path_bytes_max = 4095;
     if (next.path.size() > path_bytes_max || next.host_path.size() > path_bytes_max)
       return tl::unexpected(fmt::format("{} leads to a path that is too long", path));
-    const auto target = next.host_path.empty() || sources_.contains(next.path) ? "" : read_link_(next.host_path);
+    const auto target = next.host_path.empty() || visible_.contains(next.path) ? "" : read_link_(next.host_path);
     if (target.empty()) {
       visited.push_back(std::move(next));
       continue;
@@ -68,14 +88,34 @@ tl::expected<void, std::string> mount_layout::add(const api::json::value& mount)
   if (const auto cleaned = std::filesystem::path(destination).lexically_normal().string(); cleaned != destination)
     if (const auto other = resolve(cleaned); !other || other->path != found->path)
       return tl::unexpected(fmt::format("{} must not have \"..\" after a link", destination));
+  // The configuration is JSON, so the OCI runtime would receive another path.
+  if (!text::is_utf8(destination) || !text::is_utf8(found->path))
+    return tl::unexpected(fmt::format("{} leads to a path that is not valid UTF-8", text::valid_utf8(destination)));
   const bool is_volume = source.starts_with('/');
   if (found->path == "/") return tl::unexpected(fmt::format("the volume at {} would replace /", destination));
   if (is_volume && is_device_directory(found->path) && !is_at_or_above("/dev", source))
     return tl::unexpected(device_directory_error(found->path));
   // The new mount hides those below it. '0' is the character after '/'.
-  sources_.erase(sources_.lower_bound(found->path + "/"), sources_.lower_bound(found->path + "0"));
-  sources_[found->path] = is_volume ? source : "";
+  visible_.erase(visible_.lower_bound(found->path + "/"), visible_.lower_bound(found->path + "0"));
+  const auto* above = mount_above(found->path);
+  const auto outermost = is_volume && above && !above->source.empty() ? above->outermost : mounts_.size();
+  visible_[found->path] = mounts_.size();
+  mounts_.push_back({mount.as_object(), is_volume ? source : "", outermost});
+  mounts_.back().entry["destination"] = found->path;
   return {};
+}
+
+mount_layout::mount_plan mount_layout::plan(const std::string& directory) const {
+  std::map<std::size_t, api::json::array> groups;
+  for (const auto& each : mounts_)
+    groups[each.outermost].push_back(each.entry);
+  mount_plan out;
+  for (auto& [index, group] : groups) {
+    const auto tree = fmt::format("{}/{}", directory, index);
+    out.mounts.push_back(group.size() == 1 ? mounts_[index].entry : mount_of_tree(mounts_[index].entry, tree));
+    if (group.size() > 1) out.trees[tree] = std::move(group);
+  }
+  return out;
 }
 
 } // namespace troupe::policies::oci

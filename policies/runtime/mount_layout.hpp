@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 namespace troupe::policies::oci {
 
@@ -19,19 +20,36 @@ public:
     std::string host_path; ///< Empty on a file system that the runtime creates, such as /proc
   };
 
+  struct mount_plan {
+    api::json::array mounts; ///< For the OCI runtime. No destination has a link or lies in a volume.
+    /// The bind mounts to create in advance, by the directory of the host that stands for the container's root
+    std::map<std::string, api::json::array> trees;
+  };
+
   mount_layout(std::string root, link_reader read_link) : root_(std::move(root)), read_link_(std::move(read_link)) {}
 
   /// Adds the next entry of the configuration's `mounts`. Fails if an unprivileged container must not have it.
   [[nodiscard]] tl::expected<void, std::string> add(const api::json::value& mount);
   /// The path need not exist.
   [[nodiscard]] tl::expected<location, std::string> resolve(std::string_view path) const;
+  /// A pod can change the links in a volume after they were checked. So each volume with mount points in it becomes a
+  /// tree below `directory`, which the OCI runtime mounts as a whole.
+  [[nodiscard]] mount_plan plan(const std::string& directory) const;
 
 private:
+  struct placed_mount {
+    api::json::object entry; ///< With the resolved destination
+    std::string source;      ///< Empty unless it is a volume
+    std::size_t outermost;   ///< The index of the outermost volume that contains it, or its own
+  };
+
+  [[nodiscard]] const placed_mount* mount_above(std::string path) const;
   [[nodiscard]] location child_of(const location& parent, const std::string& name) const;
 
   std::string root_;
   link_reader read_link_;
-  std::map<std::string, std::string> sources_; ///< The host path of each visible mount point
+  std::vector<placed_mount> mounts_;
+  std::map<std::string, std::size_t> visible_; ///< The index of the mount at each visible mount point
 };
 
 } // namespace troupe::policies::oci

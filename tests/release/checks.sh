@@ -83,7 +83,9 @@ check_host_port() {
 check_crun() {
   echo '{"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": "crun"}, "handler": "crun"}' |
     k apply -f - >/dev/null
-  pod crun '' 'runtimeClassName: crun' && is_ready crun
+  pod crun 'volumeMounts: [{name: v, mountPath: /v}, {name: v, mountPath: /v/nested, readOnly: true}]' \
+    'runtimeClassName: crun, volumes: [{name: v, emptyDir: {}}]' && is_ready crun
+  k exec crun -- sh -c 'touch /v/a && test -f /v/nested/a && ! touch /v/nested/b 2>/dev/null' || fail "the nested volume is wrong"
   wait_for reaches_web crun
 }
 

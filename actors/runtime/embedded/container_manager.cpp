@@ -120,16 +120,6 @@ struct declared_volumes {
 
 constexpr std::chrono::minutes volume_copy_timeout{10};
 
-/// Where a mount at `path` ends up: links are resolved in the part of the path that exists.
-std::string mount_destination(const std::string& root, const std::string& path) {
-  std::string rest;
-  for (auto at = (fs::path("/") / path).lexically_normal(); at.has_relative_path(); at = at.parent_path()) {
-    if (auto found = resolve_in_root(root, at)) return *found == "/" && !rest.empty() ? rest : *found + rest;
-    if (at.has_filename()) rest.insert(0, "/" + at.filename().native());
-  }
-  return rest.empty() ? "/" : rest;
-}
-
 /// An overlay lists the whiteouts of a directory that only one layer has. cp reports each of them and copies the rest.
 bool only_whiteouts_failed(const std::string& errors) {
   std::istringstream lines(errors);
@@ -161,10 +151,14 @@ create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::
   const std::string root = fs::canonical(volumes.root, error);
   if (error) return tl::unexpected(fmt::format("open {}: {}", volumes.root, error.message()));
   std::set<std::string> wanted, taken;
-  for (auto& path : volumes.paths)
-    wanted.insert(mount_destination(root, path));
+  for (auto& path : volumes.paths) {
+    const auto found = mount_destination(root, path);
+    if (!found) return tl::unexpected("failed to create the image's volume: " + found.error());
+    wanted.insert(*found);
+  }
+  // A link that cannot be resolved in the image may be hidden by one of the pod's volumes.
   for (auto& m : pod_mounts)
-    taken.insert(mount_destination(root, m.container_path));
+    taken.insert(mount_destination(root, m.container_path).value_or(m.container_path));
   for (auto& path : wanted) {
     if (path == "/" || oci::is_device_directory(path) ||
         std::ranges::any_of(taken, [&](auto& above) { return oci::is_at_or_above(above, path); }))
@@ -410,7 +404,7 @@ backend::result<container_record> container_manager::create(const sandbox_record
     if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
       return tl::unexpected("the container would violate its security context: " + error);
     if (!config.secure.privileged)
-      if (auto done = check_mount_points(directory + "/rootfs", *spec); !done) return done;
+      if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     // A variable from a Secret can have any bytes.
     const auto document = text::valid_utf8(api::json::serialize(*spec));
     if (auto done = files::write(directory + "/config.json", document); !done) return done;
@@ -457,6 +451,7 @@ backend::result<container_record> container_manager::start(const container_recor
   if (!pid) return fail("failed to create task: " + pid.error());
   if (auto done = check_device_mounts(program, *pid, status.config); !done)
     return fail("failed to create task: " + done.error());
+  if (auto done = release_nested_volumes(bundle); !done) return fail(done.error());
   status.pid = *pid;
   started.start_ticks = start_ticks(*pid);
   status.state = container_state::running;

@@ -1,4 +1,5 @@
 #include "policies/runtime/mount_layout.hpp"
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 namespace troupe::policies::oci {
@@ -48,6 +49,28 @@ TEST_F(mount_layout_test, rejects_each_route_to_the_root_or_a_device_directory) 
                                                                       {"/loop", "levels of links"},
                                                                       {std::string(5000, 'a'), "too long"}})
     EXPECT_THAT(add("/c", path), testing::EndsWith(error)) << path;
+}
+
+TEST_F(mount_layout_test, rejects_a_destination_that_json_would_change) {
+  links["/a/bytes"] = "/\xff";
+  EXPECT_THAT(add("/b", "/v/bytes"), testing::EndsWith("not valid UTF-8"));
+}
+
+TEST_F(mount_layout_test, the_runtime_gets_no_destination_in_a_volume) {
+  const auto describe = [](const api::json::array& mounts) {
+    std::vector<std::string> out;
+    for (const auto& each : mounts)
+      if (each.at("source") != "kernel")
+        out.push_back(fmt::format("{}>{}", api::string_at(each, {"source"}), api::string_at(each, {"destination"})));
+    return out;
+  };
+  for (const auto* path : {"/v/root/run", "/v/inner", "/v/up/v/inner/x/y", "/v-other", "/dev/shm"})
+    ASSERT_EQ(add("/c", path), "");
+  const auto plan = layout.plan("/trees");
+  EXPECT_THAT(describe(plan.mounts),
+              testing::ElementsAre("/trees/4/v>/v", "/c>/var/run", "/c>/v-other", "/c>/dev/shm"));
+  ASSERT_EQ(plan.trees.size(), 1U);
+  EXPECT_THAT(describe(plan.trees.at("/trees/4")), testing::ElementsAre("/a>/v", "/c>/v/inner", "/c>/v/inner/x/y"));
 }
 
 } // namespace
