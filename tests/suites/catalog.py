@@ -125,6 +125,13 @@ def sanitizers() -> Iterator[Step]:
     yield gtest("asan-determinism", "asan", SCENARIOS, "-all/shipped_scenario.*", 30, TROUPE_TWICE=20)
 
 
+def fuzz() -> Iterator[Step]:
+    for target in re.findall(r'all\["(\w+)"\]', (ROOT / "tests/fuzz/targets.cpp").read_text()):
+        options = "-max_total_time=300", "-timeout=20", "-len_control=0", f"-artifact_prefix=build/fuzz/{target}-"
+        command = "build/fuzz/tests/fuzz/troupe_fuzzer", target, f"build/fuzz/corpus/{target}", *options
+        yield Step(f"fuzz-{target}", command, 5, "status", build("fuzz", "troupe_fuzzer"), SANITIZER_OPTIONS, parallel=True)
+
+
 def clusters() -> Iterator[Step]:
     modules = [path.stem.removesuffix("_test") for path in sorted(ROOT.glob("tests/e2e/*_test.py"))]
     yield from end_to_end({module: 5 for module in modules if not any(module in suite for suite in MODULES.values())})
@@ -181,6 +188,7 @@ def suites() -> dict[str, list[Step]]:
     return {
         "clusters": list(clusters()),
         "sanitizers": list(sanitizers()),
+        "fuzz": list(fuzz()),
         "peers": list(end_to_end(MODULES["peers"])),
         "chaos": list(end_to_end(MODULES["chaos"])),
         "crash": list(crash()),
