@@ -5,6 +5,7 @@
 #include "net/http/target.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/framework/election/term.hpp"
+#include "policies/text/formats.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
@@ -30,6 +31,8 @@ void name_sender(net::http::headers& fields, const user& who) {
 api::status remote_unavailable() {
   return api::service_unavailable("the server is currently unable to handle the request");
 }
+
+bool is_one_segment(std::string_view part) { return policies::validation::is_path_segment(part).empty(); }
 
 std::string target_of(const call& c) {
   auto out = fmt::format("/apis/{}/{}{}{}", c.group, c.version, c.ns.empty() ? "" : "/namespaces/", c.ns);
@@ -125,6 +128,9 @@ task<> remote_client::forward(remote_group to, operation_ptr op) {
   const auto& c = *op->what;
   if (c.what == verb::create || c.what == verb::update || c.what == verb::watch || c.what == verb::connect)
     co_return op->done(failed(method_refused()));
+  // Users choose these parts, as in an owner reference. Encoding is not enough, because servers decode before routing.
+  if (!is_one_segment(c.resource) || !is_one_segment(c.name) || !is_one_segment(c.subresource))
+    co_return op->done(failed(api::bad_request("a name may not be '.' or '..', or contain '/' or '%'")));
   if (!to.resources) co_return op->done(failed(remote_unavailable()));
   const auto where = policies::routing::destination_of(*to.service);
   auto result = co_await send_call(where, c);

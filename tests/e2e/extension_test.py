@@ -23,8 +23,9 @@ from extensions import (
     webhook,
 )
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, wait_for
+from long_tests import long_only
 from raw_client import RawClient
-from remote_things import Things, talk_after_upgrade
+from remote_things import Things, failure, talk_after_upgrade
 
 RUNS = "clusters"
 
@@ -189,3 +190,25 @@ def test_api_service_with_objects_and_streams(outer: Kubectl) -> None:
             talk_after_upgrade(client)
         with RawClient(k) as client:
             expect_in("HTTP/1.1 404", client.ask("/apis/example.com/v2/none", Connection="Upgrade", Upgrade="other"))
+
+
+@long_only("extension.api_service_with_objects_and_streams")
+def test_an_owner_reference_reaches_no_subresource(outer: Kubectl) -> None:
+    def respond(request: Request) -> Document:
+        path = request.path.split("?")[0]
+        if path.endswith("/v2"):
+            things = {"name": "things", "namespaced": True, "kind": "Thing", "verbs": ["get", "list", "watch", "delete"]}
+            return {"kind": "APIResourceList", "groupVersion": "example.com/v2", "resources": [things]}
+        return {"kind": "List", "items": []} if path.endswith("/things") else failure(404)
+
+    with own_cluster(outer) as (_, k, folder), Server(folder, "things.default.svc", respond) as server:
+        k.apply(local_service("things"), api_service("example.com", "v2", "things", server))
+        # The first deletion shows that the garbage collector knows the type.
+        for name, owner in (("first", "gone"), ("crafted", "a/marker"), ("last", "gone")):
+            dependent = config_map(name)
+            reference = {"apiVersion": "example.com/v2", "kind": "Thing", "name": owner, "uid": name}
+            dependent["metadata"]["ownerReferences"] = [reference]
+            k.apply(dependent)
+            if owner == "gone":
+                wait_for("the garbage collector", lambda: not {"first", "last"} & set(k.names("configmaps")), 90)
+        expect_equal([request.path for request in server.seen if "marker" in request.path], [])
