@@ -181,3 +181,14 @@ def test_a_path_reaches_only_its_own_objects(k: Kubectl) -> None:
         expect_not_in("unique-text", k.run("get", "--raw", "/metrics").lower())
     finally:
         k.run("delete", "crd", f"backups.{group}")
+
+
+@long_only("client.why_and_follow")
+def test_why_follows_no_reference_to_a_subresource(k: Kubectl) -> None:
+    spec = {"storageClassName": "marker-class", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+    k.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": spec})
+    for name, claim in (("plain", "data"), ("slash", "data/status"), ("query", "data?a=b")):
+        k.apply(pod(name, spec={"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": claim}}]}))
+        k.run("wait", f"pod/{name}", "--for=condition=PodScheduled=false")
+        done = run_command([k.cluster.troupe, "kubectl", "-n", k.namespace, "why", "pod", name], env=k.env)
+        expect(("marker-class" in done.stdout) == (name == "plain"), done)

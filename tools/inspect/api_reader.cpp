@@ -3,6 +3,7 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/why/failure_rules.hpp"
 #include "policies/diagnostics/why/gather.hpp"
+#include "policies/text/formats.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/troupe/master.hpp"
@@ -16,7 +17,10 @@ namespace inspection = policies::inspection;
 namespace json = api::json;
 
 inspection::read_answer ask(api_client& cluster, const inspection::reading& r) {
-  auto path = inspection::path_of(*r.type, r.ns, r.name);
+  // Names come from the objects of other users, who must not choose a subresource or a query.
+  if (!policies::validation::is_path_segment(r.ns).empty() || !policies::validation::is_path_segment(r.name).empty())
+    return tl::make_unexpected(inspection::read_error{404, "no object can have this name or namespace"});
+  auto path = inspection::path_of(*r.type, net::http::percent_encode(r.ns), net::http::percent_encode(r.name));
   char before = '?';
   for (auto& [name, value] : inspection::query_of(r)) {
     path += before + name + "=" + net::http::percent_encode(value);
