@@ -45,12 +45,18 @@ tl::expected<image_store::source, std::string> image_store::read_layout(const st
                                                                         const oci::descriptor& at) {
   auto text = read_blob(blob_path(directory, at.digest), at.digest);
   if (!text) return tl::unexpected(text.error());
-  if (oci::is_index(at.media_type)) {
+  constexpr int nested_indexes_max = 8;
+  auto media_type = at.media_type;
+  for (int depth = 0; oci::is_index(media_type); ++depth) {
+    if (depth == nested_indexes_max)
+      return tl::unexpected(fmt::format("the image has more than {} nested indexes", nested_indexes_max));
     auto index = oci::parse_index(*text);
     if (!index) return tl::unexpected(index.error());
     auto best = oci::manifest_for(machine_platform(), *index);
     if (!best) return tl::unexpected(best.error());
-    return read_layout(directory, *best);
+    media_type = best->media_type;
+    text = read_blob(blob_path(directory, best->digest), best->digest);
+    if (!text) return tl::unexpected(text.error());
   }
   auto manifest = oci::parse_manifest(*text);
   if (!manifest) return tl::unexpected(manifest.error());

@@ -264,6 +264,18 @@ TEST_F(image_store_test, a_layout_of_several_platforms_gives_the_nodes_own) {
   EXPECT_NE(refused.error().find("the image is for linux/" + std::string(other)), std::string::npos) << refused.error();
 }
 
+TEST_F(image_store_test, the_nesting_of_indexes_is_limited) {
+  const auto path = layout({tar({{.path = "a"}})}, "bb:1");
+  for (int depth = 1; depth <= 9; ++depth) {
+    const auto inner = blob(files::read(path + "/index.json").value());
+    write("L/index.json",
+          R"({"manifests":[{"mediaType":"application/vnd.oci.image.index.v1+json","digest":")" + inner + "\"}]}");
+    if (depth >= 8) {
+      EXPECT_EQ(store->load(path).has_value(), depth == 8) << depth;
+    }
+  }
+}
+
 TEST_F(image_store_test, images_survive_the_loss_of_either_index_file) {
   ASSERT_TRUE(store->load(layout({tar({{.path = "a"}})}, "bb:1")));
   for (auto* name : {"images/index.json", "images/index.backup.json", "images/index.json"}) {
