@@ -15,6 +15,9 @@ namespace {
 tl::expected<json::value, std::string> document(std::string_view text, std::string_view what) {
   auto value = api::parse_or_null(text);
   if (!value.is_object()) return tl::unexpected("the " + std::string(what) + " is not a JSON object");
+  // Otherwise the registry's Content-Type would decide which image a digest names.
+  if (!api::list_at(value, {"manifests"}).empty() && api::find(value, {"config"}) && api::array_at(value, {"layers"}))
+    return tl::unexpected("the " + std::string(what) + " is ambiguous: it has both manifests and layers");
   return value;
 }
 

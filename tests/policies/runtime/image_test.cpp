@@ -67,6 +67,13 @@ TEST(image, documents_with_digests_that_are_paths_are_refused) {
   EXPECT_FALSE(parse_index("[]"));
 }
 
+TEST(image, a_document_cannot_be_both_an_index_and_a_manifest) {
+  const auto both = index_text.substr(0, index_text.size() - 1) + "," + manifest_text.substr(1);
+  ASSERT_FALSE(parse_index(both));
+  EXPECT_EQ(parse_index(both).error(), "the image index is ambiguous: it has both manifests and layers");
+  EXPECT_FALSE(parse_manifest(both));
+}
+
 TEST(image, names_of_annotations_are_completed) {
   EXPECT_EQ(name_of_annotation("bb"), "docker.io/library/bb:latest");
   EXPECT_EQ(name_of_annotation("docker.io/library/busybox:1.35"), "docker.io/library/busybox:1.35");
