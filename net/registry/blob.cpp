@@ -56,7 +56,7 @@ answer<std::size_t> blob_reader::read(std::span<char> into) {
     if (n) {
       failures_ = 0;
       at_ += *n;
-      if (size_ > 0 && at_ > size_)
+      if (at_ > size_)
         return tl::unexpected(failure{kind::other, fmt::format("{} is longer than {} bytes", digest_, size_)});
       return n;
     }

@@ -62,7 +62,10 @@ TEST_F(blob_test, busy_servers_are_asked_again) {
   EXPECT_EQ(origin.count("/blobs/"), 3u + 4u);
 }
 
-TEST_F(blob_test, more_bytes_than_announced_are_an_error) { EXPECT_FALSE(read(1'000)); }
+TEST_F(blob_test, more_bytes_than_announced_are_an_error) {
+  EXPECT_FALSE(read(1'000));
+  EXPECT_FALSE(read(0));
+}
 
 TEST_F(blob_test, what_is_not_there_is_not_asked_for_twice) {
   digest = "sha256:" + std::string(64, 'a');
