@@ -192,3 +192,15 @@ def test_why_follows_no_reference_to_a_subresource(k: Kubectl) -> None:
         k.run("wait", f"pod/{name}", "--for=condition=PodScheduled=false")
         done = run_command([k.cluster.troupe, "kubectl", "-n", k.namespace, "why", "pod", name], env=k.env)
         expect(("marker-class" in done.stdout) == (name == "plain"), done)
+
+
+@long_only("client.why_and_follow")
+def test_kubectl_escapes_control_characters(k: Kubectl) -> None:
+    text = "marker\x1b[0m\x9b0m\b"
+    target = {"kind": "Pod", "name": "a", "namespace": k.namespace}
+    k.apply({"apiVersion": "v1", "kind": "Event", "metadata": {"name": "a"}, "involvedObject": target, "message": text})
+    # The last command fails with an error that repeats the name.
+    for command in (["get", "events"], ["events"], ["describe", "event", "a"], ["get", "pod", text]):
+        done = run_command([k.cluster.troupe, "kubectl", "-n", k.namespace, *command], env=k.env)
+        expect_in("marker", done.stdout + done.stderr)
+        expect(not re.search("[\x1b\x9b\b]", done.stdout + done.stderr), done)

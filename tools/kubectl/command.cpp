@@ -53,7 +53,7 @@ int tell_failures(const std::vector<failure>& all) {
   words told;
   for (const auto& each : all)
     if (auto text = each.told(all.size() == 1); !contains(told, text)) told.push_back(text);
-  const auto text = join(told, "");
+  const auto text = printable(join(told, ""));
   write_err(!text.empty() && shows_colours(STDERR_FILENO) ? "\x1b[31m" + text + "\x1b[0m" : text);
   return all.empty() ? 0 : all.back().exit_status;
 }

@@ -3,6 +3,7 @@
 #include "policies/api/label_syntax.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 
 namespace troupe::policies::kubectl {
@@ -32,7 +33,9 @@ std::string or_else(std::string text, std::string_view otherwise) {
 
 std::string quote(std::string_view text) { return api::quote_string(text); }
 
-std::string printable(std::string_view text) { return replace_all(replace_all(text, "\x1b", "^["), "\r", "\\r"); }
+std::string printable(std::string_view text) {
+  return text::escape_controls(replace_all(replace_all(text, "\x1b", "^["), "\r", "\\r"));
+}
 
 std::string pairs_text(view map, std::string_view separator) {
   words out;

@@ -14,6 +14,7 @@ TEST(KubectlText, ReadsDurationsAsGoDoes) {
 
 TEST(KubectlText, KeepsOrdersAwayFromTerminals) {
   EXPECT_EQ(printable("a\x1b[2J\r"), "a^[[2J\\r");
+  EXPECT_EQ(printable("\xc2\x9bJ\b\t\n\xc3\xa9"), "\\x9bJ\\x08\t\n\xc3\xa9");
   EXPECT_EQ(quote("a\"\x1b"), R"("a\"\x1b")");
 }
 
