@@ -50,6 +50,9 @@ api::field_errors validate_binding(const json::object& binding) {
   auto kind = api::string_at(binding, {"target", "kind"});
   if (!kind.empty() && kind != "Node") out.not_supported(field_path("target.kind"), kind, {"Node", "<empty>"});
   if (api::string_at(binding, {"target", "name"}).empty()) out.required(field_path("target.name"));
+  // These are copied to the pod, which is not validated again.
+  check_labels(out, field_path("metadata.labels"), api::object_at(binding, {"metadata", "labels"}));
+  check_annotations(out, field_path("metadata.annotations"), api::object_at(binding, {"metadata", "annotations"}));
   return errors;
 }
 

@@ -11,6 +11,8 @@ TEST(validate, subresources) {
   expect_errors(validate_binding(parse(R"({"target":{"kind":"Pod"}})")),
                 {"target.kind: Unsupported value: \"Pod\": supported values: \"Node\", \"<empty>\"",
                  "target.name: Required value"});
+  EXPECT_FALSE(validate_binding(parse(R"({"metadata":{"labels":{"a":"b c"}},"target":{"name":"n"}})")).empty());
+  EXPECT_FALSE(validate_binding(parse(R"({"metadata":{"annotations":{"a b":""}},"target":{"name":"n"}})")).empty());
   expect_errors(validate_token_request(parse(R"({"spec":{"expirationSeconds":600}})")), {});
   expect_errors(validate_token_request(parse(R"({"spec":{"expirationSeconds":599}})")),
                 {"spec.expirationSeconds: Invalid value: 599: may not specify a duration less than 10 minutes"});
