@@ -204,3 +204,26 @@ def test_kubectl_escapes_control_characters(k: Kubectl) -> None:
         done = run_command([k.cluster.troupe, "kubectl", "-n", k.namespace, *command], env=k.env)
         expect_in("marker", done.stdout + done.stderr)
         expect(not re.search("[\x1b\x9b\b]", done.stdout + done.stderr), done)
+
+
+@long_only("client.why_and_follow")
+def test_kubectl_keeps_its_token_and_cache_private(k: Kubectl) -> None:
+    k.run("create", "serviceaccount", "verbose")
+    token = k.run("create", "token", "verbose").strip()
+    with k.folder() as folder:
+        options = f"--token={token}", f"--cache-dir={folder}", "-v=10"
+        logged = run_command([k.cluster.troupe, "kubectl", "api-resources", *options], env=k.env).stderr
+        expect_in("<masked>", logged)
+        expect_not_in(token, logged)
+        expect_equal([path.stat().st_mode & 0o777 for path in pathlib.Path(folder, "troupe").iterdir()], [0o600])
+
+
+@long_only("rbac.default_roles")
+def test_a_tenant_cannot_write_endpoints(k: Kubectl) -> None:
+    def can(verb: str, resource: str) -> bool:
+        return bool(k.call("auth", "can-i", verb, resource, "--as=tenant").returncode == 0)
+
+    k.run("create", "rolebinding", "tenant", "--clusterrole=admin", "--user=tenant")
+    wait_for("the role", lambda: can("create", "services"))
+    for resource in ("endpoints", "endpointslices.discovery.k8s.io"):
+        expect_equal([verb for verb in ("create", "update", "patch") if can(verb, resource)], [])

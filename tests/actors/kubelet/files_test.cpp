@@ -213,6 +213,9 @@ TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {
   auto resolved = resolve_mounts({m}, pins);
   if (resolved[0].host_path != pins + "/0") GTEST_SKIP() << "this machine does not let us mount";
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data");
+  fs::rename(root / "outside/keep", root / "outside/moved");
+  EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data") << "the name is not resolved again";
+  fs::rename(root / "outside/moved", root / "outside/keep");
   m.sub_path = "keep/file";
   for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins)[0].host_path), "data");
   EXPECT_TRUE(removes(root, "", root / "pod", ""));

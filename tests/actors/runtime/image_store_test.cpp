@@ -113,13 +113,17 @@ TEST_F(image_store_test, nothing_is_written_outside_of_the_layer) {
        {{.path = "l", .type = 'l', .target = (dir / "victim").string()}, {.path = "l", .content = "evil"}}},
       {"a hard link out", {{.path = "h", .type = 'h', .target = "../victim"}, {.path = "h", .content = "evil"}}},
       {"an absolute hard link", {{.path = "h", .type = 'h', .target = (dir / "victim").string()}}},
+      {"a hard link to a link",
+       {{.path = "l", .type = 'l', .target = (dir / "victim").string()}, {.path = "h", .type = 'h', .target = "l"}}},
       {"a whiteout out", {{.path = "../.wh.victim"}}},
       {"a whiteout through a link", {{.path = "l", .type = 'l', .target = outside}, {.path = "l/.wh.x"}}},
       {"an opaque mark through a link", {{.path = "l", .type = 'l', .target = outside}, {.path = "l/.wh..wh..opq"}}},
   };
+  fs::permissions(dir / "victim", fs::perms::owner_read);
   for (auto& [name, entries] : attacks) {
     (void)unpack(tar(entries));
     EXPECT_EQ(files::read((dir / "victim").string()).value_or("gone"), "safe") << name;
+    EXPECT_TRUE(fs::status(dir / "victim").permissions() == fs::perms::owner_read) << name;
     EXPECT_TRUE(fs::is_empty(outside)) << name;
     char value[8];
     EXPECT_LT(::getxattr(outside.c_str(), "trusted.overlay.opaque", value, sizeof value), 0) << name;
@@ -274,6 +278,14 @@ TEST_F(image_store_test, the_nesting_of_indexes_is_limited) {
       EXPECT_EQ(store->load(path).has_value(), depth == 8) << depth;
     }
   }
+}
+
+TEST_F(image_store_test, the_size_of_imported_documents_is_limited) {
+  const auto path = layout({tar({{.path = "a"}})}, "bb:1");
+  const auto padded = blob(files::read(path + "/index.json").value() + std::string(9 << 20, ' '));
+  write("L/index.json",
+        R"({"manifests":[{"mediaType":"application/vnd.oci.image.index.v1+json","digest":")" + padded + "\"}]}");
+  EXPECT_FALSE(store->load(path));
 }
 
 TEST_F(image_store_test, images_survive_the_loss_of_either_index_file) {

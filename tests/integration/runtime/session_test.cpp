@@ -1,3 +1,4 @@
+#include "actors/runtime/interface/files.hpp"
 #include "machine_fixture.hpp"
 #include <caf/send.hpp>
 
@@ -54,6 +55,23 @@ TEST_F(session_test, exec_without_a_session_collects_output_and_obeys_its_time_l
   for (const auto timeout_ms : {1u, 5u, 10u, 15u, 20u, 300u})
     EXPECT_TRUE(ask<exec_result>(runtime.pods, exec_atom::value, id, endless, timeout_ms).timed_out);
   EXPECT_TRUE(eventually([&] { return run(exec(id.value, {"sh", "-c", "ps | grep -c 'sleep 2[0]'"})).out == "0\n"; }));
+}
+
+TEST_F(session_test, abandoned_and_failed_commands_leave_no_open_files) {
+  constexpr std::size_t rounds = 4;
+  const auto id = sleeper();
+  const auto before = files::names("/proc/self/fd").size();
+  auto attach = exec(id, {}), missing = exec(id, {"nosuch"});
+  attach.what.what = kind::attach;
+  missing.what.tty = missing.what.in = true;
+  const std::vector<std::string> keeps_pipes{"sh", "-c", "sleep 2000 &"};
+  for (std::size_t i = 0; i < rounds; ++i) {
+    const auto attached = open(attach);
+    run(missing);
+    ask<exec_result>(runtime.pods, exec_atom::value, container_id{id}, keeps_pipes, 200u);
+    (*self)->send(attached, close_atom::value, channel::status);
+  }
+  EXPECT_TRUE(eventually([&] { return files::names("/proc/self/fd").size() < before + rounds; }));
 }
 
 TEST_F(session_test, a_terminal_has_a_size_and_ends_with_its_shell) {

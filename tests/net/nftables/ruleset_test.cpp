@@ -9,6 +9,12 @@ TEST(ruleset_test, table_names_are_words) {
   EXPECT_EQ(table_name("my-lab-2"), "troupe_my_lab_2");
 }
 
+TEST(ruleset_test, services_precede_host_ports) {
+  const auto table = fresh_table({"t", "10.96.0.0/16", "10.244.0.0/16"});
+  for (const auto* hook : {"prerouting priority dstnat - 1; jump services", "output priority -101; jump services"})
+    EXPECT_NE(table.find(hook), std::string::npos) << hook;
+}
+
 TEST(ruleset_test, a_flushed_table_has_its_chains_and_no_rules) {
   const std::string listing = "table ip a {\n\tchain pre {\n\t\ttype nat hook prerouting priority dstnat; policy "
                               "accept;\n\t}\n}\ntable ip b {\n\tchain pre {\n\t\tjump services # handle 3\n\t}\n}\n";

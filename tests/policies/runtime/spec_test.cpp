@@ -86,7 +86,7 @@ TEST(spec, only_unprivileged_containers_on_cgroup_v2_get_a_cgroup_namespace) {
 TEST(spec, interrupt_and_throttling_counters_are_masked) {
   auto in = input();
   in.machine.masked_paths = {"/sys/devices/system/cpu/cpu0/thermal_throttle"};
-  for (auto* path : {"/proc/interrupts", "cpu0/thermal_throttle"})
+  for (auto* path : {"/proc/interrupts", "cpu0/thermal_throttle", "virtual/powercap"})
     EXPECT_NE(show(spec(in), {"linux", "maskedPaths"}).find(path), std::string::npos) << path;
 }
 

@@ -40,6 +40,9 @@ TEST(proxy_target, is_never_the_server_itself) {
                   "::", "::1", "::ffff:127.0.0.1", "fe80::1", "ff02::1"}) {
     auto pod = object((R"({"spec":{},"status":{"podIP":")" + std::string(ip) + "\"}}").c_str());
     EXPECT_EQ(text_of(proxy_address_of_pod(*pod, {"", "p", ""})), "400 address not allowed") << ip;
+    auto node =
+        object((R"({"status":{"addresses":[{"type":"InternalIP","address":")" + std::string(ip) + "\"}]}}").c_str());
+    EXPECT_EQ(text_of(proxy_address_of_node(*node, {"", "n", "80"})), "400 address not allowed") << ip;
   }
 }
 

@@ -33,6 +33,12 @@ TEST(stateful_set_pod, names_tell_set_and_ordinal) {
   }
 }
 
+TEST(stateful_set_pod, a_revision_cannot_choose_the_namespace) {
+  const auto pod_template = document("{'metadata':{'namespace':'other'},'spec':{}}");
+  const auto body = stateful_pod(*a_stateful_set(), pod_template, "web-5f", 0);
+  EXPECT_EQ(api::string_at(body, {"metadata", "namespace"}), "n");
+}
+
 TEST(stateful_set_pod, has_an_identity_of_its_own) {
   auto pod_template = document("{'metadata':{'labels':{'a':'b'}},'spec':{'hostname':'no','volumes':["
                                "{'name':'data','emptyDir':{}},{'name':'tmp','emptyDir':{}}]}}");

@@ -46,6 +46,14 @@ TEST(mirror_login_test, matches_the_host_port_and_path_of_the_mirror) {
     EXPECT_EQ(mirror_login(all, url, "web"), nullptr) << url;
 }
 
+TEST(login_file_error_test, does_not_quote_credentials) {
+  for (const auto* invalid : {R"({"auths": {"a": {"password": "hush")", R"({"auths": {"a": {"auth": "hush"}}})"}) {
+    const auto error = login_file_error(invalid, login_file::config_json);
+    EXPECT_NE(error, "");
+    EXPECT_EQ(error.find("hush"), std::string::npos) << error;
+  }
+}
+
 TEST(login_file_error_test, reports_only_malformed_files) {
   for (const auto* valid : {"", "{}", R"({"auths": {"a": {}}, "credsStore": "pass"})"})
     EXPECT_EQ(login_file_error(valid, login_file::config_json), "") << valid;
