@@ -41,13 +41,29 @@ void check_persistent_volume_claim(report& out, const json::object& body) {
   check_claim_spec(out, spec_at, spec_of(body));
 }
 
+constexpr std::string_view class_annotation = "volume.beta.kubernetes.io/storage-class";
+
+/// The annotation overrides `storageClassName` for provisioning and quota, so it can only move into that field.
+/// Returns whether this update may set the field.
+bool check_class_annotation(report& out, const json::object& body, const json::object& old) {
+  const auto now = corev1::persistent_volume_claim(body).annotations();
+  const auto before = corev1::persistent_volume_claim(old).annotations();
+  const bool sets_field = absent(spec_of(old), "storageClassName") && !absent(spec_of(body), "storageClassName");
+  const bool may_set = sets_field && (!before.contains(class_annotation) ||
+                                      before[class_annotation] == string_at(body, {"spec", "storageClassName"}));
+  const bool moves = may_set && !now.contains(class_annotation);
+  if (!moves && now[class_annotation] != before[class_annotation])
+    out.invalid(annotations_at / class_annotation, now[class_annotation], immutable);
+  return may_set;
+}
+
 void check_persistent_volume_claim_update(report& out, const json::object& body, const json::object& previous) {
   auto *spec = api::object_at(body, {"spec"}), *old = api::object_at(previous, {"spec"});
   if (!spec || !old) return;
   auto rest = *spec, was = *old;
   // A volume and, where it was not said, a class may be given once.
   if (api::string_at(*old, {"volumeName"}).empty()) take(was, *spec, "volumeName");
-  if (absent(*old, "storageClassName") && !absent(*spec, "storageClassName")) take(rest, *old, "storageClassName");
+  if (check_class_annotation(out, body, previous)) take(rest, *old, "storageClassName");
   auto *now = api::find(*spec, {"resources", "requests", "storage"}),
        *before = api::find(*old, {"resources", "requests", "storage"});
   if (api::string_at(previous, {"status", "phase"}) == "Bound") {
@@ -68,6 +84,7 @@ void check_persistent_volume_claim_update(report& out, const json::object& body,
     out.forbidden(spec_at / "resources.requests.storage", "field can not be less than status.capacity");
   check_immutable(out, field_path("volumeMode"), spec->if_contains("volumeMode"), old->if_contains("volumeMode"));
   if (api::string_at(previous, {"status", "currentVolumeAttributesClassName"}).empty()) return;
+  if (same(*spec, *old, "volumeAttributesClassName")) return;
   constexpr std::string_view why = "is forbidden when status.currentVolumeAttributesClassName is not nil";
   if (absent(*spec, "volumeAttributesClassName"))
     out.forbidden(spec_at / "volumeAttributesClassName", "update to nil " + std::string(why));
@@ -102,9 +119,9 @@ void check_persistent_volume_claim_status(report& out, const json::object& body,
 }
 
 void warn_persistent_volume_claim(texts& out, const change& c) {
-  constexpr std::string_view old_class = "volume.beta.kubernetes.io/storage-class";
-  if (c.annotated(old_class))
-    say(out, annotations_at.key(old_class), R"(deprecated since v1.8; use "storageClassName" attribute instead)");
+  if (c.annotated(class_annotation))
+    say(out, annotations_at.key(class_annotation),
+        R"(deprecated since v1.8; use "storageClassName" attribute instead)");
   about_claim(out, spec_at, c.spec());
 }
 

@@ -36,19 +36,42 @@ TEST(persistent_volume_claim, of_an_update) {
                      {{"spec.accessModes", R"(["ReadWriteMany"])"}},
                      {"spec: Forbidden: spec is immutable after creation except resources.requests and "
                       "volumeAttributesClassName for bound claims\n@@ ..."}}});
-  run_update_rules("v1", "PersistentVolumeClaim", claim,
-                   {{"storage is resized",
-                     {{"status.allocatedResources", R"({"storage":"2Gi"})"},
-                      {"status.allocatedResourceStatuses", R"({"storage":"NodeResizePending"})"}},
-                     {}},
-                    {"nothing else is",
-                     {{"status.allocatedResources", R"({"cpu":"1"})"},
-                      {"status.allocatedResourceStatuses", R"({"storage":"x"})"}},
-                     {"status.allocatedResources: Unsupported value: \"cpu\": supported values: \"storage\"",
-                      "status.allocatedResourceStatuses: Unsupported value: \"storage\": supported values: "
-                      "\"ControllerResizeInProgress\", \"ControllerResizeInfeasible\", \"NodeResizeInProgress\", "
-                      "\"NodeResizeInfeasible\", \"NodeResizePending\""}}},
-                   write::status);
+  run_update_rules(
+      "v1", "PersistentVolumeClaim", claim,
+      {{"storage is resized",
+        {{"status.allocatedResources", R"({"storage":"2Gi"})"},
+         {"status.allocatedResourceStatuses", R"({"storage":"NodeResizePending"})"}},
+        {}},
+       {"nothing else is",
+        {{"status.allocatedResources", R"({"cpu":"1"})"}, {"status.allocatedResourceStatuses", R"({"storage":"x"})"}},
+        {"status.allocatedResources: Unsupported value: \"cpu\": supported values: \"storage\"",
+         "status.allocatedResourceStatuses: Unsupported value: \"storage\": supported values: "
+         "\"ControllerResizeInProgress\", \"ControllerResizeInfeasible\", \"NodeResizeInProgress\", "
+         "\"NodeResizeInfeasible\", \"NodeResizePending\""}}},
+      write::status);
+}
+
+TEST(persistent_volume_claim, the_class_annotation_can_only_move_into_the_spec) {
+  constexpr std::string_view annotation = R"(metadata.annotations."volume.beta.kubernetes.io/storage-class")";
+  const std::string error = "metadata.annotations.volume.beta.kubernetes.io/storage-class: Invalid value: ...";
+  run_update_rules(
+      "v1", "PersistentVolumeClaim", claim,
+      {{"added", {{annotation, R"("a")"}}, {error}}, {"only the field", {{"spec.storageClassName", R"("a")"}}, {}}});
+  auto stored = api::parse_or_empty(claim);
+  apply_change(stored, {annotation, R"("a")"});
+  run_update_rules("v1", "PersistentVolumeClaim", api::json::serialize(stored),
+                   {{"unchanged", {}, {}},
+                    {"changed", {{annotation, R"("b")"}}, {error}},
+                    {"removed", {{annotation, "-"}}, {error}},
+                    {"moved", {{annotation, "-"}, {"spec.storageClassName", R"("a")"}}, {}},
+                    {"another class in the field", {{"spec.storageClassName", R"("b")"}}, {"spec: Forbidden: ..."}}});
+}
+
+TEST(persistent_volume_claim, stays_writable_with_an_attributes_class_only_in_its_status) {
+  auto stored = api::parse_or_empty(claim);
+  apply_change(stored, {"status.currentVolumeAttributesClassName", R"("a")"});
+  run_update_rules("v1", "PersistentVolumeClaim", api::json::serialize(stored),
+                   {{"a label", {{"metadata.labels.a", R"("b")"}}, {}}});
 }
 
 } // namespace troupe::policies::validation
