@@ -105,10 +105,18 @@ void check_preemption_policy(report& out, corev1::node node) {
     seen.insert(owner).second ? out.invalid(at, owner, is_qualified_name(owner)) : out.duplicate(at, owner);
 }
 
+/// Earlier releases stored invalid values, which must not block a cordon. Only changed ones are validated.
+void check_reported_values(report& out, const json::object& body) {
+  const auto is_new = [&](std::string_view name) {
+    return !out.updates() || !same_at(body, *out.before(), {"status", name});
+  };
+  if (is_new("declaredFeatures")) check_features(out, body);
+  if (is_new("capacity") || is_new("allocatable")) check_amounts(out, body);
+}
+
 void check_node(report& out, const json::object& body) {
   check_preemption_policy(out, body);
-  check_features(out, body);
-  check_amounts(out, body);
+  check_reported_values(out, body);
   check_taints(out, api::array_at(body, {"spec", "taints"}));
   check_ranges(out, body);
 }
@@ -131,11 +139,9 @@ void check_node_update(report& out, const json::object& body, const json::object
     out.forbidden(spec_at / "externalID", "may not be updated");
 }
 
-/// Earlier releases stored invalid amounts, so only changed ones are validated.
 void check_node_status(report& out, const json::object& body, const json::object& old) {
   check_node_update(out, body, old);
-  if (!same_at(body, old, {"status", "capacity"}) || !same_at(body, old, {"status", "allocatable"}))
-    check_amounts(out, body);
+  check_reported_values(out, body);
 }
 
 void warn_node(texts& out, const change& c) {

@@ -53,4 +53,13 @@ TEST(node, a_status_update_cannot_report_a_negative_capacity) {
                    write::status);
 }
 
+TEST(node, invalid_declared_features_cannot_block_a_cordon) {
+  const change features{"status.declaredFeatures", R"(["a b"])"};
+  run_update_rules("v1", "Node", node, {{"reported", {features}, {"status.declaredFeatures[0]: Invalid value: ..."}}},
+                   write::status);
+  auto stored = api::parse_or_empty(node);
+  apply_change(stored, features);
+  run_update_rules("v1", "Node", api::json::serialize(stored), {{"stored", {{"spec.unschedulable", "true"}}, {}}});
+}
+
 } // namespace troupe::policies::validation
