@@ -14,19 +14,23 @@ namespace {
 
 constexpr field_path annotations_at("metadata.annotations");
 
-void check_pod_annotations(report& out, const json::object& body) {
-  auto* annotations = api::object_at(body, {"metadata", "annotations"});
-  if (!annotations) return;
-  constexpr std::string_view mirror = "kubernetes.io/config.mirror",
-                             cost = "controller.kubernetes.io/pod-deletion-cost";
-  if (annotations->contains(mirror) && api::string_at(body, {"spec", "nodeName"}).empty())
-    out.invalid(annotations_at.key(mirror), api::string_at(*annotations, {mirror}),
-                "must set spec.nodeName if mirror pod annotation is set");
-  auto value = api::string_at(*annotations, {cost});
-  if (!annotations->contains(cost)) return;
+void check_deletion_cost(report& out, const json::object& annotations, const json::object& old) {
+  constexpr std::string_view cost = "controller.kubernetes.io/pod-deletion-cost";
+  const auto value = api::string_at(annotations, {cost});
+  if (!annotations.contains(cost) || (old.contains(cost) && api::string_at(old, {cost}) == value)) return;
   bool padded = value.size() > 1 && (value[0] == '0' || value.starts_with("-0"));
   if (!text::parse_integer<std::int32_t>(value) || padded)
     out.invalid(annotations_at.key(cost), value, "must be a 32bit integer");
+}
+
+void check_pod_annotations(report& out, const json::object& body) {
+  auto* annotations = api::object_at(body, {"metadata", "annotations"});
+  if (!annotations) return;
+  constexpr std::string_view mirror = "kubernetes.io/config.mirror";
+  if (annotations->contains(mirror) && api::string_at(body, {"spec", "nodeName"}).empty())
+    out.invalid(annotations_at.key(mirror), api::string_at(*annotations, {mirror}),
+                "must set spec.nodeName if mirror pod annotation is set");
+  if (!out.updates()) check_deletion_cost(out, *annotations, no_object);
 }
 
 /// Kubernetes has no such limit. Every container that starts or exits rewrites the status of all the others.
@@ -97,6 +101,9 @@ void check_fixed_pod_annotations(report& out, const json::object& body, const js
   for (const auto& each : now)
     if (const auto name = fixed_name(each.key()); !name.empty() && !before.contains(each.key()))
       out.forbidden(annotations_at.key(each.key()), fmt::format("may not add {}", name));
+  // These may change, but only to a valid value.
+  check_deletion_cost(out, now, before);
+  check_changed_seccomp_annotations(out, annotations_at, now, before);
 }
 
 void check_pod_create(report& out, const json::object& body) {

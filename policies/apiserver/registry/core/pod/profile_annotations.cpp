@@ -69,4 +69,12 @@ void check_profile_annotations(report& out, const field_path& at, const field_pa
   }
 }
 
+void check_changed_seccomp_annotations(report& out, const field_path& at, const json::object& annotations,
+                                       const json::object& old) {
+  const api::string_map now(&annotations), before(&old);
+  for (const auto [key, value] : now)
+    if ((key == pod_seccomp_key || key.starts_with(seccomp_prefix)) && before.find(key) != value)
+      check_seccomp_annotation(out, at / key, value);
+}
+
 } // namespace troupe::policies::validation

@@ -7,5 +7,8 @@ namespace troupe::policies::validation {
 /// Updates skip this, because earlier releases stored objects that break these rules.
 void check_profile_annotations(report& out, const field_path& at, const field_path& pod_spec_at,
                                const json::object& pod);
+/// Validates the seccomp annotations that an update of a pod adds or changes.
+void check_changed_seccomp_annotations(report& out, const field_path& at, const json::object& annotations,
+                                       const json::object& old);
 
 } // namespace troupe::policies::validation

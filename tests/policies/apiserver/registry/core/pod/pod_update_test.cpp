@@ -83,4 +83,17 @@ TEST(pod_update, annotations_that_admission_relied_on_are_fixed_in_every_kind_of
   }
 }
 
+TEST(pod_update, only_changed_annotations_are_validated) {
+  for (const std::string_view path : {R"(metadata.annotations."controller.kubernetes.io/pod-deletion-cost")",
+                                      R"(metadata.annotations."seccomp.security.alpha.kubernetes.io/pod")"}) {
+    const change invalid{path, R"("x")"};
+    auto stored = api::parse_or_empty(valid_pod);
+    apply_change(stored, invalid);
+    for (const auto mode : {write::update, write::status}) {
+      run_update_rules("v1", "Pod", valid_pod, {{"new", {invalid}, {"metadata.annotations..."}}}, mode);
+      run_update_rules("v1", "Pod", api::json::serialize(stored), {{"stored", {}, {}}}, mode);
+    }
+  }
+}
+
 } // namespace troupe::policies::validation
