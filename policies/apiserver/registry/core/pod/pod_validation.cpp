@@ -67,6 +67,16 @@ void check_images(report& out, const json::object& spec) {
     }
 }
 
+/// The pod-wide rules that an ephemeral container can break. A stored pod that already breaks them is exempt.
+void check_ephemeral_volume_use(report& out, const json::object& spec, const json::object& old) {
+  for (const auto check : {check_variable_files, check_pod_security}) {
+    api::field_errors stored_errors;
+    report stored(stored_errors);
+    check(stored, spec_at, old);
+    if (stored_errors.empty()) check(out, spec_at, spec);
+  }
+}
+
 void check_token_volumes(report& out, const json::object& spec) {
   if (!api::string_at(spec, {"serviceAccountName"}).empty()) return;
   for (const auto& [at, volume] : objects_in(spec_at, spec, "volumes"))
@@ -135,6 +145,7 @@ api::field_errors validate_ephemeral_containers(const json::object& pod, const j
   if (api::find(pod, {"metadata", "annotations", "kubernetes.io/config.mirror"}))
     out.forbidden(field_path(), "static pods do not support ephemeral containers");
   check_container_count(out, at, *spec);
+  check_ephemeral_volume_use(out, *spec, spec_of(old));
   const api::list_index now(api::array_at(*spec, {"ephemeralContainers"}), {"name"});
   for (const auto& before : objects_in(api::array_at(old, {"spec", "ephemeralContainers"}))) {
     auto name = api::string_at(before, {"name"});

@@ -47,4 +47,19 @@ TEST(pod, ephemeral_containers_are_only_added) {
                 {"spec.ephemeralContainers: Forbidden: existing ephemeral containers \"e\" may not be changed\n"});
 }
 
+TEST(pod, ephemeral_containers_follow_the_rules_for_volumes) {
+  auto old = api::parse_or_empty(valid_pod);
+  api::set_at(old, {"metadata", "resourceVersion"}, "1");
+  apply_change(old, {"spec.hostUsers", "false"});
+  apply_change(old, {"spec.volumes", R"([{"name":"v","persistentVolumeClaim":{"claimName":"c"}}])"});
+  auto with = old;
+  apply_change(with, {"spec.ephemeralContainers", R"([{"name":"e","image":"i","imagePullPolicy":"Always",
+"terminationMessagePolicy":"File","volumeDevices":[{"name":"v","devicePath":"/dev/v"}],
+"env":[{"name":"A","valueFrom":{"fileKeyRef":{"volumeName":"v","path":"p","key":"K"}}}]}])"});
+  expect_errors(validate_ephemeral_containers(with, old),
+                {"spec.ephemeralContainers[0].env[0].valueFrom.fileKeyRef.volumeName: Invalid value: ...",
+                 "spec.ephemeralContainers[0].volumeDevices: Forbidden: ..."});
+  expect_errors(validate_ephemeral_containers(with, with), {});
+}
+
 } // namespace troupe::policies::validation
