@@ -77,6 +77,11 @@ void take_old_images(json::object& spec, const json::object& old, std::string_vi
     if (auto* container = (*now)[i].if_object()) (*container)["image"] = api::string_at((*before)[i], {"image"});
 }
 
+/// An empty term matches no node, so an addition would widen it.
+bool matches_no_node(const json::value& term) {
+  return api::list_at(term, {"matchExpressions"}).empty() && api::list_at(term, {"matchFields"}).empty();
+}
+
 /// A pod that is held back by gates may narrow where it can go.
 void check_gated_placement(report& out, json::object& spec, const json::object& old) {
   auto *now = api::object_at(spec, {"nodeSelector"}), *before = api::object_at(old, {"nodeSelector"});
@@ -100,6 +105,9 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
       for (std::size_t i = 0; i < terms->size(); ++i)
         for (auto list : {"matchExpressions", "matchFields"}) {
           const auto all = api::semantic_set(api::array_at((*terms)[i], {list}));
+          if (!out.full() && !all.empty() && matches_no_node((*old_terms)[i]))
+            out.invalid_shown(terms_at[i], json::serialize((*terms)[i]),
+                              "only additions are allowed (no mutations or deletions)");
           for (const auto& wanted : objects_in(api::array_at((*old_terms)[i], {list})))
             if (!out.full() && !all.contains(api::semantic_key(wanted)))
               out.invalid_shown(terms_at[i], json::serialize((*terms)[i]),

@@ -96,4 +96,14 @@ TEST(pod_update, only_changed_annotations_are_validated) {
   }
 }
 
+TEST(pod_update, a_gated_pod_cannot_fill_an_empty_node_selector_term) {
+  const std::string terms =
+      "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms";
+  auto old = api::parse_or_empty(valid_pod);
+  apply_change(old, {"spec.schedulingGates", R"([{"name":"g"}])"});
+  apply_change(old, {terms, "[{}]"});
+  const change filled{terms, R"([{"matchExpressions":[{"key":"a","operator":"Exists"}]}])"};
+  run_update_rules("v1", "Pod", api::json::serialize(old), {{"filled", {filled}, {terms + "[0]: Invalid value: ..."}}});
+}
+
 } // namespace troupe::policies::validation
