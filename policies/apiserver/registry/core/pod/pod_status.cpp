@@ -75,6 +75,29 @@ void check_condition_types(report& out, const json::object& body, const json::ob
       out.invalid(at / "Type", type, is_qualified_name(type));
 }
 
+void check_resource_health(report& out, const field_path& resource_at, const json::object& resource) {
+  constexpr std::size_t message_bytes_max = 1024;
+  std::unordered_set<std::string_view> seen;
+  for (const auto& [at, device] : objects_in(resource_at, resource, "resources")) {
+    check_supported(out, at / "health", api::string_at(device, {"health"}), {"Healthy", "Unhealthy", "Unknown"});
+    if (!absent(device, "message")) check_required(out, at, device, "message", "must be non-empty if specified");
+    if (api::string_at(device, {"message"}).size() > message_bytes_max) out.too_long(at / "message", message_bytes_max);
+    if (const auto id = api::string_at(device, {"resourceID"}); !seen.insert(id).second)
+      out.duplicate(at / "resourceID", id);
+  }
+}
+
+void check_device_health(report& out, const json::object& body, const json::object& old, std::string_view list) {
+  constexpr std::string_view field = "allocatedResourcesStatus";
+  const api::list_index stored(api::array_at(old, {"status", list}), {"name"});
+  for (const auto& [at, container] : objects_in(status_at, object_or_empty(body, {"status"}), list)) {
+    const auto* before = stored.find(api::string_at(container, {"name"}));
+    if (before && same_at(container, *before, {field})) continue;
+    for (const auto& [resource_at, resource] : objects_in(at, container, field))
+      check_resource_health(out, resource_at, resource);
+  }
+}
+
 void check_claim_statuses(report& out, const json::object& body) {
   const api::list_index declared(api::array_at(body, {"spec", "resourceClaims"}), {"name"});
   std::unordered_set<std::string_view> seen;
@@ -137,6 +160,8 @@ void check_pod_status(report& out, const json::object& body, const json::object&
   check_transitions(out, body, old, "ephemeralContainerStatuses", {});
   // Earlier releases stored these without validation, so only new values are checked.
   check_condition_types(out, body, old);
+  for (const auto* list : {"containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"})
+    check_device_health(out, body, old, list);
   if (!same_at(body, old, {"status", "resourceClaimStatuses"})) check_claim_statuses(out, body);
   if (!same_at(body, old, {"status", "extendedResourceClaimStatus"})) check_extended_claim_status(out, body);
   check_addresses(out, body, "podIPs");

@@ -48,4 +48,20 @@ TEST(pod_status, a_failure_may_run_again) {
                    {{"it does", {{"status.containerStatuses[0].state", R"({"running":{}})"}}, {}}}, write::status);
 }
 
+TEST(pod_status, changed_device_health_is_validated) {
+  const std::string path = "status.containerStatuses[0].allocatedResourcesStatus[0].resources";
+  const change valid{path, R"([{"resourceID":"a","health":"Unknown","message":"m"}])"};
+  const change invalid{path, R"([{"resourceID":"a","health":"x"},{"resourceID":"a","health":"Healthy"}])"};
+  const std::string long_message = R"([{"health":"Healthy","message":")" + std::string(1025, 'm') + R"("}])";
+  run_update_rules(
+      "v1", "Pod", valid_pod,
+      {{"valid", {valid}, {}},
+       {"invalid", {invalid}, {path + "[0].health: Unsupported...", path + "[1].resourceID: Duplicate..."}},
+       {"a long message", {change{path, long_message}}, {path + "[0].message: Too long..."}}},
+      write::status);
+  auto stored = api::parse_or_empty(valid_pod);
+  apply_change(stored, invalid);
+  run_update_rules("v1", "Pod", api::json::serialize(stored), {{"stored", {}, {}}}, write::status);
+}
+
 } // namespace troupe::policies::validation
