@@ -1,6 +1,7 @@
 #include "policies/apiserver/admission_policy/policy.hpp"
 #include "policies/apiserver/registry/admissionregistration/admission_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -222,6 +223,7 @@ kind validating_policy_kind() {
           .valid = {.always = check_validating_policy,
                     .status = check_policy_status,
                     .finalizers = finalizer_rule::any_name},
+          .prepare = {.update = keep_metadata_in_subresource},
           .columns = table_columns<validating_columns>};
 }
 

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <fmt/format.h>
@@ -71,7 +72,7 @@ void check_api_service(report& out, const json::object& body) {
 kind api_service_kind() {
   return {.defaults = set_api_service_defaults,
           .valid = {.always = check_api_service, .name = is_path_segment, .finalizers = finalizer_rule::any_name},
-          .prepare = {.create = create_api_service},
+          .prepare = {.create = create_api_service, .update = keep_metadata_in_subresource},
           .columns = table_columns<api_service_columns>};
 }
 

@@ -3,6 +3,7 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -16,12 +17,6 @@ constexpr field_path issued_chain_at("status.certificateChain");
 
 void default_pod_request(json::object& body) {
   if (auto* spec = need_object(body, "spec")) fill_absent(*spec, "maxExpirationSeconds", 86400);
-}
-
-void update_pod_request(std::string_view subresource, json::object& body, const json::object& old, const context&) {
-  if (subresource != "status") return;
-  for (const auto* field : {"labels", "annotations", "finalizers", "ownerReferences"})
-    take(api::ensure_object(body, {"metadata"}), object_or_empty(old, {"metadata"}), field);
 }
 
 std::string stub_request_of(const json::object& body) {
@@ -165,7 +160,7 @@ kind pod_certificate_request_kind() {
           .valid = {.update = check_pod_request_update,
                     .status = check_pod_request_status,
                     .create = check_new_pod_request},
-          .prepare = {.update = update_pod_request},
+          .prepare = {.update = keep_metadata_in_subresource},
           .columns = table_columns<pod_request_columns>};
 }
 

@@ -1,5 +1,6 @@
 #include "policies/api/views/flowcontrol_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/flowcontrol/conditions.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -166,6 +167,7 @@ constexpr column flow_columns[] = {
 kind flow_schema_kind() {
   return {.defaults = set_flow_schema,
           .valid = {.always = check_flow_schema, .status = check_flow_status},
+          .prepare = {.update = keep_metadata_in_subresource},
           .columns = table_columns<flow_columns>};
 }
 

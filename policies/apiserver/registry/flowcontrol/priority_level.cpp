@@ -1,5 +1,6 @@
 #include "policies/api/views/flowcontrol_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/flowcontrol/conditions.hpp"
 #include <cmath>
 #include <fmt/format.h>
@@ -114,6 +115,7 @@ constexpr column level_columns[] = {
 kind priority_level_configuration_kind() {
   return {.defaults = set_priority_level,
           .valid = {.always = check_priority_level, .status = check_flow_status},
+          .prepare = {.update = keep_metadata_in_subresource},
           .columns = table_columns<level_columns>};
 }
 

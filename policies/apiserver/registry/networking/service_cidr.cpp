@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -54,7 +55,9 @@ constexpr column range_columns[] = {
 
 /// A range from which services get their addresses.
 kind service_cidr_kind() {
-  return {.valid = {.always = check_ranges, .update = check_ranges_update}, .columns = table_columns<range_columns>};
+  return {.valid = {.always = check_ranges, .update = check_ranges_update},
+          .prepare = {.update = keep_metadata_in_subresource},
+          .columns = table_columns<range_columns>};
 }
 
 } // namespace troupe::policies::kinds

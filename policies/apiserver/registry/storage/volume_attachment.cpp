@@ -1,6 +1,7 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 
 namespace troupe::policies::kinds {
@@ -71,6 +72,7 @@ kind volume_attachment_kind() {
   return {.valid = {.always = check_volume_attachment,
                     .update = check_volume_attachment_update,
                     .status = check_volume_attachment_status},
+          .prepare = {.update = keep_metadata_in_subresource},
           .columns = table_columns<attachment_columns>};
 }
 

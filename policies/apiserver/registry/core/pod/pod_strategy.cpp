@@ -1,3 +1,4 @@
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
 #include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
@@ -119,7 +120,7 @@ void create_pod(json::object& body, const context& ctx) {
        [&](json::object& constraint) { merge_label_keys(constraint, labels); });
 }
 
-void update_pod(std::string_view subresource, json::object& body, const json::object& old, const context&) {
+void update_pod(std::string_view subresource, json::object& body, const json::object& old, const context& ctx) {
   if (subresource == "status") {
     auto& metadata = body["metadata"].get_object();
     auto* before = api::object_at(old, {"metadata"});
@@ -134,6 +135,7 @@ void update_pod(std::string_view subresource, json::object& body, const json::ob
     complete_pod_resources(*spec, old);
   } else if (subresource == "resize") {
     keep_all_but_resources(body, old);
+    keep_metadata_in_subresource(subresource, body, old, ctx);
   } else if (subresource == "ephemeralcontainers") {
     auto* added = api::find(body, {"spec", "ephemeralContainers"});
     json::value containers = added ? *added : json::value();

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 #include <set>
 
@@ -32,8 +33,10 @@ auto device_identity(const json::value& device) {
                     api::string_at(device, {"device"}), api::string_at(device, {"shareID"}));
 }
 
-void update_resource_claim(std::string_view subresource, json::object& body, const json::object& old, const context&) {
+void update_resource_claim(std::string_view subresource, json::object& body, const json::object& old,
+                           const context& ctx) {
   if (subresource != "status") return;
+  keep_metadata_in_subresource(subresource, body, old, ctx);
   auto* status = api::object_at(body, {"status"});
   auto* devices = status ? api::array_at(*status, {"devices"}) : nullptr;
   if (!devices) return;
