@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/api/views/certificates_v1.hpp"
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
@@ -22,8 +23,24 @@ void note_requester(const admission::user& by, json::object& body) {
     extra[key] = json::array(values.begin(), values.end());
 }
 
-void update_signing_request(std::string_view, json::object& body, const json::object& old, const context&) {
+void update_signing_request(std::string_view subresource, json::object& body, const json::object& old,
+                            const context& ctx) {
   take(body, old, "spec");
+  if (subresource.empty()) return;
+  auto& status = api::ensure_object(body, {"status"});
+  // Approving and signing are separate permissions, so neither subresource changes the other's result.
+  if (subresource == "approval") take(status, object_or_empty(old, {"status"}), "certificate");
+  const api::list_index stored(array_at(old, {"status", "conditions"}), {"type"});
+  const std::string now = api::format_time(ctx.now);
+  std::set<std::string> decisions{"Approved", "Denied"}; // Each is restored once, even if the request repeats it.
+  each(status, "conditions", [&](json::object& entry) {
+    const std::string type(string_at(entry, {"type"}));
+    const auto* before = stored.find(type);
+    if (before && subresource == "status" && decisions.erase(type) > 0) entry = *before;
+    const bool same_status = before && same(entry, *before, "status");
+    fill_blank(entry, "lastUpdateTime", now);
+    fill_blank(entry, "lastTransitionTime", string_at(same_status ? *before : no_object, {"lastTransitionTime"}, now));
+  });
 }
 
 constexpr std::string_view usages[] = {"any",
@@ -106,6 +123,23 @@ void check_signing_conditions(report& out, const json::object& body, const json:
     out.invalid(status_at / "certificate", "<certificate data>", "must contain at least one CERTIFICATE PEM block");
 }
 
+void check_signing_update(report& out, const json::object& body, const json::object& old) {
+  check_signing_conditions(out, body, old);
+  for (const std::string_view type : {"Approved", "Denied", "Failed"})
+    if (condition(old, type) && !condition(body, type))
+      out.forbidden(status_at / "conditions", "updates may not remove a condition of type " + shown(type));
+}
+
+void check_signing_status(report& out, const json::object& body, const json::object& old) {
+  check_signing_update(out, body, old);
+  for (const std::string_view type : {"Approved", "Denied"})
+    if (!condition(old, type) && condition(body, type))
+      out.forbidden(status_at / "conditions", "updates may not add a condition of type " + shown(type));
+  const auto issued = string_at(old, {"status", "certificate"});
+  if (!issued.empty() && issued != string_at(body, {"status", "certificate"}))
+    out.forbidden(status_at / "certificate", "updates may not modify existing certificate content");
+}
+
 json::value request_condition(const row& r) {
   std::string out = condition(r.body, "Denied") ? "Denied" : condition(r.body, "Approved") ? "Approved" : "Pending";
   if (condition(r.body, "Failed")) out += ",Failed";
@@ -136,8 +170,8 @@ constexpr column request_columns[] = {
 
 kind certificate_signing_request_kind() {
   return {.valid = {.always = check_signing_request,
-                    .update = check_signing_conditions,
-                    .status = check_signing_conditions,
+                    .update = check_signing_update,
+                    .status = check_signing_status,
                     .name = is_path_segment},
           .prepare = {.update = update_signing_request},
           .sent_by = note_requester,

@@ -1,3 +1,4 @@
+#include "tests/policies/apiserver/strategy/documents.hpp"
 #include "tests/policies/apiserver/validation/rule_table.hpp"
 
 namespace troupe::policies::validation {
@@ -49,6 +50,38 @@ TEST(signing_request, what_is_said_of_it) {
        {"both",
         {{"status.conditions", R"([{"type":"Approved","status":"True"},{"type":"Denied","status":"True"}])"}},
         {"status.conditions: Invalid value: \"Denied\": Approved and Denied conditions are mutually exclusive"}}});
+}
+
+TEST(signing_request, decisions_and_certificates_are_final) {
+  constexpr std::string_view version = "certificates.k8s.io/v1", kind = "CertificateSigningRequest";
+  const change approve{"status.conditions", R"([{"type":"Approved","status":"True"}])"};
+  run_update_rules(version, kind, request,
+                   {{"approved by a signer", {approve}, {"status.conditions: Forbidden: updates may not add..."}}},
+                   write::status);
+  auto stored = api::parse_or_empty(request);
+  apply_change(stored, {"status", R"({"certificate":"eA==","conditions":[{"type":"Denied","status":"True"}]})"});
+  run_update_rules(version, kind, api::json::serialize(stored),
+                   {{"a reversed denial", {approve}, {"status.conditions: Forbidden: updates may not remove..."}}});
+  run_update_rules(version, kind, api::json::serialize(stored),
+                   {{"unchanged", {}, {}},
+                    {"no certificate", {{"status.certificate", "-"}}, {"status.certificate: Forbidden: ..."}}},
+                   write::status);
+}
+
+TEST(signing_request, approvers_and_signers_write_only_their_own_fields) {
+  strategy::fixture f;
+  const api::group_version_kind type{"certificates.k8s.io", "v1", "CertificateSigningRequest"};
+  const auto pending = api::parse_or_empty(request);
+  auto approved = pending;
+  apply_change(approved, {"status", R"({"certificate":"eA==","conditions":[{"type":"Approved","status":"True"}]})"});
+  strategy::prepare_for_update(type, "approval", approved, pending, f.ctx);
+  EXPECT_EQ(strategy::at(approved, {"status"}),
+            R"({"conditions":[{"type":"Approved","status":"True","lastUpdateTime":"2026-01-01T12:00:00Z",)"
+            R"("lastTransitionTime":"2026-01-01T12:00:00Z"}]})");
+  auto edited = approved;
+  apply_change(edited, {"status.conditions[0].reason", R"("Other")"});
+  strategy::prepare_for_update(type, "status", edited, approved, f.ctx);
+  EXPECT_EQ(strategy::at(edited, {"status"}), strategy::at(approved, {"status"}));
 }
 
 } // namespace troupe::policies::validation
