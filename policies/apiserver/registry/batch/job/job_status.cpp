@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/apiserver/registry/batch/job/job.hpp"
 #include <fmt/format.h>
 
@@ -54,11 +55,23 @@ void check_tracked_pods(report& out, const json::object& body, const json::objec
   if (is_new("failedIndexes") && absent(spec_of(body), "backoffLimitPerIndex"))
     out.invalid(status_at / "failedIndexes", status.if_contains("failedIndexes"),
                 "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
+  for (const std::string_view name : {"completedIndexes", "failedIndexes"})
+    if (is_new(name) && !absent(spec_of(body), "completions") &&
+        !count_indexes(api::string_at(status, {name}), api::int_at(body, {"spec", "completions"})))
+      out.invalid(status_at / name, status.if_contains(name),
+                  fmt::format("error parsing {}: must be increasing indexes or ranges below spec.completions", name));
   if (!is_new("uncountedTerminatedPods")) return;
   constexpr field_path uncounted_at("status.uncountedTerminatedPods");
+  // Earlier releases accepted a UID in both lists, and the controller keeps it there until the pod is counted.
+  const auto old_succeeded = api::string_set(api::array_at(old, {"status", "uncountedTerminatedPods", "succeeded"}));
+  const auto old_failed = api::string_set(api::array_at(old, {"status", "uncountedTerminatedPods", "failed"}));
+  std::unordered_set<std::string_view> seen;
   for (const auto* list : {"succeeded", "failed"})
     for (const auto& [at, uid] : strings_in(uncounted_at, object_or_empty(status, {"uncountedTerminatedPods"}), list))
-      if (uid.empty()) out.invalid(at, uid, "must not be empty");
+      if (uid.empty())
+        out.invalid(at, uid, "must not be empty");
+      else if (!seen.insert(uid).second && !(old_succeeded.contains(uid) && old_failed.contains(uid)))
+        out.duplicate(at, uid);
 }
 
 } // namespace
@@ -78,8 +91,9 @@ void check_job_status(report& out, const json::object& body, const json::object&
   if (is_true(old, "SuccessCriteriaMet") && !is_true(body, "SuccessCriteriaMet"))
     complain(out, "cannot disable the SuccessCriteriaMet=True condition");
   bool indexed_resize = api::string_at(body, {"spec", "completionMode"}) == "Indexed";
-  for (auto name : {"failed", "succeeded"})
-    if (auto count = api::int_at(*status, {name}); !indexed_resize && count < api::int_at(old, {"status", name}))
+  for (const std::string_view name : {"failed", "succeeded"})
+    if (auto count = api::int_at(*status, {name});
+        (name == "failed" || !indexed_resize) && count < api::int_at(old, {"status", name}))
       out.invalid(status_at / name, count, fmt::format("cannot decrease the {} counter", name));
   auto *began = api::find(old, {"status", "startTime"}), *begins = status->if_contains("startTime");
   // Servers before 1.36 kept the time while a job was suspended.

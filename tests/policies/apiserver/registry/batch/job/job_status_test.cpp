@@ -50,4 +50,19 @@ TEST(job_status, only_a_job_that_goes_on_after_a_rest_starts_anew) {
   run_update_rules("batch/v1", "Job", fmt::format(job, "True"), {{"rested", {later}, {}}}, write::status);
 }
 
+TEST(job_status, indexes_and_counters_of_an_indexed_job) {
+  constexpr std::string_view indexed = R"({"metadata":{"name":"j","namespace":"n"},
+"spec":{"completionMode":"Indexed","completions":5,"backoffLimitPerIndex":1},"status":{"failed":2}})";
+  run_update_rules(
+      "batch/v1", "Job", indexed,
+      {{"valid", {{"status.completedIndexes", R"("0,2-4")"}, {"status.failedIndexes", R"("")"}}, {}},
+       {"too large", {{"status.completedIndexes", R"("5")"}}, {"status.completedIndexes: Invalid value: ..."}},
+       {"unordered", {{"status.failedIndexes", R"("2,1")"}}, {"status.failedIndexes: Invalid value: ..."}},
+       {"fewer failures", {{"status.failed", "1"}}, {"status.failed: Invalid value: ..."}},
+       {"a pod in both lists",
+        {{"status.uncountedTerminatedPods", R"({"succeeded":["a"],"failed":["a"]})"}},
+        {"status.uncountedTerminatedPods.failed[0]: Duplicate value: ..."}}},
+      write::status);
+}
+
 } // namespace troupe::policies::validation
