@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
@@ -38,6 +39,14 @@ void create_api_service(json::object& body, const context& ctx) {
                              {"Available", "True", "Local", "Local APIServices are always available"}, ctx.now);
 }
 
+/// Earlier releases stored any value, so an unchanged condition passes.
+void check_api_service_status(report& out, const json::object& body, const json::object& old) {
+  const api::list_index stored(array_at(old, {"status", "conditions"}), {"type"});
+  for (const auto& [at, entry] : objects_in(status_at, object_or_empty(body, {"status"}), "conditions"))
+    if (const auto* before = stored.find(string_at(entry, {"type"})); !before || !same(entry, *before, "status"))
+      check_supported(out, at / "status", string_at(entry, {"status"}), {"True", "False", "Unknown"});
+}
+
 void check_api_service(report& out, const json::object& body) {
   constexpr std::int64_t group_priority_max = 20000, version_priority_max = 1000;
   const auto name = api::string_at(body, {"metadata", "name"}), group = api::string_at(body, {"spec", "group"}),
@@ -71,7 +80,10 @@ void check_api_service(report& out, const json::object& body) {
 /// A version of a group that another server answers for.
 kind api_service_kind() {
   return {.defaults = set_api_service_defaults,
-          .valid = {.always = check_api_service, .name = is_path_segment, .finalizers = finalizer_rule::any_name},
+          .valid = {.always = check_api_service,
+                    .status = check_api_service_status,
+                    .name = is_path_segment,
+                    .finalizers = finalizer_rule::any_name},
           .prepare = {.create = create_api_service, .update = keep_metadata_in_subresource},
           .columns = table_columns<api_service_columns>};
 }

@@ -21,4 +21,14 @@ TEST(api_service, is_named_after_its_group_and_says_whom_to_trust) {
               {"spec.caBundle: Invalid value: local APIServices may not have a caBundle"}}});
 }
 
+TEST(api_service, changed_conditions_need_a_known_status) {
+  run_update_rules(
+      "apiregistration.k8s.io/v1", "APIService",
+      R"({"metadata":{"name":"v1.a.io"},"status":{"conditions":[{"type":"A","status":"x"}]}})",
+      {{"stored", {}, {}},
+       {"valid", {{"status.conditions[0].status", R"("True")"}}, {}},
+       {"invalid", {{"status.conditions[0].status", R"("y")"}}, {"status.conditions[0].status: Unsupported..."}}},
+      write::status);
+}
+
 } // namespace troupe::policies::validation
