@@ -179,6 +179,9 @@ def test_a_path_reaches_only_its_own_objects(k: Kubectl) -> None:
         with RawClient(k) as client:
             client.ask("/api/v1/pods", "UNIQUE-TEXT")
         expect_not_in("unique-text", k.run("get", "--raw", "/metrics").lower())
+        kubelet = f"/api/v1/nodes/{k.names('nodes')[0]}/proxy"
+        k.fails("get", "--raw", f"{kubelet}/unique-text")
+        expect_not_in("unique-text", k.run("get", "--raw", f"{kubelet}/metrics"))
     finally:
         k.run("delete", "crd", f"backups.{group}")
 
@@ -227,3 +230,16 @@ def test_a_tenant_cannot_write_endpoints(k: Kubectl) -> None:
     wait_for("the role", lambda: can("create", "services"))
     for resource in ("endpoints", "endpointslices.discovery.k8s.io"):
         expect_equal([verb for verb in ("create", "update", "patch") if can(verb, resource)], [])
+
+
+@long_only("proxy.an_upgraded_connection")
+def test_a_failed_upgrade_is_neither_a_tunnel_nor_a_redirect(k: Kubectl) -> None:
+    k.apply(pod("server", "mkdir /tmp/moved; echo marker >/tmp/page; httpd -f -p 8080 -h /tmp"))
+    root = f"/api/v1/namespaces/{k.namespace}/pods/server:8080/proxy"
+    k.ready("server")
+    wait_for("the server", lambda: "marker" in k.call("get", "--raw", f"{root}/page").stdout)
+    for path, status in (("page", 200), ("moved", 302)):
+        with RawClient(k) as client:
+            expect_in(f"HTTP/1.1 {status}", client.ask(f"{root}/{path}"))
+        with RawClient(k) as client:
+            expect_in("HTTP/1.1 500", client.ask(f"{root}/{path}", Connection="Upgrade", Upgrade="echo"))
