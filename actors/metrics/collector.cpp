@@ -52,8 +52,8 @@ task<> read_usage(stateful<usage_reader_state>* self, directory::directory_actor
   self->quit();
 }
 
-/// Reads the usage of one node. A node can message any actor that has written to it, so the collector, which knows the
-/// usage of all nodes, must not write to kubelets itself.
+/// Reads the usage of one node. It keeps the address of the collector, which knows the usage of all nodes, from
+/// kubelets.
 caf::behavior usage_reader(stateful<usage_reader_state>* self, const directory::directory_actor& directory,
                            const std::string& node, const collector_config& config) {
   tell_state(self, [node] { return json::object{{"node", node}}; });

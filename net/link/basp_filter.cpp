@@ -11,6 +11,9 @@ namespace {
 // destination (8).
 constexpr std::size_t header_bytes = 32, judged_payload_bytes = 512, node_id_bytes = 32;
 constexpr std::size_t length_at = 4, source_at = 16, destination_at = 24, flags_at = 3;
+// The operation data of a message is its `caf::message_id`.
+constexpr std::size_t message_id_at = 8;
+constexpr std::uint64_t response_flag = std::uint64_t{1} << 63, request_id_mask = (std::uint64_t{1} << 60) - 1;
 enum operation : unsigned char {
   server_handshake = 0, client_handshake = 1, direct_message = 2, routed_message = 3, monitor_message = 4,
   down_message = 5, heartbeat = 6,
@@ -104,7 +107,12 @@ bool basp_filter::begin(stream& s, bytes* pass) {
 
 /// Of what the own side sends.
 void basp_filter::note(const bytes& head) {
-  if (head[0] == direct_message) remember(big_endian(&head[source_at], 8));
+  if (head[0] == direct_message) {
+    const auto from = big_endian(&head[source_at], 8), id = big_endian(&head[message_id_at], 8);
+    remember(from);
+    if ((id & response_flag) == 0 && (id & request_id_mask) != 0) requests_.emplace(from, id & request_id_mask);
+    if (requests_.size() >= writers_max / 2) requests_before_ = std::exchange(requests_, {});
+  }
   if (head[0] <= client_handshake && head.size() >= header_bytes + node_id_bytes)
     own_node_.assign(head.begin() + header_bytes, head.begin() + header_bytes + node_id_bytes);
 }
@@ -149,7 +157,7 @@ verdict basp_filter::judged_news(const bytes& head) const {
 
 /// A message's payload begins with the count of its forwarding stages (one byte if there are none), two bytes that are
 /// zero when type names follow, and these names with their length.
-verdict basp_filter::judged_message(const bytes& head) const {
+verdict basp_filter::judged_message(const bytes& head) {
   auto at = header_bytes;
   if (head.size() < at + 4) return verdict::close;
   if (head[at] != 0 || head[at + 1] != 0 || head[at + 2] != 0) return verdict::close; // Stages.
@@ -164,10 +172,12 @@ verdict basp_filter::judged_message(const bytes& head) const {
   if (types == link_types || types.find("@exit") != std::string_view::npos) return verdict::close;
   if (head[flags_at] & named_receiver) return verdict::drop; // CAF asks for "SpawnServ" after each handshake.
   auto to = big_endian(&head[destination_at], 8);
-  // No response has this type, but the directory's notifications do. A forged one would redirect an actor's calls.
-  const bool names_provider = types.ends_with("@strong_actor_ptr");
-  if (!names_provider && (wrote_.contains(to) || wrote_before_.contains(to))) return verdict::pass;
-  return judge_({frame::kind::message, big_endian(&head[source_at], 8), to, {}});
+  const auto id = big_endian(&head[message_id_at], 8);
+  const bool is_response = (id & response_flag) != 0;
+  const std::pair<std::uint64_t, std::uint64_t> request(to, id & request_id_mask);
+  if (is_response && (requests_.erase(request) > 0 || requests_before_.erase(request) > 0)) return verdict::pass;
+  const bool to_writer = wrote_.contains(to) || wrote_before_.contains(to);
+  return judge_({frame::kind::message, big_endian(&head[source_at], 8), to, {}, types, to_writer, is_response});
 }
 
 } // namespace troupe::net::link

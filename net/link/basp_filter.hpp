@@ -1,10 +1,12 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 /// The link between the actors of two nodes: TLS outside, the framing of CAF's network protocol (BASP, version 4 as of
@@ -17,6 +19,9 @@ struct frame {
   kind what = kind::message;
   std::uint64_t from = 0, to = 0; ///< of a message: actor ids at the peer and here
   std::string_view node;          ///< of a handshake: the node id that the peer claims
+  std::string_view types{};       ///< The wire names of a message's fields, such as "@<>+@atom+@str"
+  bool to_writer = false;         ///< The receiver has sent a message to this peer.
+  bool is_unrequested = false;    ///< The message is a response, but this peer has no such open request.
 };
 enum class verdict { pass, drop, close };
 using judge = std::function<verdict(const frame&)>;
@@ -29,10 +34,10 @@ using hearer = std::function<void(std::uint64_t to, std::string_view said)>;
 /// Cuts both directions of a connection into frames and asks the judge about inbound ones. Refuses by itself what no
 /// peer of ours sends: unknown operations, empty payloads, payloads above the bound, routed and staged messages, and
 /// messages that carry an exit signal or a link. Drops messages to registered names, and what a peer says about the
-/// life of actors in the name of another node or for another node: it is believed about its own alone. Messages to an
-/// actor that has written to this peer pass without asking: they may be answers. At least the last `writers_max` / 2 of
-/// these are known; who has not written for longest gives way, and an answer to it is judged like any message. What is
-/// said past CAF goes to `hear`, where there is one; elsewhere it is an unknown operation.
+/// life of actors in the name of another node or for another node: it is believed about its own alone.
+/// The first response to a request that was sent to this peer passes without the judge. The filter remembers at least
+/// the last `writers_max` / 2 open requests, and as many actors that have written to the peer. Frames that bypass CAF
+/// go to `hear`. Without it, they are an unknown operation.
 class basp_filter {
 public:
   static constexpr std::uint32_t payload_bytes_max = 64U << 20;
@@ -63,7 +68,7 @@ private:
   [[nodiscard]] verdict judged(const bytes& head);
   [[nodiscard]] verdict judged_handshake(const bytes& head);
   [[nodiscard]] verdict judged_news(const bytes& head) const;
-  [[nodiscard]] verdict judged_message(const bytes& head) const;
+  [[nodiscard]] verdict judged_message(const bytes& head);
 
   judge judge_;
   hearer hear_;
@@ -77,6 +82,8 @@ private:
   /// Our actors that have written to the peer. When half of those that may be known are in the first set, it becomes
   /// the second, whose place it takes: a message costs one look-up, where an exact order would move an entry each time.
   std::unordered_set<std::uint64_t> wrote_, wrote_before_;
+  /// The sender and ID of each request to which the peer has not responded, also in two generations
+  std::set<std::pair<std::uint64_t, std::uint64_t>> requests_, requests_before_;
 };
 
 } // namespace troupe::net::link

@@ -45,7 +45,6 @@ caf::behavior operation_actor(stateful<operation_state>* self, volume_operation 
   self->state.context = std::move(context);
   tell_state(self, [self] { return self->state.context.status->get(); });
   self->send(self, run_atom::value);
-  // A worker that has received a request can send this message too.
   return {[=](run_atom) {
     if (!std::exchange(self->state.has_started, true)) start_task(run_operation(self, body, request));
   }};

@@ -14,7 +14,7 @@ struct ping_state {
   static inline const char* name = "ping";
 };
 
-/// A peer can address every actor that has sent it a message, so each ping has a short-lived actor of its own.
+/// Each ping has a short-lived actor of its own, so that the peer does not learn the address of the caller.
 caf::behavior ping(stateful<ping_state>* self, const caf::actor& target) {
   return {[self, target](status_atom) -> caf::result<bool> {
     const auto promise = self->make_promise<bool>();

@@ -8,6 +8,11 @@ namespace troupe::actors::link {
 
 namespace {
 constexpr std::size_t ids_of_a_node_max = 16, wire_id_bytes = 32;
+
+/// Matches the data, close and credit messages of `actors/framework/streams/interface.hpp`.
+bool is_session_message(std::string_view types) {
+  return types == "@<>+@atom+troupe/channel+@str" || types == "@<>+@atom+troupe/channel" || types == "@<>+@atom+@u32";
+}
 } // namespace
 
 claimed_ids::claimed_ids(std::string own) : own_(std::move(own)) {}
@@ -41,7 +46,12 @@ net::link::judge judge_for(const policies::cluster::node_identity& peer, std::sh
   using net::link::verdict;
   return [=](const frame& f) {
     if (f.what == frame::kind::handshake) return claims->claim(f.node, peer.id) ? verdict::pass : verdict::close;
-    return peer.control_plane || ids->contains(f.to) ? verdict::pass : verdict::close;
+    if (peer.control_plane) return verdict::pass;
+    // CAF matches a response only by its ID, so a worker could otherwise respond in place of the store.
+    if (f.is_unrequested) return verdict::drop;
+    if ((f.to_writer && is_session_message(f.types)) || ids->contains(f.to)) return verdict::pass;
+    // The link stays open, because an honest node returns an error for a one-way message that it does not know.
+    return f.to_writer ? verdict::drop : verdict::close;
   };
 }
 

@@ -47,7 +47,8 @@ private:
 /// The own node id as it goes over the wire.
 [[nodiscard]] std::string wire_id(caf::actor_system& system);
 
-/// Control-plane nodes may address every actor, workers only what was given to them.
+/// Control-plane nodes may address every actor, workers only what was given to them. Other actors that
+/// have written to a worker receive only its responses and the messages of a session.
 [[nodiscard]] net::link::judge judge_for(const policies::cluster::node_identity& peer,
                                          std::shared_ptr<claimed_ids> claims, std::shared_ptr<const reachable> ids);
 

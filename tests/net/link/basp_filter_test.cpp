@@ -43,7 +43,8 @@ struct link_under_test {
   std::vector<unsigned char> seen;
   basp_filter filter{[](const frame& f) {
     if (f.what == frame::kind::handshake) return f.node == theirs ? verdict::pass : verdict::close;
-    return f.to == 5 ? verdict::pass : verdict::close;
+    if (f.is_unrequested) return verdict::drop;
+    return f.to == 5 || f.to_writer ? verdict::pass : verdict::close;
   }};
 };
 
@@ -105,10 +106,24 @@ TEST(basp_filter, an_actor_that_wrote_to_the_peer_may_be_answered) {
   EXPECT_FALSE(l.says(message("@<>+@exit", 7, 6)));
 }
 
-TEST(basp_filter, an_answer_cannot_name_the_provider_of_a_role) {
+TEST(basp_filter, only_the_first_response_to_a_request_on_this_link_is_requested) {
+  const auto with_id = [](std::string bytes_of_frame, int flags, int id) {
+    bytes_of_frame.at(8) = char(flags);
+    bytes_of_frame.at(15) = char(id);
+    return bytes_of_frame;
+  };
   link_under_test l;
-  ASSERT_TRUE(l.filter.outbound(bytes(message("@<>+@i32", 6, 7))));
-  EXPECT_FALSE(l.says(message("@<>+@atom+@str+@strong_actor_ptr", 7, 6)));
+  const auto passes = [&](std::uint64_t to, int id) {
+    l.seen.clear();
+    return l.says(with_id(message("@<>+@i32", 7, to), 0x90, id)) && !l.seen.empty();
+  };
+  ASSERT_TRUE(l.filter.outbound(bytes(with_id(message("@<>+@i32", 6, 7), 0x10, 1))));
+  ASSERT_TRUE(l.filter.outbound(bytes(with_id(message("@<>+@i32", 6, 7), 0x90, 2))));
+  EXPECT_FALSE(passes(6, 2)) << "that ID belongs to a response";
+  EXPECT_FALSE(passes(6, 3));
+  EXPECT_FALSE(passes(5, 1));
+  EXPECT_TRUE(passes(6, 1));
+  EXPECT_FALSE(passes(6, 1));
 }
 
 TEST(basp_filter, of_a_million_writers_the_last_may_be_answered_and_the_rest_is_forgotten) {

@@ -1,4 +1,5 @@
 #include "actors/framework/health/reporter.hpp"
+#include "actors/framework/streams/interface.hpp"
 #include "tests/actors/cluster/link/host.hpp"
 
 namespace troupe::actors::link {
@@ -199,6 +200,33 @@ TEST(links, a_node_that_takes_itself_out_gets_the_answer) {
   ASSERT_TRUE(b.finds("store/0/member/1"));
   EXPECT_EQ(ask(b, b.find("store/0/member/1")), 42);
   EXPECT_TRUE(a.loses("node/2"));
+}
+
+TEST(links, a_worker_sends_session_messages_to_its_caller_but_no_node_records) {
+  std::atomic<int> session_messages = 0, record_lists = 0;
+  host a(first), w(worker);
+  const auto node_end = [](stateful<doubler_state>* self) -> caf::behavior {
+    return {[self](open_atom, const caf::actor& caller) {
+      self->send(caller, nodes_atom::value, share(node_list{}));
+      self->send(caller, data_atom::value, streams::channel::out, std::string("text"));
+      self->send(caller, credit_atom::value, std::uint32_t{1});
+      self->send(caller, close_atom::value, streams::channel::status);
+    }};
+  };
+  w.offer("kubelet/w", w.owned.emplace_back(w.sys.spawn(node_end)));
+  w.knows({a.record()});
+  ASSERT_TRUE(a.finds("kubelet/w"));
+  const auto remote = a.find("kubelet/w", 20s);
+  const auto caller_end = [&, remote](stateful<doubler_state>* self) -> caf::behavior {
+    self->send(remote, open_atom::value, self->core().subscriber());
+    return {[&](nodes_atom, const shared<node_list>&) { ++record_lists; },
+            [&](data_atom, streams::channel, const std::string&) { ++session_messages; },
+            [&](credit_atom, std::uint32_t) { ++session_messages; },
+            [&](close_atom, streams::channel) { ++session_messages; }};
+  };
+  a.owned.push_back(a.sys.spawn(caller_end));
+  EXPECT_TRUE(eventually([&] { return session_messages == 3; }));
+  EXPECT_EQ(record_lists.load(), 0);
 }
 
 } // namespace
