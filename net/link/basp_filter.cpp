@@ -14,6 +14,7 @@ constexpr std::size_t length_at = 4, source_at = 16, destination_at = 24, flags_
 // The operation data of a message is its `caf::message_id`.
 constexpr std::size_t message_id_at = 8;
 constexpr std::uint64_t response_flag = std::uint64_t{1} << 63, request_id_mask = (std::uint64_t{1} << 60) - 1;
+constexpr std::uint64_t caf_stream_flag = std::uint64_t{1} << 61;
 enum operation : unsigned char {
   server_handshake = 0, client_handshake = 1, direct_message = 2, routed_message = 3, monitor_message = 4,
   down_message = 5, heartbeat = 6,
@@ -173,6 +174,8 @@ verdict basp_filter::judged_message(const bytes& head) {
   if (head[flags_at] & named_receiver) return verdict::drop; // CAF asks for "SpawnServ" after each handshake.
   auto to = big_endian(&head[destination_at], 8);
   const auto id = big_endian(&head[message_id_at], 8);
+  // CAF's stream queues do not check a message's type. A final '+' would hide a link from the comparison above.
+  if ((id & caf_stream_flag) != 0 || types.ends_with("stream_msg") || types.ends_with('+')) return verdict::close;
   const bool is_response = (id & response_flag) != 0;
   const std::pair<std::uint64_t, std::uint64_t> request(to, id & request_id_mask);
   if (is_response && (requests_.erase(request) > 0 || requests_before_.erase(request) > 0)) return verdict::pass;

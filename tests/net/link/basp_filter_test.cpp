@@ -260,5 +260,13 @@ TEST(basp_filter, damaged_streams_end_the_same_way_however_they_are_cut_and_let_
   }
 }
 
+TEST(basp_filter, caf_streams_and_padded_type_names_close_the_link) {
+  auto in_stream_queue = message("@<>+@i32", 7, 5);
+  in_stream_queue.at(8) = 0x30;
+  EXPECT_FALSE(link_under_test().says(in_stream_queue));
+  EXPECT_FALSE(link_under_test().says(message("@<>+@open_stream_msg", 7, 5)));
+  EXPECT_FALSE(link_under_test().says(message("@<>+@atom+@strong_actor_ptr+", 7, 5)));
+}
+
 } // namespace
 } // namespace troupe::net::link
