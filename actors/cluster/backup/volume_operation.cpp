@@ -4,6 +4,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/volume_agent.hpp"
+#include "policies/api/untrusted_json.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::backup {
@@ -92,7 +93,8 @@ task<agent_reply> volume_operation::call(std::string node, std::string operation
   if (!reply && reply.error() == caf::sec::request_timeout)
     throw command_error(fmt::format("node {} stopped responding", node));
   if (!reply) throw command_error(fmt::format("node {}: {}", node, user_text(reply.error())));
-  co_return agent_reply{api::parse_or_empty(std::get<0>(*reply)), std::move(std::get<1>(*reply))};
+  auto fields = api::parse_untrusted(std::get<0>(*reply)).value_or(api::json::object());
+  co_return agent_reply{std::move(fields), std::move(std::get<1>(*reply))};
 }
 
 std::shared_ptr<object_store> volume_operation::open_store() const {

@@ -5,6 +5,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/memory_usage.hpp"
+#include "policies/api/untrusted_json.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
@@ -63,7 +64,7 @@ task<json::object> query_peer(self_pointer self, std::uint64_t id, const peer_ta
   const auto response = co_await self->request(node.handle, timeout, call_atom::value, std::move(question)).or_error();
   if (!response && response.error() == caf::sec::request_timeout) co_return failed("the node did not respond");
   if (!response) co_return failed(text_of(response.error()));
-  auto body = parse_object(*response);
+  auto body = api::parse_untrusted(*response);
   if (!body) co_return failed("the response is not valid JSON");
   co_return merged(std::move(*body), identity(id, node.name)); // A node must not claim to be another one.
 }

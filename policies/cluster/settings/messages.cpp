@@ -1,4 +1,5 @@
 #include "policies/cluster/settings/messages.hpp"
+#include "policies/api/untrusted_json.hpp"
 
 namespace troupe::policies::stored_settings {
 
@@ -54,7 +55,10 @@ api::json::object to_json(const sync_request& request) {
 }
 
 sync_request read_sync_request(const api::json::object& document) {
-  return {read_report(document), values_at(document, "flags"), api::bool_at(document, {"starting"}),
+  // The report is printed. The values of flags must stay exact.
+  api::json::value escaped(document);
+  api::sanitize_untrusted(escaped);
+  return {read_report(escaped.get_object()), values_at(document, "flags"), api::bool_at(document, {"starting"}),
           api::bool_at(document, {"wantsTurn"}), api::bool_at(document, {"degraded"})};
 }
 

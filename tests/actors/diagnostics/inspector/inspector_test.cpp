@@ -333,5 +333,19 @@ TEST_F(inspector_test, shards_that_cannot_be_listed_are_an_error) {
   EXPECT_EQ(response.at("shards").as_array().size(), 1U);
 }
 
+TEST_F(gathering_test, a_report_is_escaped_and_cannot_make_the_list_unreadable) {
+  std::string reported = R"({"name":"host1","texts":[{"\u001b":"\u009b2J"}],"size":99e308})";
+  const auto other = own(sys.spawn([&reported](stateful<silent_state>*) -> caf::behavior {
+    return {[&reported](call_atom, const std::string&) { return reported; }};
+  }));
+  nodes({{1, "host1"}, {2, "host2"}});
+  link(2, caf::actor_cast<caf::strong_actor_ptr>(other));
+  const std::string expected = R"([{"name":"host2","texts":[{"\\x1b":"\\x9b2J"}],"size":null,"node":2}])";
+  EXPECT_EQ(json::serialize(gather("host2")), expected);
+  reported = R"({"deep":)" + std::string(30, '[') + std::string(30, ']') + "}";
+  const auto all = gather("host2");
+  EXPECT_EQ(api::string_at(all.at(0), {"error"}), "the response is not valid JSON");
+}
+
 } // namespace
 } // namespace troupe::actors::inspector

@@ -168,5 +168,16 @@ TEST_F(settings_rollout, an_upgraded_host_inherits_seeds_only_for_new_components
   EXPECT_EQ(sync(2).values, audit_on);
 }
 
+TEST_F(settings_rollout, a_report_is_escaped_but_flags_stay_exact) {
+  sync_request sent;
+  sent.report.failure.cause = "\x1b[2J";
+  sent.report.overrides["\x1b[H"] = "digest";
+  sent.flags["audit"] = "on\r\n";
+  const auto received = read_sync_request(to_json(sent));
+  EXPECT_EQ(received.report.failure.cause, "\\x1b[2J");
+  EXPECT_TRUE(received.report.overrides.contains("\\x1b[H"));
+  EXPECT_EQ(received.flags, sent.flags);
+}
+
 } // namespace
 } // namespace troupe::policies::stored_settings
