@@ -27,7 +27,7 @@ void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr
   const bool conditional = policies::cluster::component_providing(role).has_value();
   if (role.size() > role_bytes_max || !(conditional || policies::cluster::may_offer(peer, role)) ||
       (player && !speaks_for(self->current_sender(), player->node()))) {
-    spdlog::warn("link: offer_refused node={} role={}", peer.id, role.substr(0, role_bytes_max));
+    spdlog::warn("link: offer_refused node={} role={:?}", peer.id, role.substr(0, role_bytes_max));
     return;
   }
   if (conditional) return self->send(links, peer_atom::value, link, role, player);

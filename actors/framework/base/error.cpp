@@ -1,4 +1,5 @@
 #include "actors/framework/base/error.hpp"
+#include "policies/text/encoding.hpp"
 #include <caf/exit_reason.hpp>
 #include <caf/message.hpp>
 #include <caf/sec.hpp>
@@ -7,7 +8,13 @@ namespace troupe::actors {
 
 namespace {
 constexpr auto category = caf::atom("troupe");
+
+/// An error can come from another host, and its text goes to logs, Events and terminals.
+std::string printable_error(std::string_view message) {
+  constexpr std::size_t error_bytes_max = std::size_t{64} << 10;
+  return troupe::text::escape_controls(troupe::text::first_bytes(message, error_bytes_max));
 }
+} // namespace
 
 std::string_view describe(errc code) noexcept {
   switch (code) {
@@ -51,13 +58,13 @@ std::string text_of(const caf::error& e) {
   auto& context = e.context();
   for (std::size_t i = 0; i < context.size(); ++i)
     if (context.match_element<std::string>(i)) out += ": " + context.get_as<std::string>(i);
-  return out;
+  return printable_error(out);
 }
 
 std::string user_text(const caf::error& e) {
   auto& context = e.context();
   if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
-    return context.get_as<std::string>(0);
+    return printable_error(context.get_as<std::string>(0));
   return text_of(e);
 }
 

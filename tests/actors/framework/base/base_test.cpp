@@ -170,5 +170,11 @@ TEST(listed, a_long_table_is_told_by_its_first_entries) {
   EXPECT_EQ(api::array_at(out, {"first"})->size(), listed_max);
 }
 
+TEST(actor_error_text, is_escaped_and_bounded) {
+  EXPECT_EQ(text_of(make_error(errc::not_found, "\x1b[2J")), "not found: \\x1b[2J");
+  EXPECT_EQ(user_text(make_error(errc::not_found, "\x1b[2J\n")), "\\x1b[2J\n");
+  EXPECT_EQ(user_text(make_error(errc::not_found, std::string(100'000, 'x'))).size(), 65'536U);
+}
+
 } // namespace
 } // namespace troupe::actors
