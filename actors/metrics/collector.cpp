@@ -5,7 +5,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/node/kubelet.hpp"
-#include "policies/api/stored_json.hpp"
+#include "policies/api/untrusted_json.hpp"
 #include "policies/api/view.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
@@ -18,12 +18,15 @@ constexpr health::problem_kind node_metrics_missing{"NodeMetricsMissing", "Check
 
 namespace json = api::json;
 
-std::shared_ptr<const node_figures> parse(const std::string& text) {
-  const auto value = api::parse_stored(text);
-  auto* all = value.if_object();
+std::shared_ptr<const node_figures> parse(const std::string& sender, const std::string& text) {
+  constexpr std::size_t usage_bytes_max = std::size_t{4} << 20; // A pod takes about 400 bytes.
+  if (text.size() > usage_bytes_max) return nullptr;
+  const auto all = api::parse_untrusted(text);
   if (!all) return nullptr;
   auto out = std::make_shared<node_figures>();
   if (auto* node = api::object_at(*all, {"node"})) out->node = *node;
+  // Pods need no such correction, because the API server looks for a pod only in the report of its node.
+  if (!out->node.empty()) api::ensure_object(out->node, {"metadata"})["name"] = sender;
   if (auto* pods = api::array_at(*all, {"pods"}))
     for (auto& each : *pods) {
       auto* pod = each.if_object();
@@ -92,8 +95,9 @@ task<> collector_state::refresh(std::string node) {
   const caf::actor reader = self->spawn(usage_reader, directory, node, config);
   const auto timeout = 2 * (config.find_timeout + config.node_timeout);
   const auto text = co_await self->request(reader, timeout, run_atom::value).as<std::string>().or_error();
-  auto usage = text ? parse(*text) : nullptr;
-  if (text && !usage) node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object");
+  auto usage = text ? parse(node, *text) : nullptr;
+  if (text && !usage)
+    node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object of at most 4 MiB");
   // An unreachable node is reported as NotReady, but a failing runtime may affect only the metrics.
   if (!text && nodes[node].known)
     spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, actors::text_of(text.error()));

@@ -95,5 +95,15 @@ TEST_F(collector_test, an_invalid_response_is_an_incident_for_an_hour) {
   EXPECT_TRUE(health::problems_of(sys).empty());
 }
 
+TEST_F(collector_test, a_report_is_about_its_sender_and_has_a_size_limit) {
+  const auto misnamed = own(sys.spawn(node, std::string("a"), &asked));
+  const auto oversized = own(sys.spawn(node, std::string(std::size_t{3} << 20, 'd'), &asked));
+  actors::notify(dir, offer_atom::value, std::string("kubelet/c"), caf::actor_cast<caf::strong_actor_ptr>(misnamed));
+  actors::notify(dir, offer_atom::value, std::string("kubelet/d"), caf::actor_cast<caf::strong_actor_ptr>(oversized));
+  const auto got = read({"a", "c", "d"});
+  EXPECT_EQ(api::string_at(got.at("c")->node, {"metadata", "name"}), "c");
+  EXPECT_FALSE(got.contains("d"));
+}
+
 } // namespace
 } // namespace troupe::actors::metrics
