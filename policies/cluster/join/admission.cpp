@@ -140,7 +140,7 @@ fit version_fit(std::string_view node, std::string_view cluster) {
   auto n = parse_version(node), c = parse_version(cluster);
   if (!n || !c) return fit::unreadable;
   if (n->major != c->major) return n->major < c->major ? fit::too_old : fit::too_new;
-  if (n->minor + 1 < c->minor) return fit::too_old;
+  if (n->minor < c->minor - 1) return fit::too_old;
   return n->minor > c->minor + 1 ? fit::too_new : fit::good;
 }
 

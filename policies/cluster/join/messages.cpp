@@ -115,7 +115,8 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.protocol = api::int_at(*o, {"protocol"});
   r.token_id = api::string_at(*o, {"token", "id"});
   r.secret = api::string_at(*o, {"token", "secret"});
-  r.clock = api::int_at(*o, {"clock"});
+  constexpr std::int64_t clock_min = -(std::int64_t{1} << 60); // The difference from our clock must not overflow.
+  r.clock = std::max(api::int_at(*o, {"clock"}), clock_min);
   r.program = text_of(*o, "program");
   r.name = text_of(*o, "name");
   r.address = text_of(*o, "address");
@@ -220,7 +221,9 @@ tl::expected<renew_request, std::string> decode_renew_request(std::string_view t
   r.oldest_keys = api::int_at(*o, {"oldestKeys"});
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
     return tl::make_unexpected(std::string("a port is out of range"));
-  if (auto error = host_description_error(r.address, {r.program, r.pod_cidr, r.process.value_or("")}); !error.empty())
+  if (auto error =
+          host_description_error(r.address, {r.program, r.pod_cidr, r.process.value_or(""), r.running_keys.step});
+      !error.empty())
     return tl::make_unexpected(std::move(error));
   return r;
 }

@@ -99,5 +99,16 @@ TEST(messages, a_host_describes_itself_only_in_plain_text) {
   EXPECT_TRUE(decode_renew_request(R"({"address":"fd00::1","program":"0.2.0+abc"})").has_value());
 }
 
+TEST(messages, the_key_step_and_the_clock_of_a_host_are_bounded) {
+  renew_request renewal;
+  renewal.running_keys = {1, "ca-add"};
+  EXPECT_TRUE(decode_renew_request(encode(renewal)).has_value());
+  for (const auto& step : {std::string("\x1b[2J"), std::string(254, 'x')}) {
+    renewal.running_keys.step = step;
+    EXPECT_FALSE(decode_renew_request(encode(renewal)).has_value());
+  }
+  EXPECT_EQ(decode_join_request(R"({"clock":-9223372036854775807})").value().clock, -(std::int64_t{1} << 60));
+}
+
 } // namespace
 } // namespace troupe::policies::joining
