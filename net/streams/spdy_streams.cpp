@@ -96,6 +96,7 @@ std::optional<channel> spdy_streams::channel_of(spdy::stream_id stream) const no
 }
 
 std::optional<std::size_t> spdy_streams::write(channel to, std::string_view bytes) {
+  if (static_cast<std::size_t>(to) >= streams_.size()) return std::nullopt; // The number comes from a node.
   return session_->write(streams_[static_cast<std::size_t>(to)], bytes);
 }
 

@@ -126,5 +126,13 @@ TEST_F(spdy_streams_test, a_client_that_leaves_too_early_is_a_failure_and_later_
   EXPECT_EQ(told, "");
 }
 
+TEST_F(spdy_streams_test, a_write_to_an_unknown_channel_fails) {
+  serve({.out = true});
+  open("error");
+  open("stdout");
+  ASSERT_NE(ready, nullptr);
+  EXPECT_FALSE(ready->write(static_cast<channel>(5), "text").has_value());
+}
+
 } // namespace
 } // namespace troupe::net::streams
