@@ -35,6 +35,10 @@ task<> tunnel_state::open(directory::directory_actor directory) {
   } catch (const request_error& error) {
     co_return finish(node ? text_of(error.cause()) : "the kubelet of node " + target.end.node + " is not connected");
   }
+  if (!peer || peer.node() != node.node()) {
+    peer = nullptr;
+    co_return finish("the kubelet of node " + target.end.node + " returned an invalid session");
+  }
   self->monitor(peer);
   const auto text = request.body ? std::string_view(*request.body) : std::string_view();
   request.fields.set("Connection", target.upgraded ? "Upgrade" : "close");

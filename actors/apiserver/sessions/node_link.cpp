@@ -129,6 +129,9 @@ task<api::result<caf::actor>> open_on_node(actor_core& self, const session_confi
     if (target) co_return api::failure(session_error(error.cause(), wanted.pod));
     co_return api::failure(api::service_unavailable("the kubelet of node " + node + " is not connected"));
   }
+  // The handle could name an actor of any host, such as the session of another user.
+  if (!peer || peer.node() != target.node())
+    co_return api::failure(api::internal_error("the kubelet of node " + node + " returned an invalid session"));
   co_return peer;
 }
 

@@ -2,6 +2,9 @@
 #include "actors/framework/base/send.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"
+#include <caf/forwarding_actor_proxy.hpp>
+#include <caf/make_actor.hpp>
+#include <caf/node_id.hpp>
 
 namespace troupe::actors::apiserver {
 namespace {
@@ -14,7 +17,7 @@ struct log_session_test : api_fixture {
     auto kubelet = own(sys.spawn([this]() -> caf::behavior {
       return {[this](open_atom, const shared<streams::request>&, const caf::actor& client) {
         session = client;
-        return node_end;
+        return foreign_end ? foreign_end : node_end;
       }};
     }));
     actors::notify(dir, offer_atom::value, std::string("kubelet/n"), caf::actor_cast<caf::strong_actor_ptr>(kubelet));
@@ -43,7 +46,7 @@ struct log_session_test : api_fixture {
 
   offline clients;
   offline::call client_call;
-  caf::actor node_end, session;
+  caf::actor node_end, foreign_end, session;
 };
 
 TEST_F(log_session_test, an_error_of_the_node_follows_the_lines) {
@@ -61,6 +64,19 @@ TEST_F(log_session_test, a_lost_node_aborts_the_response) {
   caf::anon_send_exit(node_end, caf::exit_reason::kill);
   settle();
   EXPECT_TRUE(client_call.got->aborted);
+}
+
+struct foreign_log_session_test : log_session_test {
+  foreign_log_session_test() {
+    caf::actor_config proxy_config;
+    const auto elsewhere = *caf::make_node_id(4711, "0123456789abcdef0123456789abcdef01234567");
+    foreign_end = caf::make_actor<caf::forwarding_actor_proxy, caf::actor>(77, elsewhere, &sys, proxy_config,
+                                                                           caf::actor_cast<caf::actor>(dir));
+  }
+};
+
+TEST_F(foreign_log_session_test, a_kubelet_cannot_return_an_actor_of_another_host) {
+  EXPECT_NE(client_call.got->body.find("returned an invalid session"), std::string::npos);
 }
 
 } // namespace
