@@ -1,6 +1,10 @@
 """Troupe must not repeat the published mistakes of Kubernetes, ingress-nginx, runc and containerd.
 
-COVERED names the test for each advisory that can apply. NOT_APPLICABLE says why the others cannot.
+COVERED names the test for each advisory that can apply. NOT_APPLICABLE says why the others cannot. REMAINING lists
+the risks that Troupe reduces but does not remove.
+
+The lists follow the Kubernetes CVE feed until December 2026, which includes ingress-nginx, the changelog of runc until August
+2026, and the releases of containerd until 2.4.3. They omit most advisories of Go, its libraries and nginx itself.
 """
 
 import json
@@ -17,56 +21,100 @@ from raw_client import RawClient
 RUNS = "once"
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 
-# Each key has CVE numbers. Each value is a GoogleTest name, or the module and name of an end-to-end test.
+# Each key has CVE numbers or GHSA IDs. Each value is a GoogleTest name, or the module and name of an end-to-end test.
 COVERED = {
     # Kubernetes
+    "2017-1002101": "pod_files.sub_paths_are_made_inside_and_no_link_leads_out",
+    "2017-1002102": "pod_files.mount_points_among_the_files_of_a_volume_survive_its_updates",
     "2018-1002100 2019-1002101 2019-11246 2019-11249 2019-11251": "advisories.cp_writes_only_below_its_destination",
-    "2018-1002105": "client_session.a_refused_upgrade_is_an_ordinary_answer",
+    "2018-1002105 2020-8559": "advisories.a_failed_upgrade_is_neither_a_tunnel_nor_a_redirect",
     "2019-1002100": "json_patch.has_limits",
     "2019-11245": "advisories.a_container_gets_only_its_own_identity",
     "2019-11247 2022-3162": "advisories.a_path_reaches_only_its_own_objects",
     "2019-11253 2019-11254": "yaml_reader.refuses_an_alias_bomb_and_endless_depth",
-    "2019-9512 2019-9514 2023-44487": "h2_session.rapid_resets_end_the_connection",
+    "2019-9514 2023-44487": "h2_session.rapid_resets_end_the_connection",
+    "2019-9946": "ruleset_test.services_precede_host_ports",
+    "2019-11244 2019-11250 2020-8565": "advisories.kubectl_keeps_its_token_and_cache_private",
     "2020-8551 2020-8552": "advisories.a_path_reaches_only_its_own_objects",
     "2020-8554": "optional_plugins.deny_service_external_ips_denies_only_new_addresses",
     "2020-8557": "pod.disk_limits",
     "2020-8558": "boundaries_network.a_tenant_takes_over_neither_the_tunnel_nor_the_ingress_proxy",
     "2020-8562 2022-3294": "proxy_target.is_never_the_server_itself",
     "2020-10749": "bridge_test.configures_the_kernel_as_the_plugin_does",
+    "2020-8564": "login_file_error_test.does_not_quote_credentials",
     "2021-25737 2024-3177 2025-5187": "advisories.admission_closes_the_indirect_routes",
-    "2021-25741": "pod_files.sub_paths_are_made_inside_and_no_link_leads_out",
+    "2021-3121": "protobuf_decode.survives_mutated_bodies",
+    "2021-25740": "advisories.a_tenant_cannot_write_endpoints",
+    "2021-25741": "pod_files.a_pinned_sub_path_is_unmounted_before_its_pod_is_removed",
+    "2021-25743": "advisories.kubectl_escapes_control_characters",
     "2022-3172": "extension.api_service_and_external_metrics",
     "2023-2431 2024-10220 2025-1767": "advisories.a_pod_does_not_start_without_its_confinement",
     "2023-2728": "service_account.confines_ephemeral_containers_too",
     "2024-7598": "namespace_deletion.removes_pods_before_what_they_use",
+    "2024-0793": "horizontal_limits.a_direction_can_be_disabled",
     "2025-4563": "node_restriction.and_makes_mirror_pods_only",
+    "2026-2270": "stateful_set_pod.a_revision_cannot_choose_the_namespace",
+    "2026-35469": "header_block.a_small_block_cannot_become_a_large_one",
+    "2026-126533": "extension.an_owner_reference_reaches_no_subresource",
     # ingress-nginx
     "2021-25742 2021-25745 2021-25746 2021-25748 2022-4886 2023-5043 2023-5044 2024-7646 2025-1097 2025-1098 2025-24514": (
         "configuration.no_text_of_users_is_in_it"
     ),
+    "2025-15566 2026-1580 2026-3288 2026-4342 2026-24512": "configuration.no_text_of_users_is_in_it",
     # runc
-    "2019-16884 2019-19921 2023-27561 2023-28642 2025-31133 2025-52565 2025-52881": (
+    "2019-16884 2019-19921 2023-27561 2023-28642 2025-31133 2025-52565 2025-52881 2026-41579": (
         "boundaries.images_and_volumes_cannot_redirect_system_directories_or_become_root"
     ),
     "2024-21626": "advisories.a_container_gets_only_its_own_identity",
     # containerd
-    "2020-15157": "curl_client_test.redirects_keep_the_body_and_never_leak_credentials",
+    "2020-15157": "repository_test.passwords_do_not_follow_to_other_servers",
     "2021-21334 2022-23648": "advisories.an_image_reads_neither_the_host_nor_another_image",
     "2021-32760 2025-47290": "image_store_test.nothing_is_written_outside_of_the_layer",
     "2021-41103 2024-25621": "privacy.other_users_of_the_host_read_no_secrets_tokens_and_logs",
     "2022-24769 2022-29162 2023-25173": "advisories.a_container_gets_only_its_own_identity",
     "2022-31030": "session_test.long_logs_and_outputs_are_read_in_bounded_steps",
-    "2024-40635": "boundaries.images_and_volumes_cannot_redirect_system_directories_or_become_root",
+    "2024-40635 2026-46680": "boundaries.images_and_volumes_cannot_redirect_system_directories_or_become_root",
+    "2022-23471 2025-64329 2026-53495": "session_test.abandoned_and_failed_commands_leave_no_open_files",
+    "2023-25153": "image_store_test.the_size_of_imported_documents_is_limited",
+    "2026-53493": "image_store_test.the_nesting_of_indexes_is_limited",
+    "2026-95839": "image.documents_with_digests_that_are_paths_are_refused",
+    "GHSA-5j5w-g665-5m35": "image.a_document_cannot_be_both_an_index_and_a_manifest",
+    "GHSA-7ww5-4wqc-m92c": "spec.interrupt_and_throttling_counters_are_masked",
+    "GHSA-hc94-p972-ch66": "blob_test.more_bytes_than_announced_are_an_error",
 }
 NOT_APPLICABLE = {
     "2018-1002101 2021-25736 2021-25749 2023-3676 2023-3893 2023-3955 2023-5528 2024-5321 2024-9042": "Windows only",
-    "2018-1002102 2020-8559 2020-8561": "The client for kubelets and webhooks has no code that follows a redirect.",
+    "2026-19444 2026-76654": "Windows only",
+    "2018-1002102 2020-8561": "The client for kubelets and webhooks has no code that follows a redirect.",
     "2019-11243 2019-11255": "The fault is in client-go or in a CSI sidecar, which users bring themselves.",
     "2019-11248 2025-0426": "The kubelet has no profiling or checkpoint endpoint.",
     "2020-8555 2020-8563 2020-8566 2025-13281": "There are no in-tree provisioners or cloud providers for these systems.",
     "2020-15257": "There is no shim, and conmon listens on no abstract socket.",
-    "2025-1974 2025-24513": "There is no admission controller that tests a configuration.",
+    "2025-1974 2025-24513 2026-24514": "There is no admission controller that tests a configuration.",
     "2019-5736 2021-30465 2021-43784 2023-25809 2024-45310": "The fix is inside runc or crun, which Troupe runs unchanged.",
+    "2023-2878 2024-3744 2025-7445 2026-3864 2026-3865": (
+        "The fault is in a CSI driver or an add-on, which users bring themselves."
+    ),
+    "2024-9486 2024-9594 2025-7342": "The fault is in the VM images of Image Builder.",
+    "2020-8570 2021-25738 2025-9708": "The fault is in the Java or C# client.",
+    "2019-9512": "The nghttp2 library, not Troupe, responds to pings and limits the queue of responses.",
+    "2020-8553": "A password list is named by the hash of its content, not by the names of its namespace and Secret.",
+    "2021-25735": "Validation gets the old object as a constant, so it cannot change the object that webhooks receive.",
+    "2021-43816": "The embedded runtime does not relabel files for SELinux.",
+    "2023-2727": "There is no ImagePolicyWebhook plugin.",
+    "2025-47291": "A container's cgroup is always below that of its pod. User namespaces have no code path of their own for it.",
+    "2026-24513": "There is no backend for custom errors that could replace the response of an auth-url.",
+    "2026-50195 2026-53489 2026-53492 2026-95837 GHSA-5p7c-hggf-c748": "The embedded runtime does not restore checkpoints.",
+    "2026-53488": "The runtime does not read the labels of an image.",
+    "2026-95838": "An opaque whiteout sets one attribute. It does not traverse the directory.",
+    "2026-124275": "Each evaluation of a JSONPath parses its own copy, so threads share no state.",
+    "2026-153332": "The built-in kubectl rejects every auth-provider.",
+    "GHSA-8647-2jxj-p2rc": "A layer is downloaded as one stream, and its Content-Length sizes no buffer.",
+}
+REMAINING = {
+    "2020-8554": "As in Kubernetes, externalIPs are allowed unless you enable DenyServiceExternalIPs or the hardened profile.",
+    "2026-47262": "Troupe reads at most 4 MiB of an image's /etc/passwd and /etc/group, but runc still gets the whole files.",
+    "GHSA-hc94-p972-ch66": "An image can declare a huge layer, and the unpacked size of a layer has no limit.",
 }
 
 
