@@ -131,11 +131,6 @@ verdict pod(const question& q) {
   return refused("can only list/watch pods with spec.nodeName field selector");
 }
 
-verdict attachment(const question& q) {
-  if (q.r.verb != "get") return refused("can only get individual resources of this type");
-  return by_reference(q);
-}
-
 verdict resource_slice(const question& q) {
   if (!q.r.subresource.empty()) return refused("cannot authorize ResourceSlice subresources");
   // The node of a new slice is in its body, which admission sees.
@@ -167,7 +162,7 @@ rule rule_of(const attributes& r) {
   if (r.api_group == "certificates.k8s.io" && r.resource == "podcertificaterequests") return pod_certificate_request;
   if (r.api_group == "coordination.k8s.io" && r.resource == "leases") return lease;
   if (r.api_group == "storage.k8s.io" && r.resource == "csinodes") return csi_node;
-  if (r.api_group == "storage.k8s.io" && r.resource == "volumeattachments") return attachment;
+  if (r.api_group == "storage.k8s.io" && r.resource == "volumeattachments") return get_one;
   if (r.api_group == "resource.k8s.io" && r.resource == "resourceclaims") return get_one;
   if (r.api_group == "resource.k8s.io" && r.resource == "resourceslices") return resource_slice;
   return nullptr;

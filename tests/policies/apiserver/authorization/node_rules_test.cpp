@@ -23,6 +23,14 @@ attributes ask(std::string verb, std::string group, std::string resource, std::s
           .field_selector = std::move(fields)};
 }
 
+TEST(node_rules, a_node_reads_no_subresource_of_a_volume_attachment) {
+  only_mine references;
+  auto attachment = ask("get", "storage.k8s.io", "volumeattachments", "mine");
+  EXPECT_EQ(authorize_node(attachment, &references).outcome, decision::allow);
+  attachment.subresource = "status";
+  EXPECT_EQ(authorize_node(attachment, &references).outcome, decision::no_opinion);
+}
+
 TEST(node_rules, what_a_node_may) {
   const attributes cases[] = {
       ask("get", "", "nodes", "n1"),
