@@ -65,6 +65,7 @@ COVERED = {
     "2019-16884 2019-19921 2023-27561 2023-28642 2025-31133 2025-52565 2025-52881 2026-41579": (
         "boundaries.images_and_volumes_cannot_redirect_system_directories_or_become_root"
     ),
+    "2021-30465": "nested_volumes_test.a_link_that_appears_after_the_check_does_not_redirect_a_mount",
     "2024-21626": "advisories.a_container_gets_only_its_own_identity",
     # containerd
     "2020-15157": "repository_test.passwords_do_not_follow_to_other_servers",
@@ -73,7 +74,7 @@ COVERED = {
     "2021-41103 2024-25621": "privacy.other_users_of_the_host_read_no_secrets_tokens_and_logs",
     "2022-24769 2022-29162 2023-25173": "advisories.a_container_gets_only_its_own_identity",
     "2022-31030": "session_test.long_logs_and_outputs_are_read_in_bounded_steps",
-    "2024-40635 2026-46680": "boundaries.images_and_volumes_cannot_redirect_system_directories_or_become_root",
+    "2024-40635 2026-46680 2026-47262": "boundaries.images_and_volumes_cannot_redirect_system_directories_or_become_root",
     "2022-23471 2025-64329 2026-53495": "session_test.abandoned_and_failed_commands_leave_no_open_files",
     "2023-25153": "image_store_test.the_size_of_imported_documents_is_limited",
     "2026-53493": "image_store_test.the_nesting_of_indexes_is_limited",
@@ -91,7 +92,7 @@ NOT_APPLICABLE = {
     "2020-8555 2020-8563 2020-8566 2025-13281": "There are no in-tree provisioners or cloud providers for these systems.",
     "2020-15257": "There is no shim, and conmon listens on no abstract socket.",
     "2025-1974 2025-24513 2026-24514": "There is no admission controller that tests a configuration.",
-    "2019-5736 2021-30465 2021-43784 2023-25809 2024-45310": "The fix is inside runc or crun, which Troupe runs unchanged.",
+    "2019-5736 2021-43784 2023-25809 2024-45310": "The fix is inside runc or crun, which Troupe runs unchanged.",
     "2023-2878 2024-3744 2025-7445 2026-3864 2026-3865": (
         "The fault is in a CSI driver or an add-on, which users bring themselves."
     ),
@@ -113,7 +114,6 @@ NOT_APPLICABLE = {
 }
 REMAINING = {
     "2020-8554": "As in Kubernetes, externalIPs are allowed unless you enable DenyServiceExternalIPs or the hardened profile.",
-    "2026-47262": "Troupe reads at most 4 MiB of an image's /etc/passwd and /etc/group, but runc still gets the whole files.",
     "GHSA-hc94-p972-ch66": "An image can declare a huge layer, and the unpacked size of a layer has no limit.",
 }
 

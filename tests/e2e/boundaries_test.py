@@ -42,6 +42,7 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
         images["unchanged"] = [layer(a=b"")], {"User": "4294967295"}
         images["link"] = [layer(data=pathlib.Path("/dev"))], {}
         images["pipe"] = [layer(**{"etc/passwd": None})], {}
+        images["groups"] = [layer(**{"etc/group": b"#" * (4 << 20) + b"\n1000:x:0:\n"})], {}
         archive = ImageArchive()
         for name, (layers, config) in images.items():
             archive.add(f"localhost/boundary-{name}:1", layers, config)
@@ -65,6 +66,7 @@ def test_images_and_volumes_cannot_redirect_system_directories_or_become_root(k)
         waits_with(k, "large", "runAsNonRoot")
         waits_with(k, "unchanged", "not a valid UID")
         waits_with(k, "pipe", "/etc/passwd must be a regular file")
+        waits_with(k, "groups", "/etc/group must not be larger than 4 MiB")
         waits_with(k, "link", "can replace /dev")
         waits_with(k, "devices", "can replace /dev")
         waits_with(k, "root", "the volume at /v/root would replace /")

@@ -304,7 +304,6 @@ backend::result<oci::spec_input> container_manager::spec_input(const sandbox_rec
                                                                const stored_image& image) const {
   auto& pod = s.status.config;
   auto root = where_.container(c.status.id) + "/rootfs";
-  constexpr std::size_t account_file_limit = 4 * 1024 * 1024;
   auto who = oci::resolve_identity(image.user, c.status.config.secure,
                                    files::read_in_root(root, "/etc/passwd", account_file_limit),
                                    files::read_in_root(root, "/etc/group", account_file_limit));

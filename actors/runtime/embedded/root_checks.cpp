@@ -30,7 +30,7 @@ policies::oci::mount_layout layout_of_root(const std::string& root, std::string&
           }};
 }
 
-/// runc reads these files, and would wait for a pipe or a terminal.
+/// runc reads these files. It would wait for a pipe or a terminal, and would use entries that are beyond our limit.
 files::outcome check_account_files(const policies::oci::mount_layout& mounts) {
   for (const char* name : {"/etc/passwd", "/etc/group"}) {
     const auto found = mounts.resolve(name);
@@ -38,6 +38,8 @@ files::outcome check_account_files(const policies::oci::mount_layout& mounts) {
     std::error_code missing;
     if (found->host_path.empty() ? found->path != "/dev/null" : std::filesystem::is_fifo(found->host_path, missing))
       return tl::unexpected(fmt::format("{} must be a regular file", name));
+    if (const auto size = std::filesystem::file_size(found->host_path, missing); !missing && size > account_file_limit)
+      return tl::unexpected(fmt::format("{} must not be larger than {} MiB", name, account_file_limit >> 20));
   }
   return {};
 }

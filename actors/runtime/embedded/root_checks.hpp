@@ -7,6 +7,9 @@
 /// checks keep images and volumes from leading it to files of the host.
 namespace troupe::actors::runtime {
 
+/// The maximum size of /etc/passwd and /etc/group in bytes
+inline constexpr std::size_t account_file_limit = std::size_t{4} << 20;
+
 /// Fails unless /dev, /proc and /sys in the image are directories or missing.
 [[nodiscard]] files::outcome check_system_directories(const std::string& root);
 /// Returns the path, without the image's links, at which a mount at `path` appears. The path need not exist.
