@@ -2,6 +2,7 @@
 #include "policies/framework/tunable.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/binary_serializer.hpp>
+#include <spdlog/spdlog.h>
 #include <vector>
 
 namespace troupe::actors::link {
@@ -44,14 +45,19 @@ net::link::judge judge_for(const policies::cluster::node_identity& peer, std::sh
                            std::shared_ptr<const reachable> ids) {
   using net::link::frame;
   using net::link::verdict;
-  return [=](const frame& f) {
+  return [=, warnings_left = 10](const frame& f) mutable {
     if (f.what == frame::kind::handshake) return claims->claim(f.node, peer.id) ? verdict::pass : verdict::close;
     if (peer.control_plane) return verdict::pass;
     // CAF matches a response only by its ID, so a worker could otherwise respond in place of the store.
-    if (f.is_unrequested) return verdict::drop;
-    if ((f.to_writer && is_session_message(f.types)) || ids->contains(f.to)) return verdict::pass;
+    if (!f.is_unrequested && ((f.to_writer && is_session_message(f.types)) || ids->contains(f.to)))
+      return verdict::pass;
+    if (!f.is_unrequested && !f.to_writer) return verdict::close;
     // The link stays open, because an honest node returns an error for a one-way message that it does not know.
-    return f.to_writer ? verdict::drop : verdict::close;
+    if (warnings_left > 0) {
+      --warnings_left;
+      spdlog::warn("link: message_dropped node={} response={} types={:?}", peer.id, f.is_unrequested, f.types);
+    }
+    return verdict::drop;
   };
 }
 
