@@ -1,4 +1,5 @@
 #include "actors/apiserver/sessions/stream_session.hpp"
+#include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 
@@ -56,7 +57,7 @@ struct connection_state {
   }
   void from_node(streams::channel from, const std::string& bytes) {
     if (from == streams::channel::status) {
-      failure += bytes;
+      append_node_status(failure, bytes);
       return;
     }
     auto pending = wire_end->write(bytes);

@@ -1,5 +1,6 @@
 #include "actors/apiserver/sessions/log_session.hpp"
 #include "actors/apiserver/sessions/client_end.hpp"
+#include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/framework/base/inspect.hpp"
 
 namespace troupe::actors::apiserver {
@@ -36,6 +37,7 @@ task<> log_session_state::open() {
 void log_session_state::data(const std::string& bytes) {
   // The lines may overtake the answer that the kubelet's end is open: it came by way of two actors more.
   if (!stream) {
+    if (early.size() + bytes.size() > early_output_max) return self->quit();
     early += bytes;
     return;
   }

@@ -20,7 +20,7 @@ struct log_session_state {
   session_config config;
   caf::actor peer;
   net::streams::long_answer stream; ///< empty until the kubelet has answered
-  std::string early;               ///< lines that came before that answer; bounded by the credit
+  std::string early;               ///< lines that came before that answer
   bool ended = false;              ///< the kubelet's end has sent everything
   std::uint32_t owed = 0; ///< bytes passed on whose credit was not granted yet
 };

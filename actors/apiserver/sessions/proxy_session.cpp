@@ -1,6 +1,7 @@
 #include "actors/apiserver/sessions/proxy_session.hpp"
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/apiserver/sessions/client_end.hpp"
+#include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/apiserver/sessions/proxy_fields.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "net/http/h1_encode.hpp"
@@ -93,7 +94,7 @@ void proxy_session_state::push() {
 
 void proxy_session_state::from_node(streams::channel from, const std::string& bytes) {
   if (from == streams::channel::status) {
-    failure += bytes;
+    append_node_status(failure, bytes);
     return;
   }
   owed += static_cast<std::uint32_t>(bytes.size());

@@ -1,4 +1,5 @@
 #include "actors/apiserver/sessions/stream_session.hpp"
+#include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/framework/base/inspect.hpp"
 
 namespace troupe::actors::apiserver {
@@ -58,15 +59,18 @@ void stream_session_state::upgrade() {
   self->quit();
 }
 
+void stream_session_state::hold_early(streams::channel to, const std::string& bytes) {
+  early_bytes += bytes.size() + 1; // Empty messages take memory too.
+  if (early_bytes > early_output_max) return self->quit();
+  early.emplace_back(to, bytes);
+}
+
 void stream_session_state::from_node(streams::channel to, const std::string& bytes) {
   if (to == streams::channel::status) {
-    status += bytes;
+    append_node_status(status, bytes);
     return;
   }
-  if (settling) {
-    early.emplace_back(to, bytes);
-    return;
-  }
+  if (settling) return hold_early(to, bytes);
   auto pending = remote->write(static_cast<wire::channel>(to), bytes);
   if (!pending) return self->quit();
   owed += static_cast<std::uint32_t>(bytes.size());
@@ -79,10 +83,7 @@ void stream_session_state::drained() {
 
 void stream_session_state::node_closed(streams::channel which) {
   if (which != streams::channel::status) return;
-  if (settling) { // Ended before the client was ready: keep the answer for then.
-    early.emplace_back(streams::channel::status, std::string{});
-    return;
-  }
+  if (settling) return hold_early(streams::channel::status, {}); // The client gets the status once it is ready.
   remote->finish(status.empty() ? R"({"metadata":{},"status":"Success"})" : status);
   self->quit();
 }

@@ -24,6 +24,7 @@ struct stream_session_state {
   void upgrade();
   void start(const net::streams::remote_streams_ptr& ready);
   void settled();
+  void hold_early(streams::channel to, const std::string& bytes);
   void from_node(streams::channel to, const std::string& bytes);
   void from_client(streams::channel from, std::string bytes);
   void node_closed(streams::channel which);
@@ -37,7 +38,8 @@ struct stream_session_state {
   streams::request wanted;
   caf::actor peer;
   net::streams::remote_streams_ptr remote; ///< null until the connection is upgraded
-  std::deque<std::pair<streams::channel, std::string>> early; ///< output while settling; bounded by the credit
+  std::deque<std::pair<streams::channel, std::string>> early; ///< output while settling
+  std::size_t early_bytes = 0;
   bool settling = true;            ///< the client is not known to be ready for output
   std::string status;              ///< the Status that ends the session
   std::uint32_t owed = 0;          ///< bytes passed on whose credit was not granted yet

@@ -17,6 +17,7 @@ struct log_session_test : api_fixture {
     auto kubelet = own(sys.spawn([this]() -> caf::behavior {
       return {[this](open_atom, const shared<streams::request>&, const caf::actor& client) {
         session = client;
+        if (!early_output.empty()) actors::notify(client, data_atom::value, streams::channel::out, early_output);
         return foreign_end ? foreign_end : node_end;
       }};
     }));
@@ -47,6 +48,7 @@ struct log_session_test : api_fixture {
   offline clients;
   offline::call client_call;
   caf::actor node_end, foreign_end, session;
+  std::string early_output;
 };
 
 TEST_F(log_session_test, an_error_of_the_node_follows_the_lines) {
@@ -64,6 +66,14 @@ TEST_F(log_session_test, a_lost_node_aborts_the_response) {
   caf::anon_send_exit(node_end, caf::exit_reason::kill);
   settle();
   EXPECT_TRUE(client_call.got->aborted);
+}
+
+struct flooded_log_session_test : log_session_test {
+  flooded_log_session_test() { early_output.assign(std::size_t{2} << 20, 'x'); }
+};
+
+TEST_F(flooded_log_session_test, output_beyond_the_credit_fails_the_request) {
+  EXPECT_EQ(client_call.got->status, 500);
 }
 
 struct foreign_log_session_test : log_session_test {
