@@ -73,6 +73,9 @@ tl::expected<manifest_document, std::string> parse_manifest(std::string_view tex
   auto* config = api::find(*doc, {"config"});
   auto* layers = api::array_at(*doc, {"layers"});
   if (!config || !layers) return tl::unexpected(std::string("the image manifest has no config or no layers"));
+  constexpr std::size_t layers_max = 2000; // An overlay has at most 500, but a manifest can repeat a layer.
+  if (layers->size() > layers_max)
+    return tl::unexpected("the image has more than " + std::to_string(layers_max) + " layers");
   auto c = read_descriptor(*config);
   if (!c) return tl::unexpected(c.error());
   out.config = std::move(*c);

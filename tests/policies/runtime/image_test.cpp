@@ -1,4 +1,5 @@
 #include "policies/runtime/image.hpp"
+#include "policies/api/json.hpp"
 #include <gtest/gtest.h>
 #include <random>
 
@@ -78,6 +79,14 @@ TEST(image, names_of_annotations_are_completed) {
   EXPECT_EQ(name_of_annotation("bb"), "docker.io/library/bb:latest");
   EXPECT_EQ(name_of_annotation("docker.io/library/busybox:1.35"), "docker.io/library/busybox:1.35");
   EXPECT_EQ(name_of_annotation(""), "");
+}
+
+TEST(image, the_number_of_layers_is_limited) {
+  const api::json::object blob{{"digest", "sha256:" + std::string(64, 'a')}, {"size", 1}};
+  for (const std::size_t count : {2000, 2001}) {
+    const api::json::object manifest{{"config", blob}, {"layers", api::json::array(count, blob)}};
+    EXPECT_EQ(parse_manifest(api::json::serialize(manifest)).has_value(), count == 2000);
+  }
 }
 
 TEST(image, damaged_documents_are_read_without_harm) {
