@@ -78,11 +78,16 @@ export function kindOf(apiVersion: string, kind: string): Kind | undefined {
   return kinds.value.find((k) => k.group === group && k.kind === kind);
 }
 
+/** Names come from other users' references. Servers decode a path before they split it, so escape these twice. */
+function segmentOf(name: string): string {
+  return encodeURIComponent(name.replaceAll("/", "%2F").replace(/^\.(?=\.?$)/, "%2E"));
+}
+
 export function pathOf(kind: Kind, ns = "", name = "", subresource = ""): string {
   const parts = kind.group ? ["apis", kind.group, kind.version] : ["api", kind.version];
   if (kind.namespaced && ns) parts.push("namespaces", ns);
   parts.push(kind.resource);
   if (name) parts.push(name);
   if (subresource) parts.push(subresource);
-  return `/${parts.map(encodeURIComponent).join("/")}`;
+  return `/${parts.map(segmentOf).join("/")}`;
 }
