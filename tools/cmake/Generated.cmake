@@ -26,8 +26,10 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/tables/view
 execute_process(COMMAND ${Python3_EXECUTABLE} tools/tables/views.py ${generated}
                 WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMAND_ERROR_IS_FATAL ANY)
 
-# gRPC messages and stubs. Only etcd's messages are on a hot path.
-set(messages "")
+# gRPC messages and stubs. Only etcd's messages are on a hot path. The rest is compiled as two units, because most of the
+# time goes into the headers of gRPC and protobuf.
+set(outputs "")
+set(cold_messages "")
 set(stubs "")
 foreach(proto net/cri/runtime net/csi/csi net/csi/registration net/devices/dra net/devices/plugin
               net/devices/pod_resources net/etcd/rpc)
@@ -36,18 +38,21 @@ foreach(proto net/cri/runtime net/csi/csi net/csi/registration net/devices/dra n
     COMMAND ${PROTOC} -I ${CMAKE_SOURCE_DIR} --cpp_out=${generated} --grpc_out=${generated}
             --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN} ${proto}.proto
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} DEPENDS ${proto}.proto)
-  list(APPEND messages ${output}.pb.cc)
-  list(APPEND stubs ${output}.grpc.pb.cc)
+  list(APPEND outputs ${output}.pb.cc)
+  string(APPEND stubs "#include \"${proto}.grpc.pb.cc\"\n")
   if(NOT proto MATCHES "etcd")
-    set_source_files_properties(${output}.pb.cc PROPERTIES COMPILE_OPTIONS -O0)
+    string(APPEND cold_messages "#include \"${proto}.pb.cc\"\n")
   endif()
 endforeach()
-add_custom_target(grpc_headers DEPENDS ${messages})
-add_library(grpc_messages STATIC ${messages})
+file(CONFIGURE OUTPUT ${generated}/grpc_stubs.cpp CONTENT "${stubs}")
+file(CONFIGURE OUTPUT ${generated}/grpc_messages.cpp CONTENT "${cold_messages}")
+set_source_files_properties(${generated}/grpc_messages.cpp PROPERTIES COMPILE_OPTIONS -O0)
+add_custom_target(grpc_headers DEPENDS ${outputs})
+add_library(grpc_messages STATIC ${generated}/grpc_messages.cpp ${generated}/net/etcd/rpc.pb.cc)
 add_dependencies(grpc_messages grpc_headers)
 target_link_libraries(grpc_messages PUBLIC troupe_protobuf PRIVATE troupe_flags)
 target_compile_options(grpc_messages PRIVATE -w)
-add_library(grpc_stubs STATIC ${stubs})
+add_library(grpc_stubs STATIC ${generated}/grpc_stubs.cpp)
 target_link_libraries(grpc_stubs PUBLIC grpc_messages troupe_grpc PRIVATE troupe_flags)
 target_compile_options(grpc_stubs PRIVATE -w -O0)
 
