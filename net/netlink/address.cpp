@@ -31,7 +31,7 @@ void deprecate(request<ifaddrmsg>& m, std::uint32_t valid_seconds) {
 tl::expected<std::vector<address>, std::string> addresses() {
   request<ifaddrmsg> m(RTM_GETADDR, NLM_F_DUMP);
   std::vector<address> out;
-  auto error = exchange(m.header, [&](const nlmsghdr* h) {
+  auto error = dump_into(out, m.header, [&](const nlmsghdr* h) {
     auto* info = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(h));
     if (info->ifa_family != AF_INET && info->ifa_family != AF_INET6) return;
     address a{info->ifa_index, {}, info->ifa_prefixlen, (info->ifa_flags & IFA_F_PERMANENT) != 0};

@@ -101,7 +101,7 @@ outcome enable_hairpin(const std::string& port) {
 tl::expected<std::vector<link>, std::string> links() {
   request<ifinfomsg> m(RTM_GETLINK, NLM_F_DUMP);
   std::vector<link> out;
-  if (auto error = exchange(m.header, [&](const nlmsghdr* h) { out.push_back(read_link(h)); }))
+  if (auto error = dump_into(out, m.header, [&](const nlmsghdr* h) { out.push_back(read_link(h)); }))
     return failure("list network interfaces", error);
   return out;
 }

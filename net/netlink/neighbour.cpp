@@ -25,7 +25,7 @@ tl::expected<std::vector<entry>, std::string> dump(const std::string& device, st
   m.body->ndm_family = family;
   if (family == AF_UNSPEC) mnl_attr_put_u32(m.header, NDA_IFINDEX, index);
   std::vector<entry> out;
-  auto error = exchange(m.header, [&](const nlmsghdr* h) {
+  auto error = dump_into(out, m.header, [&](const nlmsghdr* h) {
     auto* info = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
     if (static_cast<unsigned>(info->ndm_ifindex) != index || (info->ndm_state & NUD_PERMANENT) == 0)
       return;

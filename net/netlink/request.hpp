@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/text/ip.hpp"
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <functional>
 #include <libmnl/libmnl.h>
@@ -31,6 +32,16 @@ template <class Body> struct request {
 
 /// Sends a request and reads until its acknowledgement or the end of its dump. 0, or the error's number.
 [[nodiscard]] int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message = {});
+
+/// Runs a dump whose handler fills `out`. The kernel interrupts a dump if the list changes, so this starts it again.
+[[nodiscard]] int dump_into(auto& out, nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message) {
+  int error = EINTR;
+  for (int attempts = 10; error == EINTR && attempts > 0; --attempts) {
+    out.clear();
+    error = netlink::exchange(header, on_message);
+  }
+  return error;
+}
 
 [[nodiscard]] tl::unexpected<std::string> failure(std::string_view what, int error);
 

@@ -45,7 +45,7 @@ void read_attribute(const nlattr* a, route& out, std::uint32_t& table) {
 tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
   request<rtmsg> m(RTM_GETROUTE, NLM_F_DUMP);
   std::vector<route> out;
-  auto error = exchange(m.header, [&](const nlmsghdr* h) {
+  auto error = dump_into(out, m.header, [&](const nlmsghdr* h) {
     auto* info = static_cast<const rtmsg*>(mnl_nlmsg_get_payload(h));
     if (info->rtm_family != AF_INET && info->rtm_family != AF_INET6) return;
     route r;

@@ -1,6 +1,8 @@
+#include "net/netlink/request.hpp"
 #include "scratch_network.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
+#include <linux/rtnetlink.h>
 #include <unistd.h>
 
 namespace troupe::net::netlink {
@@ -29,6 +31,23 @@ TEST(link, a_bridge_is_made_up_and_removed_and_both_may_be_repeated) {
     for (int i = 0; i < 2; ++i) EXPECT_TRUE(remove_link("tr-test"));
     all = *links();
     EXPECT_FALSE(find(all, "tr-test"));
+  });
+}
+
+TEST(link, a_dump_starts_again_if_an_interface_appears_during_it) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root: makes a network namespace";
+  in_new_network([] {
+    for (unsigned i = 0; i < 64; ++i) // The list must not fit into the first responses.
+      ASSERT_TRUE(make_bridge("tr-" + std::to_string(i), 0x0af40101 + i, 1450));
+    request<ifinfomsg> all(RTM_GETLINK, NLM_F_DUMP);
+    std::vector<int> seen;
+    int attempts = 0;
+    const int error = dump_into(seen, all.header, [&](const nlmsghdr*) {
+      if (seen.empty() && ++attempts == 1) (void)make_bridge("tr-late", 0x0af40201, 1450);
+      seen.push_back(attempts);
+    });
+    EXPECT_EQ(error, 0);
+    EXPECT_EQ(seen, std::vector<int>(links()->size(), 2));
   });
 }
 
