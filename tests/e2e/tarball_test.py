@@ -39,7 +39,7 @@ def install_over_http(tarball, prefix):
     with http.server.HTTPServer(("127.0.0.1", 0), handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         url = f"http://127.0.0.1:{server.server_port}/{tarball.name}"
-        install = [str(tarball.parent / "install.sh"), "--prefix", str(prefix), url]
+        install = [str(tarball.parent / "install.sh"), "--prefix", f"{prefix}/", url]
         expect_in("pass --sha256", run_command(install).stderr)
         expect_in("the SHA-256 of", run_command([*install, "--sha256", "0" * 64]).stderr)
         expect_equal(list(prefix.glob("*/*")), [])

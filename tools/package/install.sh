@@ -47,6 +47,7 @@ done
 case $prefix in
   [!/]* | *[!A-Za-z0-9/._+-]*) fail "--prefix must be an absolute path without spaces or special characters" ;;
 esac
+prefix=$(echo "$prefix" | sed 's|//*|/|g; s|/$||')
 case $sha256,$source in
   ,http://*) fail "a checksum that comes over plain HTTP proves nothing; pass --sha256" ;;
 esac
@@ -55,7 +56,7 @@ home=$prefix/lib/troupe link=$prefix/bin/troupe unit=$prefix/lib/systemd/system/
 for directory in "$home" "$home.previous"; do
   [ ! -e "$directory" ] || [ -f "$directory/tarball.sha256" ] || fail "$directory is not from a tarball; move it away"
 done
-[ ! -e "$link" ] || [ "$(readlink "$link")" = "$home/bin/troupe" ] || fail "$link is not from a tarball; move it away"
+[ ! -e "$link" ] || [ "$link" -ef "$home/bin/troupe" ] || fail "$link is not from a tarball; move it away"
 
 umask 022
 mkdir -p "$prefix/lib" "$prefix/bin"
