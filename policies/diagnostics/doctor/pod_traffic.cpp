@@ -39,8 +39,9 @@ node_probe plan_probe(const json::value& node, const probe_options& options) {
     return skip("the node has another CPU architecture", "Run the command on a host with that architecture.");
   const auto image = options.image.empty() ? smallest_image(node) : options.image;
   if (image.empty())
-    return skip("the node has no image", "Set --image, or load any image with 'troupe image load' and wait until the "
-                                         "node's status lists it.");
+    return skip("the node's status lists no image",
+                "Set --image, or load any image with 'troupe image load' and wait until the "
+                "node's status lists it.");
   return {name, image};
 }
 

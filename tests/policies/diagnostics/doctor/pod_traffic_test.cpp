@@ -13,7 +13,7 @@ TEST(doctor_pod_traffic, a_ready_node_uses_its_smallest_image) {
   EXPECT_EQ(plan({"amd64", ""}).image, "s:1");
   EXPECT_EQ(plan({"arm64", ""}).skipped, "the node has another CPU architecture");
   api::erase_at(node, {"status", "images"});
-  EXPECT_EQ(plan({"amd64", ""}).skipped, "the node has no image");
+  EXPECT_EQ(plan({"amd64", ""}).skipped, "the node's status lists no image");
   EXPECT_EQ(plan({"amd64", "mine"}).image, "mine");
   api::erase_at(node, {"status", "conditions"});
   EXPECT_EQ(plan({"amd64", "mine"}).skipped, "the node is not Ready");
