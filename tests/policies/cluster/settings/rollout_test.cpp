@@ -179,5 +179,62 @@ TEST_F(settings_rollout, a_report_is_escaped_but_flags_stay_exact) {
   EXPECT_EQ(received.flags, sent.flags);
 }
 
+TEST_F(settings_rollout, a_worker_cannot_revert_a_setting_that_it_shares_with_the_api_server) {
+  auto known = sample_catalog();
+  known.definitions["profile"].needed_by = component_set{component::apiserver, component::kubelet};
+  rollout hardening(known);
+  hardening.hosts = plan.hosts;
+  const value_map hardened{{"profile", "hardened"}};
+  hardening.import_objects(hardened);
+  requests[4].report.failure = {digest_of(hardened), "no space"};
+  EXPECT_EQ(hardening.sync(4, requests[4]).values, hardened);
+  EXPECT_EQ(hardening.state.failure, "");
+  EXPECT_EQ(stalled_hosts(hardening), "n4 lacks the cluster's settings: no space");
+}
+
+TEST_F(settings_rollout, a_silent_worker_cannot_revert_a_setting_of_the_control_plane) {
+  plan.import_objects({{"audit", "on"}, {"port", "8080"}});
+  EXPECT_TRUE(sync(4, true).has_turn);
+  plan.advance(turn_timeout);
+  for (std::uint64_t id = 1; id <= 3; ++id)
+    take_turn(id);
+  plan.advance(idle_timeout);
+  EXPECT_EQ(phase(), "Complete");
+  EXPECT_TRUE(stalled_hosts(plan).starts_with("n4 "));
+}
+
+TEST_F(settings_rollout, a_worker_reverts_a_change_that_only_concerns_workers) {
+  plan.import_objects(audit_on);
+  plan.advance(idle_timeout);
+  plan.import_objects({{"audit", "on"}, {"port", "8080"}});
+  requests[4].report.failure = {digest_of(sync(4, true).values), "port in use"};
+  sync(4);
+  EXPECT_EQ(plan.state.failure, "n4: port in use");
+}
+
+TEST_F(settings_rollout, a_worker_makes_others_wait_only_once_per_revision) {
+  plan.import_objects(audit_on);
+  sync(4, true);
+  plan.advance(turn_timeout);
+  const auto expired = plan.state;
+  EXPECT_TRUE(sync(4, true).has_turn);
+  EXPECT_TRUE(plan.state == expired) << "a change would restart the timeouts";
+  EXPECT_TRUE(sync(1, true).has_turn);
+  EXPECT_FALSE(sync(4, true).has_turn);
+  take_turn(1);
+  plan.import_objects({{"port", "8080"}});
+  EXPECT_TRUE(sync(4, true).has_turn);
+  EXPECT_FALSE(sync(1, true).has_turn);
+}
+
+TEST_F(settings_rollout, a_report_cannot_add_a_line_about_another_host) {
+  plan.import_objects({{"port", "8080"}});
+  requests[4].report.overrides["port\nn9: Current"] = "digest";
+  requests[4].report.failure = {"digest", "no space\nn9: Current"};
+  sync(4);
+  EXPECT_EQ(status_data(plan).at("hosts").find("\nn9"), std::string::npos);
+  EXPECT_EQ(stalled_hosts(plan).find("\nn9"), std::string::npos);
+}
+
 } // namespace
 } // namespace troupe::policies::stored_settings
