@@ -1,5 +1,6 @@
 #include "policies/cluster/settings/messages.hpp"
 #include "policies/api/untrusted_json.hpp"
+#include <algorithm>
 
 namespace troupe::policies::stored_settings {
 
@@ -21,6 +22,14 @@ settings_version read_version(const api::json::object& document) {
       out.seeds[std::string(each.key())] = {std::string(api::string_at(each.value(), {"value"})),
                                             static_cast<std::uint64_t>(api::int_at(each.value(), {"owner"}))};
   return out;
+}
+
+std::set<std::uint64_t> read_past_holders(const api::json::object& document) {
+  std::set<std::uint64_t> nodes;
+  if (const auto* saved = api::array_at(document, {"pastHolders"}))
+    for (const auto& each : *saved)
+      if (each.is_int64()) nodes.insert(static_cast<std::uint64_t>(each.get_int64()));
+  return nodes;
 }
 
 /// Cuts at a space, so that the result stays valid UTF-8.
@@ -58,7 +67,11 @@ sync_request read_sync_request(const api::json::object& document) {
   // The report is printed. The values of flags must stay exact.
   api::json::value escaped(document);
   api::sanitize_untrusted(escaped);
-  return {read_report(escaped.get_object()), values_at(document, "flags"), api::bool_at(document, {"starting"}),
+  auto report = read_report(escaped.get_object());
+  // The status has one line for each host, so a line break could imitate another host.
+  std::ranges::replace(report.failure.cause, '\n', ' ');
+  std::erase_if(report.overrides, [](const auto& each) { return each.first.find('\n') != std::string::npos; });
+  return {std::move(report), values_at(document, "flags"), api::bool_at(document, {"starting"}),
           api::bool_at(document, {"wantsTurn"}), api::bool_at(document, {"degraded"})};
 }
 
@@ -87,6 +100,8 @@ api::json::object to_json(const rollout_state& state) {
                         {"invalid", state.invalid},
                         {"desired", version_to_json(state.desired)}};
   if (state.stable != state.desired) out["stable"] = version_to_json(state.stable);
+  for (const auto id : state.past_holders)
+    api::ensure_array(out, "pastHolders").emplace_back(static_cast<std::int64_t>(id));
   return out;
 }
 
@@ -102,7 +117,8 @@ tl::expected<rollout_state, std::string> read_rollout(const api::json::object& d
                        static_cast<std::uint64_t>(api::int_at(document, {"holder"})),
                        api::int_at(document, {"turns"}),
                        std::string(api::string_at(document, {"failure"})),
-                       std::string(api::string_at(document, {"invalid"}))};
+                       std::string(api::string_at(document, {"invalid"})),
+                       read_past_holders(document)};
 }
 
 } // namespace troupe::policies::stored_settings

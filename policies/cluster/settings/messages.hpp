@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/cluster/settings/catalog.hpp"
 #include <cstdint>
+#include <set>
 
 /// What hosts and the cluster exchange and store about settings (docs/reference/formats/joining.md).
 namespace troupe::policies::stored_settings {
@@ -57,6 +58,8 @@ struct rollout_state {
   std::int64_t turns = 0;   ///< How often a node has become the holder
   std::string failure{};    ///< Why `desired` was reverted
   std::string invalid{};    ///< Why the API objects were not accepted as `desired`
+  /// The nodes without a store or an API server that have become the holder in this revision
+  std::set<std::uint64_t> past_holders{};
 
   [[nodiscard]] const settings_version& target() const { return failure.empty() ? desired : stable; }
   bool operator==(const rollout_state&) const = default;

@@ -14,6 +14,19 @@ bool may_seed(const member_host& host, const definition& setting) {
          host.components.has_any(setting.needed_by - cluster::worker_components);
 }
 
+/// A revert undoes the whole change on all hosts, so a worker must not cause one that reaches the control plane.
+bool may_revert(const rollout& current, const member_host& host) {
+  const auto from = current.merged(current.state.stable), to = current.merged(current.state.target());
+  for (const auto& [name, setting] : current.known().definitions) {
+    const bool is_unchanged =
+        from.contains(name) ? to.contains(name) && from.at(name) == to.at(name) : !to.contains(name);
+    if (is_unchanged || may_seed(host, setting)) continue;
+    if (!(setting.needed_by - cluster::worker_components).empty() || !host.components.has_any(setting.needed_by))
+      return false;
+  }
+  return true;
+}
+
 std::size_t bytes_in(const settings_version& version) {
   std::size_t bytes = 0;
   for (const auto& each : version.requested)
@@ -95,6 +108,7 @@ std::string rollout::blockers(const member_host& host) const {
 void rollout::begin() {
   ++state.revision;
   state.active = true;
+  state.past_holders.clear();
 }
 
 tl::expected<void, std::string> rollout::propose(settings_version next) {
@@ -187,18 +201,22 @@ sync_response rollout::sync(std::uint64_t node, const sync_request& request) {
     return {state.revision, values_for(host, version), host.components};
   }
   const auto& failure = request.report.failure;
-  if (failure.digest == expected_digest(host, state.target()) && failure.digest != expected_digest(host, state.stable))
+  if (failure.digest == expected_digest(host, state.target()) &&
+      failure.digest != expected_digest(host, state.stable) && may_revert(*this, host))
     revert(fmt::format("{}: {}", host.name, failure.cause));
   const auto seed_error = update_seeds(host, request);
   const bool may_restart = request.wants_turn && (request.is_degraded || blockers(host).empty());
   if (state.holder == node && !may_restart) state.holder = 0;
-  if (state.holder == 0 && may_restart) {
+  const bool has_turn = may_restart && (state.holder == 0 || state.holder == node);
+  const bool is_trusted = host.components.has_any(cluster::trusted_components);
+  // A worker may restart again, but other hosts wait for it only once. Otherwise it could keep the turn forever.
+  if (has_turn && state.holder == 0 && (is_trusted || !state.past_holders.contains(node))) {
+    if (!is_trusted) state.past_holders.insert(node);
     state.holder = node;
     ++state.turns;
   }
   advance({});
-  sync_response out{state.revision, values_for(host, state.target()), host.components, state.holder == node,
-                    differences(host)};
+  sync_response out{state.revision, values_for(host, state.target()), host.components, has_turn, differences(host)};
   if (!seed_error.empty()) out.differences["flags"] = "the cluster did not store this host's flags: " + seed_error;
   return out;
 }
@@ -207,7 +225,8 @@ void rollout::advance(std::chrono::nanoseconds idle) {
   if (const auto* holder = find(state.holder)) {
     if (idle < turn_timeout) return;
     state.holder = 0;
-    if (expected_digest(*holder, state.target()) != expected_digest(*holder, state.stable))
+    if (expected_digest(*holder, state.target()) != expected_digest(*holder, state.stable) &&
+        may_revert(*this, *holder))
       revert(fmt::format("{} did not return within {} s of its restart", holder->name, turn_timeout.count()));
     return;
   }
