@@ -114,5 +114,46 @@ TEST(volume_backup_index, retention_ignores_other_pvcs_and_future_dates) {
   EXPECT_EQ(found.back().taken, at(3));
 }
 
+TEST(volume_backup_queue_test, a_stuck_node_delays_the_others_once_by_a_minute) {
+  volume_backup_queue queue;
+  queue.set_due({"a", "b", "c"});
+  EXPECT_EQ(queue.start_next(std::chrono::seconds(0)).value_or(""), "a");
+  EXPECT_FALSE(queue.start_next(std::chrono::seconds(59)).has_value());
+  for (const int minute : {1, 60, 120}) {
+    queue.set_due({"a", "b", "c"});
+    for (const auto* name : {"b", "c"}) {
+      EXPECT_EQ(queue.start_next(std::chrono::minutes(minute)).value_or(""), name);
+      queue.finish(name);
+    }
+    EXPECT_FALSE(queue.start_next(std::chrono::minutes(minute)).has_value());
+  }
+  EXPECT_TRUE(queue.started_at("a") == api::duration::zero());
+}
+
+TEST(volume_backup_queue_test, a_failed_node_waits_behind_the_others) {
+  volume_backup_queue queue;
+  queue.set_due({"a", "b", "c"});
+  queue.finish(queue.start_next(api::duration::zero()).value_or(""));
+  queue.set_due({"a", "c", "d"});
+  EXPECT_EQ(queue.start_next(api::duration::zero()).value_or(""), "c");
+}
+
+TEST(volume_backup_queue_test, at_most_eight_nodes_run_at_once) {
+  volume_backup_queue queue;
+  queue.set_due({"a", "b", "c", "d", "e", "f", "g", "h", "i"});
+  for (int hour = 0; hour < 9; ++hour) {
+    EXPECT_EQ(queue.start_next(std::chrono::hours(hour)).has_value(), hour < 8);
+  }
+  queue.finish("c");
+  EXPECT_EQ(queue.start_next(std::chrono::hours(9)).value_or(""), "i");
+}
+
+TEST(volume_transfer_timeout_test, allows_a_slow_link_but_not_an_endless_transfer) {
+  EXPECT_TRUE(volume_transfer_timeout(0) == std::chrono::hours(24));
+  // 100 GiB take ten days at 1 Mbit/s.
+  EXPECT_TRUE(volume_transfer_timeout(std::uint64_t{100} << 30) > std::chrono::days(10));
+  EXPECT_TRUE(volume_transfer_timeout(UINT64_MAX) == std::chrono::days(30));
+}
+
 } // namespace
 } // namespace troupe::policies::cluster
