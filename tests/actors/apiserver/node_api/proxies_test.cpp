@@ -263,5 +263,36 @@ TEST_F(api_proxy_test, an_api_server_that_ends_is_looked_for_again) {
   EXPECT_EQ(code(), 200);
 }
 
+TEST_F(api_proxy_test, an_object_is_passed_on_as_a_body_that_the_server_decodes) {
+  start_api();
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{}, dir));
+  const auto body = api::json::parse(R"({"metadata":{"name":"n1"},"spec":{"unschedulable":"yes"}})").as_object();
+  send(apiserver::create(apiserver::admin(), {"", "v1", "nodes"}, body));
+  ASSERT_EQ(fake->state.calls.size(), 1u);
+  EXPECT_FALSE(fake->state.calls[0].object);
+  EXPECT_EQ(fake->state.calls[0].content_type, "application/json");
+  EXPECT_NE(fake->state.calls[0].body.find(R"("unschedulable":"yes")"), std::string::npos);
+  answer();
+}
+
+TEST_F(api_proxy_test, a_call_that_http_cannot_express_is_rejected) {
+  using apiserver::verb;
+  start_api();
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{}, dir));
+  const auto code_with = [&](verb method, std::string apiserver::call::*field, const std::string& value) {
+    auto request = *apiserver::list(apiserver::admin(), {"", "v1", "nodes"});
+    request.what = method;
+    request.*field = value;
+    send(share(std::move(request)));
+    return code();
+  };
+  for (const auto method : {verb::list, verb::create, verb::remove_collection, static_cast<verb>(200)})
+    EXPECT_EQ(code_with(method, &apiserver::call::name, "n1"), 400);
+  EXPECT_EQ(code_with(verb::list, &apiserver::call::ns, "a/b"), 400);
+  EXPECT_EQ(code_with(verb::patch, &apiserver::call::content_type, "a\r\nb: c"), 400);
+  EXPECT_EQ(code_with(verb::create, &apiserver::call::body, std::string(std::size_t{4} << 20, ' ')), 413);
+  EXPECT_TRUE(fake->state.calls.empty());
+}
+
 } // namespace
 } // namespace troupe::actors::node_api

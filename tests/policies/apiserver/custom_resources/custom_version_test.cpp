@@ -45,5 +45,15 @@ TEST(custom_version, no_definition_takes_the_place_of_a_built_in_type) {
   EXPECT_THAT(descriptors_of(api::object::make(body)), IsEmpty());
 }
 
+TEST(custom_version, the_selector_of_the_scale_is_a_string) {
+  const auto type = backups_with("{type: object, x-kubernetes-preserve-unknown-fields: true}",
+                                 "subresources: {scale: {specReplicasPath: .spec.size, "
+                                 "statusReplicasPath: .status.size, labelSelectorPath: .spec.pods}}");
+  const auto invalid = backup("{pods: 1}");
+  EXPECT_THAT(lines_of(version_of(type).validate(invalid, nullptr)),
+              ElementsAre(".spec.pods: Invalid value: 1: must be a string"));
+  EXPECT_TRUE(version_of(type).validate(backup("{pods: app}"), nullptr).empty());
+}
+
 } // namespace
 } // namespace troupe::policies::custom_resources

@@ -69,6 +69,15 @@ TEST(job_census, knows_whose_job_it_is) {
   EXPECT_TRUE(is_finished_job(*make_job("", "'conditions':[{'type':'Failed','status':'True'}]")));
 }
 
+TEST(job_census, an_index_keeps_its_first_result) {
+  auto job = make_job("'completionMode':'Indexed','completions':9,'backoffLimitPerIndex':0",
+                      "'completedIndexes':'0','failedIndexes':'1'");
+  job_census all(job, {make_pod("a", "Failed", {.index = 0}), make_pod("b", "Succeeded", {.index = 1}),
+                       make_pod("c", "Failed", {.index = 2}), make_pod("d", "Succeeded", {.index = 2})});
+  EXPECT_EQ(all.succeeded_indexes.text(), "0,2");
+  EXPECT_EQ(all.failed_indexes->text(), "1");
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers

@@ -118,6 +118,13 @@ TEST(job_status, tells_when_a_job_rests) {
   EXPECT_FALSE(status.contains("conditions"));
 }
 
+TEST(job_status, a_slow_clock_does_not_complete_a_job_before_its_start) {
+  const job_progress progress{.outcome = job_outcome{true, "CompletionsReached", "enough"}};
+  const auto job = make_job("'completions':1", "'startTime':'2026-11-22T13:00:00Z'");
+  const auto record = record_job(job_census(job, {}), progress, noon());
+  EXPECT_EQ(api::string_at(record.status, {"completionTime"}), "2026-11-22T13:00:00Z");
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers

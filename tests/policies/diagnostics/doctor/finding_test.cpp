@@ -27,5 +27,10 @@ TEST(doctor_finding, reports_show_the_cause_and_the_fix) {
       {"check": "links", "status": "failed", "message": "Down", "detail": "a\u001b\nb", "fix": "Start it."}]})"));
 }
 
+TEST(doctor_finding, eight_bit_controls_are_escaped) {
+  const findings all{{"links", verdict::failed, "\xc2\x9bJ"}};
+  EXPECT_NE(report_text(all).find("\\x9bJ"), std::string::npos);
+}
+
 } // namespace
 } // namespace troupe::policies::doctor

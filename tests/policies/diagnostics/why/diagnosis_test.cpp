@@ -70,5 +70,11 @@ TEST(diagnosis, a_failing_autoscaler_concerns_only_its_target) {
   EXPECT_TRUE(api.diagnose("deploy/b").healthy);
 }
 
+TEST(diagnosis, the_whole_report_is_escaped) {
+  inspection::diagnosis result;
+  result.summary = "a\x1b[2J";
+  EXPECT_THAT(diagnosis_text(result), HasSubstr("a^[[2J"));
+}
+
 } // namespace
 } // namespace troupe::policies::inspection

@@ -145,5 +145,14 @@ TEST(pod_status, a_start_error_is_final_without_restarts) {
   EXPECT_EQ(api::string_at(retried, {"state", "waiting", "reason"}), "RunContainerError");
 }
 
+TEST(pod_status, a_user_that_the_api_rejects_is_omitted) {
+  container_record r;
+  r.current = runs(0);
+  api::set_at(r.current->user, {"linux", "uid"}, 1000);
+  EXPECT_TRUE(status_of(r).contains("user"));
+  api::set_at(r.current->user, {"linux", "gid"}, 4294967294);
+  EXPECT_FALSE(status_of(r).contains("user"));
+}
+
 } // namespace
 } // namespace troupe::policies::node

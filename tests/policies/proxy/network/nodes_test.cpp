@@ -53,7 +53,7 @@ TEST(nodes, those_with_an_address_and_a_range_are_reached) {
   }
 }
 
-TEST(nodes, of_two_that_claim_the_same_the_first_by_name_has_it) {
+TEST(nodes, conflicts_are_reported) {
   struct row {
     const char* name;
     std::vector<api::object_ptr> objects;
@@ -79,7 +79,7 @@ TEST(nodes, of_two_that_claim_the_same_the_first_by_name_has_it) {
        {"node c: its pod CIDR 10.244.1.0/24 overlaps 10.244.1.0/24 of node a"}},
       {"the same address",
        {b, node_object("c", "192.168.1.2", "10.244.3.0/24")},
-       {"b"},
+       {"b", "c"},
        {"node c: its address 192.168.1.2 is also used by node b"}},
       {"this node's address",
        {node_object("a", "192.168.1.1", "10.244.1.0/24"), node_object("c", "192.168.1.1", "10.244.3.0/24")},
@@ -95,6 +95,21 @@ TEST(nodes, of_two_that_claim_the_same_the_first_by_name_has_it) {
     EXPECT_EQ(names, r.found) << r.name;
     EXPECT_EQ(out.problems, r.problems) << r.name;
   }
+}
+
+TEST(nodes, the_older_node_keeps_its_pod_cidr) {
+  const auto created_at = [](const char* time, const api::object_ptr& original) {
+    api::json::object body(original->body(), api::json::storage_ptr());
+    api::set_at(body, {"metadata", "creationTimestamp"}, time);
+    return api::object::make(std::move(body));
+  };
+  api::object_table all;
+  all.put(created_at("2026-02-01T00:00:00Z", node_object("b", "192.168.1.2", "10.244.3.0/24")));
+  all.put(created_at("2026-01-01T00:00:00Z", node_object("c", "192.168.1.3", "10.244.3.0/24")));
+  const auto out = nodes_of(all, self, cluster);
+  ASSERT_EQ(out.nodes.size(), 1u);
+  EXPECT_EQ(out.nodes[0].name, "c");
+  EXPECT_EQ(out.problems.size(), 1u);
 }
 
 } // namespace

@@ -88,5 +88,27 @@ TEST_F(wireguard_mesh, a_copied_key_does_not_displace_its_owner) {
   EXPECT_FALSE(plans[4].peers.contains("4"));
 }
 
+TEST_F(wireguard_mesh, a_copied_key_does_not_hide_the_endpoint_of_its_owner) {
+  meshes.erase(1);
+  members[1].announced = {"4"};
+  block(3, 4);
+  std::set<std::string> tried;
+  while (now < 32s) {
+    pass(2s);
+    tried.insert(plans[3].peers["4"].endpoint);
+  }
+  EXPECT_TRUE(tried.contains("10.0.0.4:6441"));
+}
+
+TEST_F(wireguard_mesh, a_copied_key_does_not_move_a_working_session) {
+  meshes.erase(1);
+  auto copier = members.extract(1);
+  pass(6s);
+  members.insert(std::move(copier));
+  members[1].announced = {"4"};
+  pass(2s);
+  EXPECT_EQ(plans[3].peers["4"].endpoint, "");
+}
+
 } // namespace
 } // namespace troupe::policies::wireguard

@@ -65,4 +65,27 @@ TEST(job_status, indexes_and_counters_of_an_indexed_job) {
       write::status);
 }
 
+TEST(job_status, an_index_has_one_result) {
+  constexpr std::string_view job = R"({{"metadata":{{"name":"j","namespace":"n"}},
+"spec":{{"completionMode":"Indexed","completions":9,"backoffLimitPerIndex":1}},
+"status":{{"completedIndexes":"0,3-5","failedIndexes":"{}"}}}})";
+  const change separate{"status.failedIndexes", R"("1-2,6")"}, overlapping{"status.failedIndexes", R"("1,5-7")"};
+  run_update_rules("batch/v1", "Job", fmt::format(job, ""),
+                   {{"separate", {separate}, {}},
+                    {"overlapping", {overlapping}, {"status.failedIndexes: Invalid value: ..."}}},
+                   write::status);
+  run_update_rules("batch/v1", "Job", fmt::format(job, "5"), {{"stored", {overlapping}, {}}}, write::status);
+}
+
+TEST(job_status, a_completion_time_before_the_start_is_rejected) {
+  constexpr std::string_view job = R"({"metadata":{"name":"j","namespace":"n"},"spec":{},
+"status":{"startTime":"2026-01-02T00:00:00Z",
+"conditions":[{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]}})";
+  const change equal{"status.completionTime", R"("2026-01-02T00:00:00Z")"};
+  const change earlier{"status.completionTime", R"("2026-01-01T00:00:00Z")"};
+  run_update_rules("batch/v1", "Job", job,
+                   {{"equal", {equal}, {}}, {"earlier", {earlier}, {"status.completionTime: Invalid value: ..."}}},
+                   write::status);
+}
+
 } // namespace troupe::policies::validation

@@ -64,4 +64,20 @@ TEST(pod_status, changed_device_health_is_validated) {
   run_update_rules("v1", "Pod", api::json::serialize(stored), {{"stored", {}, {}}}, write::status);
 }
 
+TEST(pod_status, a_changed_container_user_is_validated) {
+  const std::string path = "status.containerStatuses[0].user.linux";
+  const change valid{path, R"({"uid":0,"gid":2147483647,"supplementalGroups":[1]})"};
+  const change invalid{path, R"({"uid":-1,"gid":2147483648,"supplementalGroups":[1,-1]})"};
+  run_update_rules("v1", "Pod", valid_pod,
+      {{"valid", {valid}, {}},
+       {"invalid", {invalid},
+        {path + ".uid: Invalid...", path + ".gid: Invalid...", path + ".supplementalGroups[1]: Invalid..."}}},
+      write::status);
+  auto stored = api::parse_or_empty(valid_pod);
+  apply_change(stored, invalid);
+  api::set_at(stored, {"spec", "os", "name"}, "windows");
+  run_update_rules("v1", "Pod", api::json::serialize(stored),
+                   {{"stored", {}, {}}, {"Windows", {valid}, {path + ": Forbidden..."}}}, write::status);
+}
+
 } // namespace troupe::policies::validation
