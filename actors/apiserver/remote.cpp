@@ -35,13 +35,15 @@ api::status remote_unavailable() {
 bool is_one_segment(std::string_view part) { return policies::validation::is_path_segment(part).empty(); }
 
 std::string target_of(const call& c) {
-  auto out = fmt::format("/apis/{}/{}{}{}", c.group, c.version, c.ns.empty() ? "" : "/namespaces/", c.ns);
+  auto out = fmt::format("/apis/{}/{}{}{}", c.group, c.version, c.ns.empty() ? "" : "/namespaces/",
+                         net::http::percent_encode(c.ns));
   for (auto& part : {c.resource, c.name, c.subresource})
     if (!part.empty()) out += "/" + (part == "*" ? part : net::http::percent_encode(part));
   char separator = '?';
   for (auto& [name, value] : c.query)
     if (!value.empty() && name != policies::election::term_option)
-      out += fmt::format("{}{}={}", std::exchange(separator, '&'), name, net::http::percent_encode(value));
+      out += fmt::format("{}{}={}", std::exchange(separator, '&'), net::http::percent_encode(name),
+                         net::http::percent_encode(value));
   return out;
 }
 
@@ -129,7 +131,7 @@ task<> remote_client::forward(remote_group to, operation_ptr op) {
   if (c.what == verb::create || c.what == verb::update || c.what == verb::watch || c.what == verb::connect)
     co_return op->done(failed(method_refused()));
   // Users choose these parts, as in an owner reference. Encoding is not enough, because servers decode before routing.
-  if (!is_one_segment(c.resource) || !is_one_segment(c.name) || !is_one_segment(c.subresource))
+  if (!is_one_segment(c.ns) || !is_one_segment(c.resource) || !is_one_segment(c.name) || !is_one_segment(c.subresource))
     co_return op->done(failed(api::bad_request("a name may not be '.' or '..', or contain '/' or '%'")));
   if (!to.resources) co_return op->done(failed(remote_unavailable()));
   const auto where = policies::routing::destination_of(*to.service);

@@ -8,6 +8,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/store/interface/quorum_problem.hpp"
+#include "policies/api/schema/decode.hpp"
 #include "policies/framework/grants.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -40,6 +41,24 @@ apiserver::user identity_of(const std::string& node, policies::cluster::componen
   return events::host_identity{node, components.has(policies::cluster::component::kubelet)}.user();
 }
 
+/// Authorization, admission and the handlers rely on the form that routing gives to an HTTP request.
+api::result<void> check_link_call(const call& c) {
+  using apiserver::verb;
+  if (c.what > verb::connect) return api::failure(api::bad_request("the verb is unknown"));
+  // The permission to read one named object must not apply to its whole collection.
+  const bool targets_collection =
+      c.what == verb::list || c.what == verb::remove_collection || (c.what == verb::create && c.subresource.empty());
+  if (targets_collection && !c.name.empty())
+    return api::failure(api::bad_request("a request for a collection cannot have a name"));
+  if (c.ns.find('/') != std::string::npos) return api::failure(api::bad_request("a namespace cannot contain '/'"));
+  if (c.content_type.find_first_of("\r\n") != std::string::npos)
+    return api::failure(api::bad_request("a content type cannot contain a line break"));
+  constexpr auto bytes_max = policies::schema::decode_limits{}.bytes_max;
+  if (c.body.size() > bytes_max)
+    return api::failure(api::request_entity_too_large("limit is " + std::to_string(bytes_max)));
+  return {};
+}
+
 /// A response that exceeds the frame limit would close the link.
 shared<reply> fit_for_link(const call& request, const shared<reply>& response) {
   constexpr std::size_t list_bytes_max = 48 << 20;
@@ -67,8 +86,15 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
   const auto factor = components.has(policies::cluster::component::controller_manager) ? controllers_factor : 1;
   if (under_way >= factor * tunable("node_api.calls", limits.calls_max, 2))
     return failed(api::too_many_requests("too many requests, please try again later"));
-  ++under_way;
   auto c = *given;
+  // The API server trusts the field types of a decoded object, but checks those of a body.
+  if (c.object) {
+    c.content_type = "application/json";
+    c.body = *c.object->encoded();
+    c.object = object_handle();
+  }
+  if (const auto valid = check_link_call(c); !valid) return failed(valid.error());
+  ++under_way;
   c.who = identity_of(node, components, given->who);
   auto promise = self->make_promise<shared<reply>>();
   auto ours = share(std::move(c));
