@@ -224,7 +224,8 @@ void attach_when_started(session& s, item& pod, const std::string& container) {
     if (find_container(pod.object, container, true)["state.running"]) return attach_to(s, pod, container);
   } catch (const failure& why) {
     if (why.bare && why.message.starts_with("command terminated")) return;
-    remark("warning: couldn't attach to pod/{}, falling back to streaming logs: {}\n", pod.name, why.message);
+    remark("warning: couldn't attach to pod/{}, falling back to streaming logs: {}\n", pod.name,
+           printable(why.message));
   }
   write_out(s.server().call({"GET", with_query(pod.path("log"), "container", container)}));
 }

@@ -26,6 +26,7 @@
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/kubelet/node/node_options.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/client/endpoint.hpp"
@@ -281,7 +282,7 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
 } // namespace
 
 int complain(const std::string& what) {
-  fmt::print(stderr, "troupe: {}\n", what);
+  fmt::print(stderr, "troupe: {}\n", text::escape_controls(what));
   return 1;
 }
 

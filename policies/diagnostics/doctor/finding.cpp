@@ -1,4 +1,5 @@
 #include "policies/diagnostics/doctor/finding.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
 #include <fmt/format.h>
@@ -15,7 +16,7 @@ auto count_of(const findings& all, verdict status) { return std::ranges::count(a
 /// A node or a registry must not be able to send escape sequences to the terminal.
 std::string report_line(std::string_view status, std::string_view check, std::string message) {
   std::ranges::replace_if(message, [](unsigned char c) { return c < ' '; }, ' ');
-  return fmt::format("{:<9}{:<14}{}\n", status, check, message);
+  return fmt::format("{:<9}{:<14}{}\n", status, check, text::escape_controls(message));
 }
 
 } // namespace

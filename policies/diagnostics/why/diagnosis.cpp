@@ -83,8 +83,7 @@ json::object scope_document(const check_scope& scope, const std::set<std::string
 }
 
 std::string reason_text(std::string_view label, const reason& found, const std::vector<std::string>& log) {
-  auto out = fmt::format("{:7}{}\n", label,
-                         kubectl::printable(fmt::format("{}: {}: {}", found.object, found.code, found.text)));
+  auto out = fmt::format("{:7}{}: {}: {}\n", label, found.object, found.code, found.text);
   for (const auto& line : log)
     out += fmt::format("{:7}{}\n", &line == &log.front() ? "Log:" : "", line);
   if (const auto fix = advice_for(found).fix; !fix.empty()) out += fmt::format("Fix:   {}\n", fix);
@@ -241,12 +240,12 @@ std::string diagnosis_text(const diagnosis& result) {
     cells rows{{"OBJECT", "REASON", "MESSAGE"}};
     for (const auto& each : result.reasons)
       rows.push_back({each.object, kubectl::printable(each.code), kubectl::printable(each.text)});
-    return reason_text("Cause:", *cause, result.log) + "\n" + rendered(rows);
+    return kubectl::printable(reason_text("Cause:", *cause, result.log) + "\n" + rendered(rows));
   }
   std::string out;
   for (const auto& each : result.reasons)
     out += reason_text("Note:", each, {});
-  return out + result.summary + "\n" + scope_text(result.scope);
+  return kubectl::printable(out + result.summary + "\n" + scope_text(result.scope));
 }
 
 std::string diagnosis_text(const scan_diagnosis& result) {
@@ -256,14 +255,15 @@ std::string diagnosis_text(const scan_diagnosis& result) {
     out += fmt::format("{}{}\n{}\n", prefix(each.cause), text::join(each.affected, ", "),
                        reason_text("Cause:", each.cause, each.log));
   for (const auto& each : result.found.notices) {
-    out += fmt::format("Note:  {}{}: {}: {}\n", prefix(each), each.object, each.code, kubectl::printable(each.text));
+    out += fmt::format("Note:  {}{}: {}: {}\n", prefix(each), each.object, each.code, each.text);
     if (casts_doubt(each)) out += fmt::format("Fix:   {}\n", advice_for(each).fix);
   }
   if (result.found.problems.empty() && std::ranges::any_of(result.found.notices, casts_doubt))
     out += "Inconclusive: the notes may explain a failure.\n";
-  return fmt::format("{}Problems found: {}. Objects examined in {}: {}.\n{}", out, result.found.problems.size(),
+  out += fmt::format("Problems found: {}. Objects examined in {}: {}.\n{}", result.found.problems.size(),
                      result.ns.empty() ? "the cluster" : "the namespace " + result.ns, result.found.examined,
                      scope_text(result.scope));
+  return kubectl::printable(out);
 }
 
 } // namespace troupe::policies::inspection
