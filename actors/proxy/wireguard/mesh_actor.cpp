@@ -52,8 +52,11 @@ task<> mesh_state::run_round() {
   // The peers of the previous process stay until this one knows the cluster.
   if (!nodes_listed || records.empty()) co_return self->delayed_send(self, rules::probe_interval, tick_atom::value);
   const auto relays = plan.relays;
+  const auto key_conflicts = plan.key_conflicts;
   plan = mesh.plan(rules::members_of(records, nodes, cluster_cidrs), *present, self->clock().now().time_since_epoch());
   if (plan.relays != relays) spdlog::info("wireguard: paths_changed relayed_nodes={}", plan.relays.size());
+  if (plan.key_conflicts != key_conflicts && !plan.key_conflicts.empty())
+    spdlog::warn("wireguard: key_conflict nodes={}", text::join(plan.key_conflicts, ","));
   self->send(annotator, write_atom::value, rules::encode(plan.announced));
   const device_job job{present->peers, plan.peers, plan.probes};
   const auto written = co_await self->request(device, device_timeout, write_atom::value, job).or_error();

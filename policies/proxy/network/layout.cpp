@@ -33,15 +33,24 @@ std::optional<node_stack> secondary_stack(corev1::node node, const subnet& prima
   return node_stack{internal_address(node, pods->family()).value_or(ip_address()), *pods};
 }
 
-/// Who of the earlier ones stands in the way, and with what; empty if nobody.
+/// Describes the overlap of the two pod CIDRs, if there is one.
 std::string clash(const node& fresh, const node& earlier) {
   if (fresh.pods.overlaps(earlier.pods))
     return fmt::format("node {}: its pod CIDR {} overlaps {} of node {}", fresh.name, to_text(fresh.pods),
                        to_text(earlier.pods), earlier.name);
-  if (fresh.address == earlier.address)
-    return fmt::format("node {}: its address {} is also used by node {}", fresh.name, services::to_text(fresh.address),
-                       earlier.name);
   return {};
+}
+
+/// The API server sets the creation time, so a node cannot choose its place in this order.
+std::vector<api::object_ptr> oldest_nodes_first(const api::object_table& nodes) {
+  std::vector<api::object_ptr> out;
+  out.reserve(nodes.size());
+  for (const auto& object : nodes)
+    out.push_back(object);
+  std::ranges::stable_sort(out, {}, [](const api::object_ptr& object) {
+    return api::string_at(object->metadata(), {"creationTimestamp"});
+  });
+  return out;
 }
 
 constexpr std::uint32_t mtu_default = 1500;
@@ -136,7 +145,7 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
     by_address.emplace(n.address, &n);
   };
   note(self);
-  for (auto& object : nodes) {
+  for (const auto& object : oldest_nodes_first(nodes)) {
     const bool needs_tunnel = object->annotations().contains(needs_tunnel_annotation);
     if (object->name() == self.name) {
       out.self_needs_tunnel = needs_tunnel;
@@ -153,15 +162,19 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
     auto after = by_range.upper_bound(fresh.pods.base);
     if (after != by_range.end()) problem = clash(fresh, *after->second);
     if (problem.empty() && after != by_range.begin()) problem = clash(fresh, *std::prev(after)->second);
-    auto same = by_address.find(fresh.address);
-    if (problem.empty() && same != by_address.end()) problem = clash(fresh, *same->second);
     if (!problem.empty()) {
       out.problems.push_back(std::move(problem));
       continue;
     }
+    // A node can report any address at any time, so the owner is unknown. Both keep their routes.
+    if (const auto same = by_address.find(fresh.address); same != by_address.end())
+      out.problems.push_back(fmt::format("node {}: its address {} is also used by node {}", fresh.name,
+                                         services::to_text(fresh.address), same->second->name));
+    if (fresh.address == self.address) continue;
     out.nodes.push_back(std::move(fresh));
     note(out.nodes.back());
   }
+  std::ranges::sort(out.nodes, {}, &node::name);
   return out;
 }
 

@@ -48,7 +48,7 @@ struct node_list {
 };
 
 /// The other nodes of the cluster: those with an InternalIP of the primary family and a pod CIDR inside the cluster's.
-/// Of two nodes that claim the same addresses the first by name has them. Nodes without a pod CIDR yet and simulated
+/// Of two nodes with overlapping pod CIDRs, only the older one is listed. Nodes without a pod CIDR yet and simulated
 /// nodes, whose CIDRs lie elsewhere, are left out silently.
 [[nodiscard]] node_list nodes_of(const api::object_table& nodes, const node& self, const subnet& cluster,
                                  const std::optional<cluster_cidrs>& secondary = {});

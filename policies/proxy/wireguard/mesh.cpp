@@ -53,7 +53,9 @@ void mesh::observe(const member_map& members, const device_state& device, monoto
     const auto received = present == device.peers.end() ? 0 : present->second.received_bytes;
     // After a restart of the process, the node's last announcement shows which sessions were in use.
     const bool resumes = received > 0 && members.at(self_).announced.connected.contains(id);
-    auto& seen = peers_.try_emplace(id, history{received, resumes, now, now}).first->second;
+    const auto& key = other.announced.public_key;
+    auto& seen = peers_.try_emplace(id, history{received, resumes, now, now, key}).first->second;
+    if (seen.public_key != key) seen = history{received, false, seen.last_packet, seen.last_path, key};
     if (received > seen.received_bytes) {
       seen.connected = true;
       seen.last_packet = now;
@@ -61,6 +63,14 @@ void mesh::observe(const member_map& members, const device_state& device, monoto
     if (received == 0 || now - seen.last_packet >= peer_timeout) seen.connected = false;
     seen.received_bytes = received;
   }
+}
+
+std::string mesh::endpoint_for(const member_map& members, const std::vector<node_id>& claimants,
+                               monotonic_time now) const {
+  if (std::ranges::any_of(claimants, [&](node_id id) { return peers_.at(id).connected; })) return {};
+  // Only the owner of the key can complete a handshake, so each node gets a turn for both of its addresses.
+  const auto chosen = claimants[static_cast<std::size_t>(now / (2 * endpoint_attempt)) % claimants.size()];
+  return endpoint_to_try(members.at(self_), members.at(chosen), now - peers_.at(chosen).last_packet);
 }
 
 mesh_plan mesh::plan(member_map members, const device_state& device, monotonic_time now) {
@@ -74,14 +84,18 @@ mesh_plan mesh::plan(member_map members, const device_state& device, monotonic_t
 
   mesh_plan out;
   out.announced = self.announced;
+  std::map<std::string, std::vector<node_id>> claimants;
+  for (const auto& [id, each] : members)
+    claimants[each.announced.public_key].push_back(id);
+  for (const auto& [id, each] : members)
+    if (claimants.at(each.announced.public_key).size() > 1) out.key_conflicts.push_back(each.name);
   for (auto& [id, seen] : peers_) {
     const auto& other = members.at(id);
     // Nodes that announce the same key share one peer, so a copied key cannot displace its owner.
     auto& wanted = out.peers[other.announced.public_key];
     wanted.allowed.insert(network::single_address(probe_address(other.pods)));
     out.probes.push_back(probe_address(other.pods));
-    if (!seen.connected && wanted.endpoint.empty())
-      wanted.endpoint = endpoint_to_try(self, other, now - seen.last_packet);
+    wanted.endpoint = endpoint_for(members, claimants.at(other.announced.public_key), now);
 
     const auto hop = next_hop(members, self_, id);
     const auto& via = members.at(hop.value_or(id));

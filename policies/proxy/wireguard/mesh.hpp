@@ -20,6 +20,7 @@ struct mesh_plan {
   announcement announced;
   std::map<std::string, std::string> relays; ///< The relay for each node that needs one, by name
   std::vector<std::string> unreachable;      ///< The Ready nodes that cannot reach this node's pods
+  std::vector<std::string> key_conflicts;    ///< The nodes whose key another node also announces
 };
 
 /// Chooses the path from one node to each other node.
@@ -38,9 +39,14 @@ private:
     std::uint64_t received_bytes = 0;
     bool connected = false;
     monotonic_time last_packet{}, last_path{}; ///< Both start at the time when the peer first appears.
+    std::string public_key{};                  ///< The key that `received_bytes` belongs to
   };
 
   void observe(const member_map& members, const device_state& device, monotonic_time now);
+
+  /// Takes the nodes that announce one key. Returns nothing if the current endpoint should stay.
+  [[nodiscard]] std::string endpoint_for(const member_map& members, const std::vector<node_id>& claimants,
+                                         monotonic_time now) const;
 
   node_id self_;
   std::map<node_id, history> peers_;

@@ -86,6 +86,7 @@ TEST_F(wireguard_mesh, a_copied_key_does_not_displace_its_owner) {
   pass(6s);
   EXPECT_TRUE(routes(3, 4, "4"));
   EXPECT_FALSE(plans[4].peers.contains("4"));
+  EXPECT_EQ(plans[4].key_conflicts, (std::vector<std::string>{"1", "4"}));
 }
 
 TEST_F(wireguard_mesh, a_copied_key_does_not_hide_the_endpoint_of_its_owner) {
