@@ -47,6 +47,16 @@ void check_replicas(validation::report& out, const json::object& body, const sch
     out.invalid(at, count, "should be less than or equal to 2147483647");
 }
 
+void check_scale_selector(validation::report& out, const json::object& body, const json::object* old,
+                          const schema::value_path& path) {
+  const auto* selector = path.empty() ? nullptr : schema::value_at(body, path);
+  if (!selector || selector->is_string()) return;
+  // Earlier releases stored other types.
+  if (const auto* stored = old ? schema::value_at(*old, path) : nullptr; stored && *stored == *selector) return;
+  const auto name = fmt::format(".{}", fmt::join(path, "."));
+  out.invalid(validation::field_path(name), selector, "must be a string");
+}
+
 void add_subresources(schema::descriptor& type, const json::object& declared) {
   schema::verb_set verbs;
   for (auto verb : {schema::verb::get, schema::verb::patch, schema::verb::update})
@@ -194,6 +204,7 @@ api::field_errors custom_version::validate(const json::object& body, const json:
   if (api::object_at(declared_, {"subresources", "scale"})) {
     check_replicas(out, body, scale.wanted);
     check_replicas(out, body, scale.present);
+    check_scale_selector(out, body, old, scale.selector);
   }
   check_rules(errors, top, now, old ? &before : nullptr, root());
   return errors;

@@ -96,11 +96,16 @@ void job_census::count_indexes() {
     if (has_succeeded(*pod)) newly_succeeded.insert(*index);
     else if (terms.backoff_limit_per_index && fails_index(*pod)) newly_failed.insert(*index);
   }
+  // An index can have several pods, but the API accepts only one result for it. The recorded result stays.
+  if (terms.backoff_limit_per_index) {
+    failed_indexes = job_indexes::parse(status().failed_indexes().value_or(""), completions);
+    std::erase_if(newly_succeeded, [&](std::int64_t index) { return failed_indexes->contains(index); });
+  }
   succeeded_indexes = noted_indexes = job_indexes::parse(status().completed_indexes(), completions);
   succeeded_indexes.add(job_indexes(newly_succeeded));
   succeeded = succeeded_indexes.size();
   if (!terms.backoff_limit_per_index) return;
-  failed_indexes = job_indexes::parse(status().failed_indexes().value_or(""), completions);
+  std::erase_if(newly_failed, [&](std::int64_t index) { return succeeded_indexes.contains(index); });
   failed_indexes->add(job_indexes(newly_failed));
 }
 

@@ -107,7 +107,8 @@ private:
     set_job_condition(out_.status, outcome.final_condition(), true, outcome.reason, outcome.message, now_);
     if (!status().view().start_time()) status().set_start_time(now_);
     if (!outcome.success) return tell(true, outcome.reason, outcome.message);
-    status().set_completion_time(now_);
+    // The start time may come from a host whose clock is ahead.
+    status().set_completion_time(std::max<api::time_point>(now_, status().view().start_time().value_or(now_)));
     if (census_.terms.completions && status().view().succeeded() > *census_.terms.completions)
       tell(true, "TooManySucceededPods", "Too many succeeded pods running after completion count reached");
     tell(false, "Completed", "Job completed");

@@ -5,12 +5,22 @@
 #include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/resources.hpp"
+#include "policies/text/formats.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
 
 namespace {
+
+/// An image can use IDs above the API's limit, for which the API server would reject the whole status.
+bool is_reportable_user(const api::json::object& user) {
+  const auto is_valid = [](std::int64_t id) { return validation::is_user_id(id).empty(); };
+  const api::list_view<std::int64_t> groups(api::find(user, {"linux", "supplementalGroups"}));
+  for (const auto id : groups)
+    if (!is_valid(id)) return false;
+  return is_valid(api::int_at(user, {"linux", "uid"})) && is_valid(api::int_at(user, {"linux", "gid"}));
+}
 
 /// "containerd://abc" of the container "abc".
 std::string full_id(std::string_view runtime, std::string_view id) { return fmt::format("{}://{}", runtime, id); }
@@ -107,7 +117,7 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
     if (!resources.requests().empty()) out.set_allocated_resources(resources.requests());
     out.set_resources(resources);
   }
-  if (shown && !shown->user.empty()) out.set_user(shown->user);
+  if (shown && !shown->user.empty() && is_reportable_user(shown->user)) out.set_user(shown->user);
   if (const auto signal = container.spec.lifecycle().stop_signal(); signal && shown) out.set_stop_signal(*signal);
   if (!r.device_health.empty()) out.set_allocated_resources_status(r.device_health);
   add_volume_mounts(out, container.spec);

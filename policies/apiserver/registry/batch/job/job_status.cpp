@@ -1,5 +1,7 @@
 #include "policies/api/list_index.hpp"
+#include "policies/api/time.hpp"
 #include "policies/apiserver/registry/batch/job/job.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::validation {
@@ -74,6 +76,34 @@ void check_tracked_pods(report& out, const json::object& body, const json::objec
         out.duplicate(at, uid);
 }
 
+/// Returns the first and the last index of "2-4" or "7".
+std::pair<std::int64_t, std::int64_t> job_index_bounds(std::string_view range) {
+  const auto dash = range.find('-');
+  const auto first = text::parse_integer<std::int64_t>(range.substr(0, dash)).value_or(0);
+  if (dash == std::string_view::npos) return {first, first};
+  return {first, text::parse_integer<std::int64_t>(range.substr(dash + 1)).value_or(first)};
+}
+
+/// Expects increasing lists. `check_tracked_pods` rejects all others.
+bool job_indexes_overlap(const json::object& job) {
+  const auto completed_text = api::string_at(job, {"status", "completedIndexes"});
+  const auto failed_text = api::string_at(job, {"status", "failedIndexes"});
+  if (completed_text.empty() || failed_text.empty()) return false;
+  const auto completed = text::split(completed_text, ','), failed = text::split(failed_text, ',');
+  for (std::size_t i = 0, j = 0; i < completed.size() && j < failed.size();) {
+    const auto a = job_index_bounds(completed[i]), b = job_index_bounds(failed[j]);
+    if (a.first <= b.second && b.first <= a.second) return true;
+    ++(a.second < b.second ? i : j);
+  }
+  return false;
+}
+
+bool job_completes_before_start(const json::object& job) {
+  const auto start = api::parse_time(api::string_at(job, {"status", "startTime"}));
+  const auto end = api::parse_time(api::string_at(job, {"status", "completionTime"}));
+  return start && end && *end < *start;
+}
+
 } // namespace
 
 void check_job_status(report& out, const json::object& body, const json::object& old) {
@@ -85,6 +115,12 @@ void check_job_status(report& out, const json::object& body, const json::object&
     out.invalid(status_at / "ready", ready, "cannot set more ready pods than active");
   check_outcome(out, body, *status);
   check_tracked_pods(out, body, old);
+  // Earlier releases stored such Jobs, and their status must stay writable.
+  if (job_indexes_overlap(body) && !job_indexes_overlap(old))
+    out.invalid(status_at / "failedIndexes", status->if_contains("failedIndexes"),
+                "must not have an index that is also in completedIndexes");
+  if (job_completes_before_start(body) && !job_completes_before_start(old))
+    out.invalid(status_at / "completionTime", status->if_contains("completionTime"), "must not be before startTime");
   for (auto type : {"Failed", "Complete", "FailureTarget"})
     if (is_true(old, type) && !is_true(body, type))
       complain(out, fmt::format("cannot disable the terminal {}=True condition", type));

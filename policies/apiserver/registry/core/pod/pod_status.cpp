@@ -98,6 +98,26 @@ void check_device_health(report& out, const json::object& body, const json::obje
   }
 }
 
+void check_reported_users(report& out, const json::object& body, const json::object& old, std::string_view list) {
+  const api::list_index stored(api::array_at(old, {"status", list}), {"name"});
+  for (const auto& [at, container] : objects_in(status_at, object_or_empty(body, {"status"}), list)) {
+    const auto* user = api::object_at(container, {"user", "linux"});
+    const auto* before = stored.find(api::string_at(container, {"name"}));
+    if (!user || (before && same_at(container, *before, {"user"}))) continue;
+    const auto user_at = at / "user.linux";
+    if (api::string_at(body, {"spec", "os", "name"}) == "windows")
+      out.forbidden(user_at, "a Windows pod has no Linux user");
+    for (const std::string_view name : {"uid", "gid"}) {
+      const auto id = api::int_at(*user, {name});
+      out.invalid(user_at / name, id, is_user_id(id));
+    }
+    const auto groups_at = user_at / "supplementalGroups";
+    const api::list_view<std::int64_t> groups(user->if_contains("supplementalGroups"));
+    for (std::size_t i = 0; i < groups.size(); ++i)
+      out.invalid(groups_at[i], groups[i], is_user_id(groups[i]));
+  }
+}
+
 void check_claim_statuses(report& out, const json::object& body) {
   const api::list_index declared(api::array_at(body, {"spec", "resourceClaims"}), {"name"});
   std::unordered_set<std::string_view> seen;
@@ -160,8 +180,10 @@ void check_pod_status(report& out, const json::object& body, const json::object&
   check_transitions(out, body, old, "ephemeralContainerStatuses", {});
   // Earlier releases stored these without validation, so only new values are checked.
   check_condition_types(out, body, old);
-  for (const auto* list : {"containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"})
+  for (const auto* list : {"containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"}) {
     check_device_health(out, body, old, list);
+    check_reported_users(out, body, old, list);
+  }
   if (!same_at(body, old, {"status", "resourceClaimStatuses"})) check_claim_statuses(out, body);
   if (!same_at(body, old, {"status", "extendedResourceClaimStatus"})) check_extended_claim_status(out, body);
   check_addresses(out, body, "podIPs");
