@@ -1,11 +1,10 @@
 #include "actors/apiserver/outbound/kubelet_stream.hpp"
+#include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/framework/base/inspect.hpp"
 
 namespace troupe::actors::outbound {
 
 namespace {
-
-constexpr std::size_t stream_status_max = 64 << 10;
 
 /// Stops reading until the actor has passed on what was read. Runs on the I/O thread, before the actor gets the bytes.
 void pause_link(const std::weak_ptr<net::http::byte_stream>& link) {
@@ -109,7 +108,7 @@ void kubelet_stream_state::received_plain(std::string_view bytes) {
 
 void kubelet_stream_state::received(streams::channel to, std::string_view bytes) {
   if (to == streams::channel::status) {
-    status_ += bytes.substr(0, stream_status_max - status_.size());
+    apiserver::append_node_status(status_, bytes);
     return;
   }
   for (std::size_t at = 0; at < bytes.size(); at += streams::chunk_limit)

@@ -1,11 +1,11 @@
 #include "actors/apiserver/outbound/tunnel.hpp"
+#include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "net/http/h1_encode.hpp"
-#include "policies/text/encoding.hpp"
 
 namespace troupe::actors::outbound {
 
@@ -14,7 +14,6 @@ namespace h1 = net::http::h1;
 
 /// More bytes than these waiting for an upgraded client hold the server back.
 constexpr std::size_t client_backlog_max = 256 << 10;
-constexpr std::size_t tunnel_error_max = 4096;
 } // namespace
 
 task<> tunnel_state::open(directory::directory_actor directory) {
@@ -128,7 +127,7 @@ caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory
   return {
       [=](data_atom, streams::channel from, const std::string& bytes) {
         if (from == streams::channel::status)
-          self->state.complaint += troupe::text::first_bytes(bytes, tunnel_error_max - self->state.complaint.size());
+          apiserver::append_node_status(self->state.complaint, bytes);
         else if (self->state.tls)
           self->state.received(bytes);
       },
