@@ -3,6 +3,7 @@
 #include "policies/api/storage/pod_claim.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 
@@ -131,6 +132,32 @@ std::vector<std::string> restore_warnings(const std::vector<volume_backup>& inde
                                      backup.claim.text(), api::format_time(same_name->taken), same_name->snapshot));
   }
   return warnings;
+}
+
+void volume_backup_queue::set_due(const std::vector<std::string>& nodes) {
+  std::erase_if(waiting_, [&](const std::string& each) { return std::ranges::count(nodes, each) == 0; });
+  for (const auto& name : nodes)
+    if (!running_.contains(name) && std::ranges::count(waiting_, name) == 0) waiting_.push_back(name);
+}
+
+std::optional<std::string> volume_backup_queue::start_next(api::duration now) {
+  // Each running backup needs a thread, and memory for one file of its repository.
+  constexpr std::size_t running_nodes_max = 8;
+  constexpr std::chrono::minutes next_node_delay{1};
+  if (waiting_.empty() || running_.size() >= running_nodes_max) return std::nullopt;
+  for (const auto& each : running_)
+    if (now - each.second < next_node_delay) return std::nullopt;
+  auto name = std::move(waiting_.front());
+  waiting_.erase(waiting_.begin());
+  running_[name] = now;
+  return name;
+}
+
+api::duration volume_transfer_timeout(std::uint64_t transferred_bytes) {
+  // A node can read a large, unchanged volume for hours without sending data. A link that needs more than a minute for
+  // 1 MiB already fails the timeout of a single request.
+  const std::chrono::minutes extension(static_cast<std::int64_t>(transferred_bytes >> 20));
+  return std::min<std::chrono::minutes>(std::chrono::hours(24) + extension, std::chrono::days(30));
 }
 
 std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,

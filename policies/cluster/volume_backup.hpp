@@ -2,6 +2,8 @@
 #include "policies/api/object_table.hpp"
 #include "policies/api/time.hpp"
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <vector>
 
 /// Which local volumes are backed up together and when, and what the destination stores for them.
@@ -56,6 +58,25 @@ struct volume_backup {
 [[nodiscard]] std::vector<std::string> restore_warnings(const std::vector<volume_backup>& index,
                                                         const std::vector<volume_backup>& restored,
                                                         bool chosen_by_user);
+
+/// Decides when the scheduled backup of each node starts. A slow node looks like a stuck one, so it keeps running while
+/// the next node starts. All times are readings of a steady clock.
+class volume_backup_queue {
+public:
+  /// Nodes that already wait keep their place, and running nodes are not added.
+  void set_due(const std::vector<std::string>& nodes);
+  /// Returns the node whose backup must start now, if there is one.
+  [[nodiscard]] std::optional<std::string> start_next(api::duration now);
+  void finish(const std::string& name) { running_.erase(name); }
+  [[nodiscard]] api::duration started_at(const std::string& name) const { return running_.at(name); }
+
+private:
+  std::vector<std::string> waiting_;
+  std::map<std::string, api::duration> running_;
+};
+
+/// How long a job of a node, or one pass of a move, may take. The caller must count the bytes itself.
+[[nodiscard]] api::duration volume_transfer_timeout(std::uint64_t transferred_bytes);
 
 /// A request of restic's REST protocol, which comes from a node and is not trusted.
 struct repository_access {

@@ -46,10 +46,20 @@ task<agent_reply> node_session::call(const char* verb, api::json::object argumen
   return operation_.call(node_, fmt::format("backup/{}", verb), std::move(arguments), std::move(data));
 }
 
+std::chrono::steady_clock::time_point node_session::now() const { return operation_.core->self().clock().now(); }
+
+void node_session::check_deadline(std::chrono::steady_clock::time_point since) const {
+  const auto allowed = policies::cluster::volume_transfer_timeout(transferred_bytes_);
+  if (now() - since > allowed)
+    throw command_error(fmt::format("node {} is still busy after {}; check its log, or restart it", node_,
+                                    api::human_duration(allowed)));
+}
+
 task<> node_session::hold(task<> work) const {
-  for (;;) {
+  for (const auto since = now();;) {
     const auto opened = co_await call("open");
     if (!opened.fields.contains("busy")) break;
+    check_deadline(since);
     operation_.progress(fmt::format("{}: waiting for another backup or restore on node {}", label_, node_));
     co_await wait_for(*operation_.core, std::chrono::milliseconds(500));
   }
@@ -75,6 +85,7 @@ task<> node_session::serve(api::json::object request) {
   body.reserve(size);
   api::json::object arguments;
   while (body.size() < size) {
+    check_deadline(job_started_);
     arguments["offset"] = body.size();
     const auto chunk = co_await call("read", arguments, "");
     if (chunk.data.empty()) throw command_error("the node sent an incomplete file");
@@ -95,6 +106,7 @@ task<> node_session::serve(api::json::object request) {
 task<api::json::array> node_session::run(std::string kind, api::json::array volumes) {
   kind_ = std::move(kind);
   volumes_ = std::move(volumes);
+  job_started_ = now();
   const api::json::object job{{"kind", kind_}, {"volumes", volumes_}};
   co_await call("run", job, "");
   for (;;) {
@@ -105,6 +117,7 @@ task<api::json::array> node_session::run(std::string kind, api::json::array volu
       const auto error = api::string_at(status, {"error"}, "the job was interrupted");
       throw command_error(fmt::format("node {}: {:.1500}", node_, error));
     }
+    check_deadline(job_started_);
     const auto mebibytes = transferred_bytes_ >> 20;
     operation_.progress(fmt::format("{}: {:.200}{}", label_, api::string_at(status, {"progress"}, "preparing"),
                                     mebibytes == 0 ? "" : fmt::format(" ({} MiB transferred)", mebibytes)));

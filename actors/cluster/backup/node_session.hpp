@@ -20,12 +20,16 @@ private:
   task<agent_reply> call(const char* verb, api::json::object arguments, std::string data) const;
   task<agent_reply> call(const char* verb) const { return call(verb, {}, {}); }
   task<> serve(api::json::object request);
+  [[nodiscard]] std::chrono::steady_clock::time_point now() const;
+  /// Throws a `command_error` if the node has taken too long.
+  void check_deadline(std::chrono::steady_clock::time_point since) const;
 
   const volume_operation& operation_;
   object_store& store_;
   std::string node_, label_, id_, kind_;
   api::json::array volumes_;
   std::uint64_t transferred_bytes_ = 0;
+  std::chrono::steady_clock::time_point job_started_{};
 };
 
 /// Carries out one request of a job's restic. Returns nothing if the file does not exist, and throws a

@@ -20,6 +20,7 @@ public:
       : operation_(operation), store_(operation.open_store()), only_due_(only_due) {}
 
   task<> prepare_key();
+  [[nodiscard]] bool needs_backup(const local_claim& local) const { return is_due(local, index_); }
   task<> back_up(local_claim first, const std::vector<local_claim>& candidates);
 
   api::json::array items, errors, warnings;
@@ -149,7 +150,7 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
 }
 
 task<> volume_backup_round::back_up(local_claim first, const std::vector<local_claim>& candidates) {
-  if (attempted_.contains(first.claim) || !is_due(first, index_)) co_return;
+  if (attempted_.contains(first.claim) || !needs_backup(first)) co_return;
   const auto claim = first.claim->key();
   try {
     const auto pods = co_await list_table(operation_.api_client(), pods_path, claim.ns);
@@ -164,6 +165,35 @@ task<> volume_backup_round::back_up(local_claim first, const std::vector<local_c
 }
 
 } // namespace
+
+task<api::json::object> plan_volume_backups(volume_operation& operation, api::json::object) {
+  const auto found = co_await find_local_claims(operation.api_client(), "");
+  volume_backup_round round(operation, true);
+  const bool has_selected = std::ranges::any_of(found.claims, &local_claim::selected);
+  if (has_selected) co_await round.prepare_key();
+  std::set<std::string> due;
+  for (const auto& each : found.claims)
+    if (each.selected && round.needs_backup(each)) due.emplace(policies::volumes::node_of(*each.volume));
+  api::json::object result;
+  result["nodes"] = api::json::array(due.begin(), due.end());
+  result["errors"] = api::json::array(found.errors.begin(), found.errors.end());
+  co_return result;
+}
+
+task<api::json::object> back_up_node_volumes(volume_operation& operation, api::json::object request) {
+  const std::string node(api::string_at(request, {"node"}));
+  const auto found = co_await find_local_claims(operation.api_client(), "");
+  std::vector<local_claim> wanted;
+  for (const auto& each : found.claims)
+    if (each.selected && policies::volumes::node_of(*each.volume) == node) wanted.push_back(each);
+  volume_backup_round round(operation, true);
+  co_await round.prepare_key();
+  for (const auto& each : wanted)
+    co_await round.back_up(each, wanted);
+  api::json::object result;
+  result["errors"] = round.errors;
+  co_return result;
+}
 
 task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request) {
   const std::string ns(api::string_at(request, {"namespace"})), name(api::string_at(request, {"name"}));

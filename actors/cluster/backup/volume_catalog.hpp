@@ -32,6 +32,10 @@ task<api::json::object> measure_volumes(const volume_operation& operation, std::
 // The operations. docs/reference/formats/volume-backups.md has their requests.
 task<api::json::object> list_volumes(volume_operation& operation, api::json::object request);
 task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request);
+/// Prepares the key, and returns the "nodes" that have a volume whose backup is due. It sends no request to them.
+task<api::json::object> plan_volume_backups(volume_operation& operation, api::json::object request);
+/// Backs up the due volumes of one "node".
+task<api::json::object> back_up_node_volumes(volume_operation& operation, api::json::object request);
 task<api::json::object> restore_volumes(volume_operation& operation, api::json::object request);
 /// Checks that the directory of each local volume exists. It reads neither the files nor the backups.
 task<api::json::object> check_volumes(volume_operation& operation, api::json::object request);

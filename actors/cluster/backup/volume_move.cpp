@@ -153,7 +153,8 @@ private:
     for (const auto& volume : group_.volumes) {
       auto request = arguments(*volume);
       const auto size = co_await operation_.call(record_.from, "move/measure", request, "");
-      const auto bytes = api::int_at(size.fields, {"bytes"});
+      // The limit keeps a false size from overflowing the sum.
+      const auto bytes = std::clamp<std::int64_t>(api::int_at(size.fields, {"bytes"}), 0, std::int64_t{1} << 48);
       estimated_bytes_ += bytes;
       is_estimate_complete_ = is_estimate_complete_ && api::bool_at(size.fields, {"complete"});
       request["bytes"] = bytes;
@@ -187,7 +188,8 @@ private:
   /// One pass over all volumes. The source reads a chunk while the target writes the previous one.
   task<> copy_all(std::string activity) {
     report(activity);
-    auto reported = now();
+    const auto started = now();
+    auto reported = started;
     std::size_t sent_bytes = 0;
     for (const auto& volume : group_.volumes) {
       const auto request = arguments(*volume);
@@ -195,6 +197,8 @@ private:
       for (bool last = false; !last;) {
         last = api::bool_at(read.fields, {"done"});
         sent_bytes += read.data.size();
+        if (now() - started > policies::cluster::volume_transfer_timeout(sent_bytes))
+          throw command_error(fmt::format("timed out copying from node {} to node {}", record_.from, record_.to));
         std::vector<task<>> both;
         if (!read.data.empty())
           both.push_back(exchange(record_.to, "move/write", request, std::exchange(read.data, {}), written));

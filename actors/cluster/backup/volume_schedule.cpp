@@ -1,30 +1,125 @@
 #include "actors/cluster/backup/volume_schedule.hpp"
 #include "actors/cluster/backup/volume_catalog.hpp"
 #include "policies/cluster/backup_schedule.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::actors::backup {
 
 namespace {
 
-policies::node::component_failure volume_round_failure(const api::json::object& status) {
+std::vector<std::string> volume_round_errors(const api::json::object& status) {
   auto errors = api::strings_at(status, {"result", "errors"});
   if (status.contains("error")) errors.emplace_back(api::string_at(status, {"error"}));
-  if (errors.empty()) return {};
-  const auto others = fmt::format(" (and {} more; 'troupe volume backup --all' shows them)", errors.size() - 1);
-  return {"VolumeBackupFailed", errors.front() + (errors.size() > 1 ? others : "")};
+  return errors;
 }
+
+/// Runs a separate operation for each node, so that a round never waits for a node.
+class scheduled_volume_backups {
+public:
+  scheduled_volume_backups(volume_schedule& owner, std::function<void()> changed)
+      : owner_(owner), changed_(std::move(changed)) {}
+
+  void start_round() {
+    if (plan_) return;
+    plan_ = launch(plan_volume_backups, api::json::object());
+    plan_started_ = now();
+  }
+
+  /// Takes the status of `plan_volume_backups`. An empty status means that nothing is due.
+  void apply_plan(const api::json::object& status) {
+    const auto due = api::strings_at(status, {"result", "nodes"});
+    queue_.set_due(due);
+    std::erase_if(node_errors_, [&](const auto& each) { return std::ranges::count(due, each.first) == 0; });
+    plan_errors_ = volume_round_errors(status);
+    report(!plan_errors_.empty());
+  }
+
+  task<> run_for(api::duration period) {
+    const auto until = now() + period;
+    for (auto remaining = period; remaining.count() > 0; remaining = until - now()) {
+      if (plan_ || !running_.empty()) remaining = std::min<api::duration>(remaining, std::chrono::milliseconds(250));
+      co_await wait_for(*owner_.context.core, remaining);
+      poll_operations();
+    }
+  }
+
+private:
+  [[nodiscard]] api::duration now() const {
+    return std::chrono::duration_cast<api::duration>(owner_.context.core->self().clock().now().time_since_epoch());
+  }
+
+  [[nodiscard]] std::unique_ptr<running_operation> launch(operation_body body, api::json::object request) const {
+    return std::make_unique<running_operation>(owner_.context.core->self(), owner_.context, body, std::move(request));
+  }
+
+  void poll_operations() {
+    if (plan_ && plan_->done()) apply_plan(std::exchange(plan_, nullptr)->status());
+    bool has_failed = false;
+    for (auto& [name, operation] : running_) {
+      if (!operation->done()) continue;
+      node_errors_[name] = volume_round_errors(operation->status());
+      has_failed = has_failed || !node_errors_[name].empty();
+      queue_.finish(name);
+      operation.reset();
+    }
+    std::erase_if(running_, [](const auto& each) { return !each.second; });
+    if (const auto name = queue_.start_next(now())) {
+      api::json::object request;
+      request["node"] = *name;
+      running_[*name] = launch(back_up_node_volumes, std::move(request));
+    }
+    report(has_failed);
+  }
+
+  /// Names the overdue nodes and the first error, so that a stuck node does not hide the failure of another.
+  [[nodiscard]] policies::node::component_failure current_failure() const {
+    const auto allowed = std::max<api::duration>(owner_.context.settings.interval, std::chrono::minutes(10));
+    std::vector<std::string> parts;
+    if (plan_ && now() - plan_started_ >= allowed)
+      parts.push_back(fmt::format("the volume backups have not started after {}", api::human_duration(allowed)));
+    for (const auto& each : running_)
+      if (now() - queue_.started_at(each.first) >= allowed)
+        parts.push_back(fmt::format("the volume backups of node {} have not finished after {}", each.first,
+                                    api::human_duration(allowed)));
+    const char* reason = parts.empty() ? "VolumeBackupFailed" : "BackupStale";
+    std::vector<std::string> errors;
+    for (const auto& each : node_errors_)
+      errors.insert(errors.end(), each.second.begin(), each.second.end());
+    errors.insert(errors.end(), plan_errors_.begin(), plan_errors_.end());
+    if (!errors.empty()) parts.push_back(errors.front());
+    if (errors.size() > 1)
+      parts.back() += fmt::format(" (and {} more; 'troupe volume backup --all' shows them)", errors.size() - 1);
+    if (parts.empty()) return {};
+    return {reason, troupe::text::join(parts, "; ")};
+  }
+
+  /// The owner counts failed attempts, so it is also notified when the same failure occurs again.
+  void report(bool has_failed) {
+    const auto current = current_failure();
+    if (std::exchange(owner_.failure, current) != current || has_failed) changed_();
+  }
+
+  volume_schedule& owner_;
+  std::function<void()> changed_;
+  std::unique_ptr<running_operation> plan_;
+  api::duration plan_started_{};
+  std::vector<std::string> plan_errors_;
+  policies::cluster::volume_backup_queue queue_;
+  std::map<std::string, std::unique_ptr<running_operation>> running_;
+  std::map<std::string, std::vector<std::string>> node_errors_;
+};
 
 } // namespace
 
 task<> volume_schedule::run(std::function<void()> changed) {
-  const auto interval = context.settings.interval;
-  const auto round_limit = std::max<api::duration>(interval, std::chrono::minutes(10));
-  const api::json::object request{{"onlyDue", true}};
+  scheduled_volume_backups backups(*this, std::move(changed));
   bool is_used = false;
   int failed_listings = 0;
   for (;;) {
-    co_await wait_for(*context.core, policies::cluster::backup_retry_delay(interval));
+    co_await backups.run_for(policies::cluster::backup_retry_delay(context.settings.interval));
     try {
       const auto found = co_await find_local_claims(context.api_client(), "");
       is_used = !found.errors.empty() || std::ranges::any_of(found.claims, &local_claim::selected);
@@ -33,22 +128,10 @@ task<> volume_schedule::run(std::function<void()> changed) {
       // The round tries again, and reports the error. A short outage does not concern a cluster without such backups.
       is_used = is_used || ++failed_listings >= 3;
     }
-    if (!is_used) {
-      if (!std::exchange(failure, {}).reason.empty()) changed();
-      continue;
-    }
-    const running_operation round(context.core->self(), context, back_up_volumes, request);
-    constexpr std::chrono::milliseconds poll_interval{250};
-    for (api::duration elapsed{}; !round.done(); elapsed += poll_interval) {
-      co_await wait_for(*context.core, poll_interval);
-      if (elapsed < round_limit || failure.reason == "BackupStale") continue;
-      failure = {"BackupStale",
-                 fmt::format("the volume backups have not finished after {}: {}", api::human_duration(elapsed),
-                             api::string_at(round.status(), {"progress"}))};
-      changed();
-    }
-    failure = volume_round_failure(round.status());
-    changed();
+    if (is_used)
+      backups.start_round();
+    else
+      backups.apply_plan(api::json::object());
   }
 }
 
