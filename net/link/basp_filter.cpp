@@ -77,13 +77,18 @@ bool basp_filter::feed(stream& s, std::span<const unsigned char> in, bytes* pass
       s.head.clear();
     }
     auto n = static_cast<std::size_t>(std::min<std::uint64_t>(s.rest, in.size()));
-    if (pass && s.keep) pass->insert(pass->end(), in.begin(), in.begin() + static_cast<std::ptrdiff_t>(n));
-    else if (pass && aside_.comes) aside_.said.append(reinterpret_cast<const char*>(in.data()), n);
+    if (pass && s.keep) {
+      auto& target = pending_.empty() ? *pass : pending_;
+      target.insert(target.end(), in.begin(), in.begin() + static_cast<std::ptrdiff_t>(n));
+    } else if (pass && aside_.comes) {
+      aside_.said.append(reinterpret_cast<const char*>(in.data()), n);
+    }
     in = in.subspan(n);
     s.rest -= n;
     s.since += n;
     if (s.rest > 0) continue;
     s.since = 0;
+    if (pass && !pending_.empty() && !release(*pass)) return false;
     if (pass && std::exchange(aside_.comes, false)) hear_(aside_.to, std::exchange(aside_.said, {}));
   }
   return true;
@@ -102,7 +107,22 @@ bool basp_filter::begin(stream& s, bytes* pass) {
   }
   auto v = judged(s.head);
   s.keep = v == verdict::pass;
-  if (s.keep) pass->insert(pass->end(), s.head.begin(), s.head.end());
+  auto& target = is_untrusted_ && (s.head[0] == direct_message || s.head[0] == down_message) ? pending_ : *pass;
+  if (s.keep) target.insert(target.end(), s.head.begin(), s.head.end());
+  return v != verdict::close;
+}
+
+bool basp_filter::release(bytes& pass) {
+  auto whole = std::exchange(pending_, {});
+  const bool is_message = whole[0] == direct_message;
+  frame complete;
+  complete.what = is_message ? frame::kind::content : frame::kind::exit_reason;
+  complete.node = view(peer_node_, 0, node_id_bytes);
+  // The count of stages and the two node IDs are already checked.
+  complete.encoded = view(whole, 0, whole.size()).substr(header_bytes + (is_message ? 1 : 2 * node_id_bytes));
+  const auto v = judge_(complete);
+  if (v == verdict::pass && pass.empty()) pass = std::move(whole);
+  else if (v == verdict::pass) pass.insert(pass.end(), whole.begin(), whole.end());
   return v != verdict::close;
 }
 
@@ -139,9 +159,15 @@ verdict basp_filter::judged(const bytes& head) {
 /// One connection is one node: who shakes hands again under another id is closed.
 verdict basp_filter::judged_handshake(const bytes& head) {
   if (head.size() < header_bytes + node_id_bytes) return verdict::close;
+  // A server's handshake has lists of strings, and each empty string takes 32 bytes once it is decoded.
+  if (big_endian(&head[length_at], 4) > judged_payload_bytes) return verdict::close;
   bytes node(head.begin() + header_bytes, head.begin() + header_bytes + node_id_bytes);
   if (!peer_node_.empty() && node != peer_node_) return verdict::close;
   auto v = judge_({frame::kind::handshake, 0, 0, view(head, header_bytes, node_id_bytes)});
+  if (v == verdict::pass_untrusted) {
+    is_untrusted_ = true;
+    v = verdict::pass;
+  }
   if (v == verdict::pass) peer_node_ = std::move(node);
   return v;
 }
@@ -180,7 +206,8 @@ verdict basp_filter::judged_message(const bytes& head) {
   const std::pair<std::uint64_t, std::uint64_t> request(to, id & request_id_mask);
   if (is_response && (requests_.erase(request) > 0 || requests_before_.erase(request) > 0)) return verdict::pass;
   const bool to_writer = wrote_.contains(to) || wrote_before_.contains(to);
-  return judge_({frame::kind::message, big_endian(&head[source_at], 8), to, {}, types, to_writer, is_response});
+  const auto from = big_endian(&head[source_at], 8);
+  return judge_({frame::kind::message, from, to, {}, types, to_writer, is_response, peer_node_.empty()});
 }
 
 } // namespace troupe::net::link

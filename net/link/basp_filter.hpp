@@ -15,15 +15,24 @@ namespace troupe::net::link {
 
 /// One inbound frame, as far as a judge needs it.
 struct frame {
-  enum class kind { handshake, message };
+  enum class kind { handshake, message, content, exit_reason };
   kind what = kind::message;
   std::uint64_t from = 0, to = 0; ///< of a message: actor ids at the peer and here
-  std::string_view node;          ///< of a handshake: the node id that the peer claims
+  std::string_view node;          ///< The node ID that the peer claims. Empty for the kind `message`.
   std::string_view types{};       ///< The wire names of a message's fields, such as "@<>+@atom+@str"
   bool to_writer = false;         ///< The receiver has sent a message to this peer.
   bool is_unrequested = false;    ///< The message is a response, but this peer has no such open request.
+  bool before_handshake = false;  ///< The peer has sent a message, but no handshake yet.
+  std::string_view encoded{};     ///< A whole `caf::message` for `content`, or a `caf::error` for `exit_reason`
 };
-enum class verdict { pass, drop, close };
+enum class verdict {
+  pass,
+  drop,
+  close,
+  /// Accepts a handshake. From then on, the filter keeps each message, response and down message until it is complete,
+  /// and passes it only if the judge also accepts its `content` or `exit_reason`.
+  pass_untrusted,
+};
 using judge = std::function<verdict(const frame&)>;
 
 /// Gets what a peer says past CAF, to the actor of that id.
@@ -35,7 +44,7 @@ using hearer = std::function<void(std::uint64_t to, std::string_view said)>;
 /// peer of ours sends: unknown operations, empty payloads, payloads above the bound, routed and staged messages, and
 /// messages that carry an exit signal or a link. Drops messages to registered names, and what a peer says about the
 /// life of actors in the name of another node or for another node: it is believed about its own alone.
-/// The first response to a request that was sent to this peer passes without the judge. The filter remembers at least
+/// The first response to a request that was sent to this peer may go to any receiver. The filter remembers at least
 /// the last `writers_max` / 2 open requests, and as many actors that have written to the peer. Frames that bypass CAF
 /// go to `hear`. Without it, they are an unknown operation.
 class basp_filter {
@@ -63,6 +72,7 @@ private:
   };
   bool feed(stream& s, std::span<const unsigned char> in, bytes* pass);
   bool begin(stream& s, bytes* pass);
+  bool release(bytes& pass);
   void note(const bytes& head);
   void remember(std::uint64_t writer);
   [[nodiscard]] verdict judged(const bytes& head);
@@ -78,6 +88,8 @@ private:
     std::string said;
   } aside_;
   stream in_, out_;
+  bool is_untrusted_ = false;
+  bytes pending_; ///< The incomplete frame of an untrusted peer
   bytes own_node_, peer_node_; ///< as the handshakes of this connection say; empty before
   /// Our actors that have written to the peer. When half of those that may be known are in the first set, it becomes
   /// the second, whose place it takes: a message costs one look-up, where an exact order would move an entry each time.

@@ -215,6 +215,8 @@ void connection::read() try {
   if (got.state == tls::progress::want_write) return await(asio::socket_base::wait_write, &connection::read);
   listening_ = false;
   const std::string_view said(in_.data(), got.bytes);
+  // The filter passes a worker's frame in one piece, and a large one must not keep its memory.
+  if (clean_.capacity() > 2 * in_.size()) std::vector<unsigned char>().swap(clean_);
   clean_.clear();
   if (got.state != tls::progress::done || (filter_ && !filter_->inbound(octets(said), clean_))) return shut();
   const auto pass = filter_ ? asio::buffer(clean_) : asio::buffer(in_.data(), got.bytes);
