@@ -126,7 +126,8 @@ void check_job_status(report& out, const json::object& body, const json::object&
       complain(out, fmt::format("cannot disable the terminal {}=True condition", type));
   if (is_true(old, "SuccessCriteriaMet") && !is_true(body, "SuccessCriteriaMet"))
     complain(out, "cannot disable the SuccessCriteriaMet=True condition");
-  bool indexed_resize = api::string_at(body, {"spec", "completionMode"}) == "Indexed";
+  bool indexed_resize = api::string_at(body, {"spec", "completionMode"}) == "Indexed" &&
+                        api::int_at(body, {"spec", "completions"}) == api::int_at(body, {"spec", "parallelism"});
   for (const std::string_view name : {"failed", "succeeded"})
     if (auto count = api::int_at(*status, {name});
         (name == "failed" || !indexed_resize) && count < api::int_at(old, {"status", name}))

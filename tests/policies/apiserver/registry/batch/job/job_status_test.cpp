@@ -77,6 +77,15 @@ TEST(job_status, an_index_has_one_result) {
   run_update_rules("batch/v1", "Job", fmt::format(job, "5"), {{"stored", {overlapping}, {}}}, write::status);
 }
 
+TEST(job_status, only_an_elastic_job_can_lose_a_success) {
+  constexpr std::string_view job = R"({{"metadata":{{"name":"j","namespace":"n"}},
+"spec":{{"completionMode":"Indexed","completions":3,"parallelism":{}}},"status":{{"succeeded":2}}}})";
+  const change fewer{"status.succeeded", "1"};
+  run_update_rules("batch/v1", "Job", fmt::format(job, 3), {{"elastic", {fewer}, {}}}, write::status);
+  run_update_rules("batch/v1", "Job", fmt::format(job, 2),
+                   {{"fixed", {fewer}, {"status.succeeded: Invalid value: ..."}}}, write::status);
+}
+
 TEST(job_status, a_completion_time_before_the_start_is_rejected) {
   constexpr std::string_view job = R"({"metadata":{"name":"j","namespace":"n"},"spec":{},
 "status":{"startTime":"2026-01-02T00:00:00Z",
