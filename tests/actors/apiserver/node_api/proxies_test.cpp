@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
+#include "tests/support/api_fixture.hpp"
 #include <deque>
 
 namespace troupe::actors::node_api {
@@ -292,6 +293,81 @@ TEST_F(api_proxy_test, a_call_that_http_cannot_express_is_rejected) {
   EXPECT_EQ(code_with(verb::patch, &apiserver::call::content_type, "a\r\nb: c"), 400);
   EXPECT_EQ(code_with(verb::create, &apiserver::call::body, std::string(std::size_t{4} << 20, ' ')), 413);
   EXPECT_TRUE(fake->state.calls.empty());
+}
+
+TEST_F(api_proxy_test, a_call_must_name_the_object_and_resource_that_it_targets) {
+  using apiserver::verb;
+  start_api();
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{}, dir));
+  const auto code_without_name = [&](verb method, const std::string& resource, const std::string& subresource) {
+    auto request = *apiserver::list(apiserver::admin(), {"example.com", "v1", resource});
+    request.what = method;
+    request.subresource = subresource;
+    send(share(std::move(request)));
+    return code();
+  };
+  for (const auto method : {verb::get, verb::update, verb::patch, verb::remove})
+    EXPECT_EQ(code_without_name(method, "widgets", ""), 400);
+  for (const auto method : {verb::list, verb::create, verb::remove_collection})
+    EXPECT_EQ(code_without_name(method, "widgets", "status"), 400);
+  EXPECT_EQ(code_without_name(verb::list, "", ""), 400);
+  EXPECT_TRUE(fake->state.calls.empty());
+}
+
+/// Uses the real API server.
+struct link_call_test : api_fixture {
+  void add(const apiserver::resource_path& type, const std::string& document) {
+    const auto response = call(apiserver::create(apiserver::admin(), type, object(document)));
+    EXPECT_EQ(response.code, 201) << response.message();
+  }
+  /// Sends all later calls through the API proxy of the worker n1.
+  void become_worker() {
+    pass(100ms);
+    api = own(sys.spawn(api_proxy, std::string("n1"), api_proxy_test::granted("worker"), node_api_config{}, dir));
+  }
+};
+
+TEST_F(link_call_test, a_named_list_of_secrets_returns_no_other_secret) {
+  const apiserver::resource_path secret_type{"", "v1", "secrets"};
+  start_api();
+  add(secret_type, R"({"metadata":{"namespace":"a","name":"own"}})");
+  add(secret_type, R"({"metadata":{"namespace":"a","name":"other"}})");
+  add({"", "v1", "serviceaccounts"}, R"({"metadata":{"namespace":"a","name":"default"}})");
+  add(pods, R"({"metadata":{"namespace":"a","name":"p"},"spec":{"nodeName":"n1",
+    "containers":[{"name":"c","image":"i"}],"volumes":[{"name":"v","secret":{"secretName":"own"}}]}})");
+  auto request = *apiserver::list(apiserver::admin(), secret_type, "a");
+  const auto everything = call(share(apiserver::call(request)));
+  ASSERT_EQ(everything.items.size(), 2u);
+  become_worker();
+
+  // A list at an exact revision reads from the store instead of the cache.
+  request.query["resourceVersion"] = std::to_string(everything.revision);
+  request.query["resourceVersionMatch"] = "Exact";
+  request.name = "own";
+  const auto named = call(share(apiserver::call(request)));
+  EXPECT_EQ(named.code, 400);
+  EXPECT_TRUE(named.items.empty());
+
+  request.name.clear();
+  request.query["fieldSelector"] = "metadata.name=own";
+  const auto selected = call(share(std::move(request)));
+  ASSERT_EQ(selected.items.size(), 1u) << selected.message();
+  EXPECT_EQ(selected.items.front()->name(), "own");
+}
+
+TEST_F(link_call_test, a_role_binding_grants_nothing_for_cluster_scoped_types) {
+  start_api();
+  add({"rbac.authorization.k8s.io", "v1", "roles"}, R"({"metadata":{"namespace":"a","name":"all"},
+    "rules":[{"verbs":["*"],"apiGroups":["*"],"resources":["*"]}]})");
+  add({"rbac.authorization.k8s.io", "v1", "rolebindings"}, R"({"metadata":{"namespace":"a","name":"all"},
+    "roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"Role","name":"all"},
+    "subjects":[{"apiGroup":"rbac.authorization.k8s.io","kind":"Group","name":"system:nodes"}]})");
+  become_worker();
+  const auto caller = apiserver::node("n1");
+  EXPECT_EQ(call(apiserver::list(caller, config_maps, "a")).code, 200);
+  EXPECT_EQ(call(apiserver::list(caller, namespaces, "a")).code, 403);
+  const auto labels = object(R"({"metadata":{"labels":{"changed":"true"}}})");
+  EXPECT_EQ(call(apiserver::merge_patch(caller, namespaces, {"a", "default"}, labels)).code, 403);
 }
 
 } // namespace
