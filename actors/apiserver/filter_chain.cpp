@@ -197,6 +197,15 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
 }
 
 caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
+  // Handlers ignore the namespace for a cluster-scoped type, so the RoleBindings in that namespace must not apply.
+  if (!request->ns.empty()) {
+    const auto target = type_of(env_.config(), request->group, request->version, request->resource);
+    if (target && !target->namespaced) {
+      auto cluster_scoped = *request;
+      cluster_scoped.ns.clear();
+      return handle(share(std::move(cluster_scoped)));
+    }
+  }
   auto trail = begin_trail(env_.config(), *request, authorizer_.rules());
   auto audited = [this, trail, request](reply result) {
     end_trail(env_.config(), trail, *request, result);

@@ -50,6 +50,10 @@ api::result<void> check_link_call(const call& c) {
       c.what == verb::list || c.what == verb::remove_collection || (c.what == verb::create && c.subresource.empty());
   if (targets_collection && !c.name.empty())
     return api::failure(api::bad_request("a request for a collection cannot have a name"));
+  // The URL for an aggregated API server omits empty parts, so it would address something else.
+  if (c.resource.empty()) return api::failure(api::bad_request("the request has no resource"));
+  if (c.name.empty() && (!targets_collection || !c.subresource.empty()))
+    return api::failure(api::bad_request("a request for an object or a subresource needs a name"));
   if (c.ns.find('/') != std::string::npos) return api::failure(api::bad_request("a namespace cannot contain '/'"));
   if (c.content_type.find_first_of("\r\n") != std::string::npos)
     return api::failure(api::bad_request("a content type cannot contain a line break"));
