@@ -29,11 +29,12 @@ std::string_view group_of_target(controllers::autoscaler_spec spec) {
 }
 
 /// Where objects of the target's kind are; any version that has the kind will do.
+/// The author of an autoscaler may have permissions only in its namespace, so a cluster-scoped kind is not a target.
 std::optional<apiserver::resource_path> place_of_target(const policies::schema::registry& types,
                                                         controllers::autoscaler_spec spec) {
   auto group = group_of_target(spec);
   for (auto& type : types.all())
-    if (type.served && type.gvk.group == group && type.gvk.kind == spec.scale_target_ref().kind())
+    if (type.served && type.namespaced && type.gvk.group == group && type.gvk.kind == spec.scale_target_ref().kind())
       return apiserver::resource_path{type.gvk.group, type.gvk.version, type.resource.resource};
   return std::nullopt;
 }
