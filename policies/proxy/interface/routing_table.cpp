@@ -1,5 +1,6 @@
 #include "policies/proxy/interface/routing_table.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::policies::http_routes {
@@ -21,6 +22,8 @@ bool is_host(std::string_view text) noexcept {
 }
 
 bool is_field_name(std::string_view text) noexcept {
+  // A route that could change the proxy's hop counter could send one request in an endless loop.
+  if (troupe::text::iequals(text, "x-troupe-hop")) return false;
   auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); };
   return !text.empty() && text.size() <= 256 && (is_plain(text[0]) || text[0] == '_') &&
          std::ranges::all_of(text, [&](char c) { return is_plain(c) || c == '-' || c == '_' || c == '.'; });

@@ -4,6 +4,12 @@
 namespace troupe::policies::http_routes {
 namespace {
 
+TEST(field_name, a_route_cannot_name_the_hop_counter) {
+  EXPECT_TRUE(is_field_name("X-Troupe-User"));
+  EXPECT_FALSE(is_field_name("X-Troupe-Hop"));
+  EXPECT_FALSE(is_field_name("x-troupe-hop"));
+}
+
 TEST(routing_table, a_path_has_one_spelling) {
   EXPECT_EQ(match_of("", "/a/", path_match::segments).path, "/a");
   EXPECT_EQ(match_of("", "/", path_match::segments).path, "");
