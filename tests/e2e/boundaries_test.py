@@ -81,3 +81,9 @@ def test_the_server_of_an_nfs_volume_is_no_option_of_mount(k):
     volumes = [{"name": "v", "nfs": {"server": "--fstab=/none", "path": "/table"}}]
     k.apply(pod("reader", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
     wait_for("the event", lambda: "must not start with a dash" in k.run("get", "events"))
+
+
+def test_the_medium_of_an_empty_dir_is_no_mount_option(k):
+    volumes = [{"name": "v", "emptyDir": {"medium": "HugePages-2M,uid=4242,nr_inodes=7i"}}]
+    k.apply(pod("pages", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
+    wait_for("the event", lambda: "unknown storage medium" in k.run("get", "events"))

@@ -9,7 +9,14 @@ namespace troupe::policies::node {
 
 namespace {
 
-constexpr std::string_view page_resource = "hugepages-", page_medium = "HugePages";
+constexpr std::string_view page_resource = "hugepages-";
+
+/// Returns 0 unless `name` is `prefix` followed by a possible page size.
+std::int64_t page_bytes_after(std::string_view name, std::string_view prefix) {
+  if (!name.starts_with(prefix)) return 0;
+  const auto size = api::quantity::parse(name.substr(prefix.size()));
+  return size && size->value() > 0 && size->value() % 1024 == 0 ? size->value() : 0;
+}
 
 std::string scaled(std::int64_t bytes, std::string_view suffix) {
   constexpr std::string_view units = "KMGTP";
@@ -41,17 +48,24 @@ std::map<std::string, std::int64_t> huge_page_limits(corev1::container container
 }
 
 tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium) {
-  if (!medium.starts_with(page_medium)) return std::string();
-  if (medium.size() > page_medium.size() + 1) return std::string(medium.substr(page_medium.size() + 1));
-  std::set<std::string> sizes;
+  if (medium.empty() || medium == "Memory") return std::string();
+  const auto wanted = page_bytes_after(medium, "HugePages-");
+  if (medium != "HugePages" && wanted == 0)
+    return tl::unexpected(fmt::format(R"(unknown storage medium "{}"; use "", "Memory" or "HugePages-SIZE")", medium));
+  std::vector all{pod.spec().resources()};
   for (auto& c : containers_of(pod))
-    for (auto [name, limit] : c.spec.resources().limits())
-      if (name.starts_with(page_resource)) sizes.emplace(name.substr(page_resource.size()));
+    all.push_back(c.spec.resources());
+  std::set<std::int64_t> sizes;
+  for (const auto& resources : all)
+    for (auto [name, limit] : resources.limits())
+      if (const auto bytes = page_bytes_after(name, page_resource); bytes > 0 && (wanted == 0 || bytes == wanted))
+        sizes.insert(bytes);
   if (sizes.empty())
     return tl::unexpected(std::string("hugePages storage requested, but there is no resource request for huge pages"));
   if (sizes.size() > 1)
     return tl::unexpected(std::string("medium HugePages can't be used if container requests multiple huge page sizes"));
-  return *sizes.begin();
+  // The size becomes a mount option, so it must not be the pod's own text.
+  return page_size_text(*sizes.begin());
 }
 
 } // namespace troupe::policies::node

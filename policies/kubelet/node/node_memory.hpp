@@ -30,7 +30,7 @@ struct node_memory {
                                                                    const node_memory& node);
 
 /// The size of the pages of a volume with that medium: "2Mi" of HugePages-2Mi; of HugePages the one size that
-/// containers of the pod ask for. Fails with a text for the user. Empty for another medium.
+/// containers of the pod ask for. Fails with a text for the user. Empty for "" and "Memory".
 [[nodiscard]] tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium);
 
 } // namespace troupe::policies::node

@@ -62,7 +62,10 @@ TEST(node_memory, volumes_of_huge_pages) {
     auto places = volume_places(*pod, "/p");
     return places ? (*places)[0].page_size : "error: " + places.error();
   };
-  EXPECT_EQ(size("HugePages-1Gi", "{}"), "1Gi");
+  EXPECT_EQ(size("HugePages-1024Mi", R"({"hugepages-2Mi":"2Mi","hugepages-1Gi":"1Gi"})"), "1Gi");
+  EXPECT_EQ(size("HugePages-1Gi", R"({"hugepages-2Mi":"2Mi"})"), size("HugePages", "{}"));
+  for (const auto* medium : {"HugePages-2M,uid=1,nr_inodes=7i", "HugePages-", "HugePages--2Mi", "memory"})
+    EXPECT_TRUE(size(medium, R"({"hugepages-2Mi":"2Mi"})").starts_with("error: unknown storage medium")) << medium;
   EXPECT_EQ(size("HugePages", R"({"hugepages-2Mi":"2Mi","cpu":"1"})"), "2Mi");
   EXPECT_EQ(size("Memory", "{}"), "");
   EXPECT_EQ(size("HugePages", "{}"),
