@@ -2,6 +2,7 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/views/certificates_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/controller_manager/certificates/bootstrap_token.hpp"
 #include "policies/controller_manager/certificates/cluster_info.hpp"
 #include "policies/controller_manager/node/pod_cidr.hpp"
@@ -43,20 +44,21 @@ binding cluster_info(std::string authority) {
 
 binding node_approval(controllers::certificate_maker maker, controllers::reserved_names reserved) {
   return {.name = "certificatesigningrequest-approving",
-          .types = {controllers::signing_requests_type, nodes},
+          .types = {controllers::signing_requests_type, nodes, policies::strategy::ranges_type},
           .keys =
               [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                if (type != nodes)
+                if (type == controllers::signing_requests_type)
                   own_key(c, add);
-                else if (changes_addresses(c))
+                else if (type != nodes || changes_addresses(c))
                   enqueue_undecided_requests(view, add);
               },
           .plan =
               [maker = std::move(maker), reserved = std::move(reserved)](const tables& view, const api::object_key& key,
                                                                          api::time_point now) {
-                return controllers::plan_node_approval(
-                    {view.of(controllers::signing_requests_type), view.of(nodes), view.members, reserved, maker}, key,
-                    now);
+                return controllers::plan_node_approval({view.of(controllers::signing_requests_type), view.of(nodes),
+                                                        view.of(policies::strategy::ranges_type), view.members,
+                                                        reserved, maker},
+                                                       key, now);
               },
           .member_keys = enqueue_undecided_requests};
 }

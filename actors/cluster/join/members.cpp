@@ -48,13 +48,23 @@ certificates::key requested_key(const std::string& signing_request) {
   return std::move(*holder);
 }
 
-task<std::vector<api::object_ptr>> list_node_objects(const registrar_context& context) {
-  const auto response = co_await context.api_client().nodes().list().or_error();
+using listed_objects = task<std::vector<api::object_ptr>>;
+
+listed_objects list_cluster_objects(const registrar_context& context, apiserver::resource_path type, const char* kind) {
+  const auto response = co_await context.api_client().resource(type).list().or_error();
   if (const auto error = apiserver::failure_text(response); !error.empty())
-    reject(api::service_unavailable(fmt::format("cannot list the cluster's Nodes: {}; try again", error)));
+    reject(api::service_unavailable(fmt::format("cannot list the cluster's {}s: {}; try again", kind, error)));
   std::vector<api::object_ptr> objects;
-  for (const auto& node : (*response)->items) objects.push_back(node.pointer());
+  for (const auto& each : (*response)->items) objects.push_back(each.pointer());
   co_return objects;
+}
+
+listed_objects list_node_objects(const registrar_context& context) {
+  return list_cluster_objects(context, {"", "v1", "nodes"}, "Node");
+}
+
+listed_objects list_service_cidrs(const registrar_context& context) {
+  return list_cluster_objects(context, {"networking.k8s.io", "v1", "servicecidrs"}, "ServiceCIDR");
 }
 
 task<std::string> sign(const registrar_context& context, const node_record& node, const registry& all,
@@ -66,8 +76,10 @@ task<std::string> sign(const registrar_context& context, const node_record& node
   certificates::certificate_request csr{subject.common_name, subject.organizations, subject.dns_names, {}, true, true};
   const auto& settings = context.config.settings;
   joining::reserved_names reserved{context.config.api_addresses, settings.service_cidr + ',' + settings.cluster_cidr};
-  if (context.api_server && !node.control_plane && !joining::connects_from_own_address(node, request.address))
+  if (context.api_server && !node.control_plane && !joining::connects_from_own_address(node, request.address)) {
     reserved.node_objects = co_await list_node_objects(context);
+    reserved.service_cidrs = co_await list_service_cidrs(context);
+  }
   csr.ip_addresses = joining::serving_addresses(node, request.address, all.records(), reserved);
   auto pem = certificates::issue_for(context.config.authority, holder, csr,
                                      {context.env->now(), context.config.certificate_life}, context.random);

@@ -39,6 +39,12 @@ api::object_key parent_of(const api::object& address) {
           std::string(api::string_at(address.spec(), {"parentRef", "name"}))};
 }
 
+bool service_cidr_contains(const api::object& service_cidr, const text::ip_address& address) {
+  for (const auto cidr : api::string_list(service_cidr.spec().if_contains("cidrs")))
+    if (const auto range = text::parse_cidr(cidr); range && range->contains(address)) return true;
+  return false;
+}
+
 void hold_address(service_allocations& held, const api::object& address) {
   if (is_of_service(address.body())) return;
   api::json::object holder;

@@ -16,4 +16,6 @@ inline const api::group_resource addresses_type{"networking.k8s.io", "ipaddresse
 [[nodiscard]] bool is_of_service(const api::json::object& address);
 [[nodiscard]] api::object_key parent_of(const api::object& address);
 
+[[nodiscard]] bool service_cidr_contains(const api::object& service_cidr, const text::ip_address& address);
+
 } // namespace troupe::policies::strategy

@@ -1,5 +1,6 @@
 #include "policies/cluster/join/serving_address.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -21,6 +22,8 @@ std::vector<std::string> serving_addresses(const cluster::node_record& node, std
   if (std::ranges::any_of(reserved.api_addresses, is_same)) return {};
   for (const auto cidr : text::split(reserved.cidrs, ','))
     if (const auto range = text::parse_cidr(cidr); range && range->contains(*address)) return {};
+  for (const auto& each : reserved.service_cidrs)
+    if (strategy::service_cidr_contains(*each, *address)) return {};
   const bool is_proven = connects_from_own_address(node, source);
   for (const auto& other : members)
     if (other.id != node.id && !other.removed && is_same(other.address) && (other.control_plane || !is_proven))

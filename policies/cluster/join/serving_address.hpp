@@ -9,6 +9,7 @@ struct reserved_names {
   std::vector<std::string> api_addresses{};    ///< Those in the API server's certificate
   std::string cidrs{};                         ///< The Service and pod CIDRs, separated by commas
   std::vector<api::object_ptr> node_objects{}; ///< These include the Nodes of stock kubelets.
+  std::vector<api::object_ptr> service_cidrs{};
 };
 
 /// Whether the connection proves that the node has the address that it claims. `source` is the client's address.

@@ -1,6 +1,7 @@
 #include "policies/controller_manager/certificates/node_approval.hpp"
 #include "policies/api/views/certificates_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/framework/stock_node.hpp"
 #include "policies/text/address.hpp"
@@ -46,6 +47,8 @@ bool names_api_server(const node_approval_view& view, const std::string& name) {
   if (std::ranges::any_of(view.reserved.names, matches)) return true;
   for (const auto& member : view.members)
     if (member.control_plane && !member.removed && (matches(member.name) || matches(member.address))) return true;
+  for (const auto& each : view.service_cidrs)
+    if (ip && strategy::service_cidr_contains(*each, *ip)) return true;
   const auto services = text::parse_cidr(services::item_for(text::family_of(name), view.reserved.service_cidr));
   return ip && (ip->loopback() || ip->unspecified() || ip->maps_ipv4() || (services && services->contains(*ip)));
 }

@@ -13,7 +13,7 @@ struct reserved_names {
 };
 
 struct node_approval_view {
-  const api::object_table &requests, &nodes;
+  const api::object_table &requests, &nodes, &service_cidrs;
   std::span<const cluster::node_record> members;
   const reserved_names& reserved;
   const certificate_maker& maker;

@@ -24,12 +24,13 @@ TEST(serving_address, a_worker_gets_no_address_of_a_service_a_pod_or_another_mac
   const auto stock = api::object::make(api::parse_or_empty(R"({"apiVersion":"v1","kind":"Node",
       "metadata":{"name":"stock"},"status":{"addresses":[{"type":"InternalIP","address":"192.0.2.4"}]}})"),
                                        1);
-  const reserved_names reserved{{}, "10.96.0.0/16,10.244.0.0/16,fd00:1::/56", {stock}};
+  const auto added = api::object::make(api::parse_or_empty(R"({"spec":{"cidrs":["10.200.0.0/24"]}})"));
+  const reserved_names reserved{{}, "10.96.0.0/16,10.244.0.0/16,fd00:1::/56", {stock}, {added}};
   const auto is_granted = [&](const std::string& address, std::string_view source) {
     const cluster::node_record node{.id = 2, .name = "worker", .control_plane = false, .address = address};
     return !serving_addresses(node, source, {node, other}, reserved).empty();
   };
-  for (const auto* address : {"10.96.0.10", "10.244.3.7", "fd00:1::5"})
+  for (const auto* address : {"10.96.0.10", "10.200.0.10", "10.244.3.7", "fd00:1::5"})
     EXPECT_FALSE(is_granted(address, address)) << address;
   for (const auto* address : {"192.0.2.3", "192.0.2.4"}) {
     EXPECT_FALSE(is_granted(address, "192.0.2.2")) << address;

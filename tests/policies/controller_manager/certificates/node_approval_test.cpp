@@ -7,7 +7,7 @@ namespace troupe::policies::controllers {
 namespace {
 
 struct node_approval : testing::Test {
-  const api::group_resource nodes{"", "nodes"};
+  const api::group_resource nodes{"", "nodes"}, service_cidrs{"networking.k8s.io", "servicecidrs"};
   world w;
   std::vector<cluster::node_record> members{{.id = 1, .name = "server", .control_plane = true, .address = "10.0.0.1"},
                                             {.id = 2, .name = "worker", .address = "10.0.0.2"},
@@ -26,8 +26,9 @@ struct node_approval : testing::Test {
                                user, serving ? kubelet_serving_signer : kubelet_client_signer,
                                serving ? "server" : "client")));
     const certificate_maker maker{[&](auto&) { return tl::expected<certificate_wish, std::string>(wish); }, {}, {}};
-    const auto p = plan_node_approval({w.table(signing_requests_type), w.table(nodes), members, reserved, maker},
-                                      {"", "r"}, w.now);
+    const auto p = plan_node_approval(
+        {w.table(signing_requests_type), w.table(nodes), w.table(service_cidrs), members, reserved, maker}, {"", "r"},
+        w.now);
     if (p.batches.empty()) return p.events.empty() ? "" : p.events[0].reason;
     const auto& decision = p.batches.back()[0];
     EXPECT_EQ(decision.subresource, "approval");
@@ -76,8 +77,9 @@ TEST_F(node_approval, a_serving_certificate_names_only_its_own_node) {
   EXPECT_EQ(server("worker", "worker", "10.0.0.2"), "");
   EXPECT_EQ(server("a", "b", "10.0.0.5"), "NotAutoApproved");
   EXPECT_EQ(server("a", "a", "10.0.0.6"), "NotAutoApproved");
-  for (const auto* address :
-       {"10.0.0.1", "10.0.0.2", "10.0.0.99", "10.96.0.1", "10.244.0.4", "127.0.0.1", "::ffff:10.0.0.1"}) {
+  w.put(service_cidrs, document("{'metadata':{'name':'added'},'spec':{'cidrs':['10.200.0.0/24']}}"));
+  for (const auto* address : {"10.200.0.10", "10.0.0.1", "10.0.0.2", "10.0.0.99", "10.96.0.1", "10.244.0.4",
+                              "127.0.0.1", "::ffff:10.0.0.1"}) {
     add_node("a", address);
     EXPECT_EQ(server("a", "a", address), "NotAutoApproved") << address;
   }
