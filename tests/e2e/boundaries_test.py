@@ -87,3 +87,25 @@ def test_the_medium_of_an_empty_dir_is_no_mount_option(k):
     volumes = [{"name": "v", "emptyDir": {"medium": "HugePages-2M,uid=4242,nr_inodes=7i"}}]
     k.apply(pod("pages", spec={"volumes": volumes}, volumeMounts=[{"name": "v", "mountPath": "/v"}]))
     wait_for("the event", lambda: "unknown storage medium" in k.run("get", "events"))
+
+
+def test_an_autoscaler_cannot_scale_a_cluster_scoped_object(k):
+    group = "boundaries.example.com"
+    version = {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},
+        "subresources": {"scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}},
+    }
+    spec = {"group": group, "scope": "Cluster", "names": {"plural": "pools", "kind": "Pool"}, "versions": [version]}
+    kind = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
+    k.apply(kind | {"metadata": {"name": f"pools.{group}"}, "spec": spec})
+    k.run("wait", "--for=condition=Established", f"crd/pools.{group}")
+    pool = {"apiVersion": f"{group}/v1", "kind": "Pool"}
+    k.apply(pool | {"metadata": {"name": "shared"}, "spec": {"replicas": 5}})
+    spec = {"scaleTargetRef": pool | {"name": "shared"}, "maxReplicas": 1}
+    k.apply({"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "a"}, "spec": spec})
+    wait_for("a decision", lambda: k.json("get", "hpa", "a")["status"]["conditions"])
+    expect_equal(k.json("get", f"pools.{group}", "shared")["spec"]["replicas"], 5)
+    k.run("delete", "crd", f"pools.{group}")
