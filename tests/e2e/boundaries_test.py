@@ -89,6 +89,14 @@ def test_the_medium_of_an_empty_dir_is_no_mount_option(k):
     wait_for("the event", lambda: "unknown storage medium" in k.run("get", "events"))
 
 
+def test_the_kubelet_opens_no_device_that_a_pod_has_created(k):
+    maker = container("busybox mknod /v/null c 1 3", "maker", volumeMounts=[{"name": "v", "mountPath": "/v"}])
+    spec = {"volumes": [{"name": "v", "emptyDir": {}}], "initContainers": [maker]}
+    source = {"fileKeyRef": {"volumeName": "v", "path": "null", "key": "K"}}
+    k.apply(pod("device", spec=spec, env=[{"name": "K", "valueFrom": source}]))
+    waits_with(k, "device", "not a regular file")
+
+
 def test_an_autoscaler_cannot_scale_a_cluster_scoped_object(k):
     group = "boundaries.example.com"
     version = {

@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/fd.hpp"
 #include "policies/kubelet/volumes/atomic_layout.hpp"
@@ -13,13 +14,11 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <iterator>
-#include <linux/openat2.h>
 #include <mutex>
 #include <set>
 #include <sstream>
 #include <stdexcept>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace troupe::actors::kubelet {
@@ -192,15 +191,10 @@ std::optional<std::string> text_in_volume(const std::string& root, const std::st
   auto fail = [&](std::string_view why) -> std::runtime_error {
     return std::runtime_error(fmt::format("cannot read environment variable file \"{}\": {}", path, why));
   };
-  const net::process::fd directory(::open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!directory) return std::nullopt;
-  open_how how{};
-  how.flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK; // A pipe of the pod's making must not hold anybody up.
-  how.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
-  const net::process::fd file(
-      static_cast<int>(::syscall(SYS_openat2, directory.number(), path.c_str(), &how, sizeof how)));
+  // Without O_NONBLOCK, a pod that holds a lease on the file could stall the read.
+  const auto file = runtime::files::open_in_root(root, path, O_RDONLY | O_NONBLOCK);
   if (!file && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
-  if (!file) throw fail(std::strerror(errno));
+  if (!file) throw fail(errno == ENODEV ? "it is not a regular file" : std::strerror(errno));
   std::string out(env_file_max + 1, '\0');
   std::size_t size = 0;
   ssize_t n = 0;

@@ -1,5 +1,6 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
+#include "net/owned/walk.hpp"
 #include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cerrno>
@@ -78,6 +79,16 @@ std::int64_t modified_us(const std::string& path) {
 }
 
 fd open_in_root(const std::string& root, const std::string& path, int flags) {
+  // An image or a pod can create a node for any device of the host, and opening a watchdog is enough to start it.
+  if ((flags & O_PATH) == 0) {
+    const auto found = open_in_root(root, path, O_PATH);
+    struct stat s {};
+    if (!found || ::fstat(found.number(), &s) != 0) return {};
+    if (S_ISREG(s.st_mode))
+      return fd(::open(net::owned::path_of_descriptor(found.number()).c_str(), flags | O_CLOEXEC, 0));
+    errno = ENODEV;
+    return {};
+  }
   fd base(::open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!base) return {};
   open_how how{};
@@ -87,10 +98,8 @@ fd open_in_root(const std::string& root, const std::string& path, int flags) {
 }
 
 std::string read_in_root(const std::string& root, const std::string& path, std::size_t limit) {
-  // Not to wait for the other end of a pipe that an image brings along.
-  auto file = open_in_root(root, path, O_RDONLY | O_NONBLOCK);
-  struct stat s {};
-  if (!file || ::fstat(file.number(), &s) != 0 || !S_ISREG(s.st_mode)) return {};
+  const auto file = open_in_root(root, path, O_RDONLY);
+  if (!file) return {};
   return read_all(file.number(), limit).value_or(std::string());
 }
 
