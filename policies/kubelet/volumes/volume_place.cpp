@@ -82,7 +82,7 @@ or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_vi
 }
 
 bool is_safe_sub_path(std::string_view path) {
-  if (path.starts_with('/')) return false;
+  if (path.starts_with('/') || path.find('\0') != path.npos) return false;
   return std::ranges::count(text::split(path, '/'), "..") == 0;
 }
 

@@ -36,6 +36,7 @@ std::string clean_path(std::string_view path) {
 
 std::string content_path_error(std::string_view clean) {
   if (clean.empty()) return "invalid path: it names the volume itself";
+  if (clean.find('\0') != clean.npos) return "invalid path: must not contain a NUL byte";
   return clean.starts_with("..") ? fmt::format("invalid path: must not start with '..': {}", clean) : std::string();
 }
 

@@ -1,4 +1,5 @@
 #include "policies/kubelet/volumes/volume_place.hpp"
+#include "policies/kubelet/volumes/volume_usage.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {
@@ -58,6 +59,12 @@ TEST(volume_place, images_are_left_to_the_runtime) {
 TEST(volume_place, sub_paths_stay_inside) {
   for (auto good : {"", "a", "a/b", "..a", "a/..b"}) EXPECT_TRUE(is_safe_sub_path(good)) << good;
   for (auto bad : {"/a", "..", "a/../b", "a/.."}) EXPECT_FALSE(is_safe_sub_path(bad)) << bad;
+}
+
+TEST(volume_paths, a_nul_byte_cannot_hide_a_parent_directory) {
+  const auto path = std::string("a/..") + '\0' + "/b";
+  EXPECT_FALSE(is_safe_sub_path(path));
+  EXPECT_EQ(content_path_error(clean_path(path)), "invalid path: must not contain a NUL byte");
 }
 
 TEST(volume_place, host_paths_are_checked_by_type) {
