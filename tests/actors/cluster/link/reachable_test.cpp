@@ -62,7 +62,7 @@ struct worker_frames : ::testing::Test {
     }
   };
 
-  template <class... Ts> std::string encode(Ts... values) {
+  template <class... Ts> std::string encode(const Ts&... values) {
     std::vector<char> out;
     caf::binary_serializer sink(sys, out);
     EXPECT_FALSE(sink(values...));
