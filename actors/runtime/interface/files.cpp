@@ -80,7 +80,7 @@ std::int64_t modified_us(const std::string& path) {
 
 fd open_in_root(const std::string& root, const std::string& path, int flags) {
   // An image or a pod can create a node for any device of the host, and opening a watchdog is enough to start it.
-  if ((flags & O_PATH) == 0) {
+  if ((flags & (O_PATH | O_DIRECTORY)) == 0) {
     const auto found = open_in_root(root, path, O_PATH);
     struct stat s {};
     if (!found || ::fstat(found.number(), &s) != 0) return {};
