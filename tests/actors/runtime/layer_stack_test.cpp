@@ -71,6 +71,13 @@ TEST_F(layer_stack_test, a_shared_layer_inherits_its_directories_from_each_image
   }
 }
 
+TEST(root_path, files_and_directories_open_but_devices_do_not) {
+  EXPECT_TRUE(files::open_in_root("/proc", "version", O_RDONLY));
+  EXPECT_TRUE(files::open_in_root("/", "dev", O_RDONLY | O_DIRECTORY));
+  EXPECT_TRUE(files::open_in_root("/dev", "null", O_PATH));
+  EXPECT_FALSE(files::open_in_root("/dev", "null", O_RDONLY));
+}
+
 TEST(root_path, a_file_that_cannot_be_examined_is_not_missing) {
   const std::string root = std::filesystem::canonical(std::filesystem::temp_directory_path());
   EXPECT_EQ(resolve_in_root(root, "/"), "/");
