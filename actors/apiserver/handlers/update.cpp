@@ -1,5 +1,6 @@
 #include "actors/apiserver/handlers/update.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/api/document_memory.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/pipeline/applied.hpp"
@@ -19,6 +20,13 @@ namespace validation = policies::validation;
 using policies::custom_resources::has_converted_managers;
 using policies::managed_fields::conversion_cache;
 using policies::mutations::bug;
+
+/// Only for an injected bug. A parsed object never frees its values, so they must not come from the heap.
+void overwrite_cached_object(const api::object& cached, const api::json::object& body) {
+  static api::document_memory memory(0);
+  const api::document_memory::filling here(memory);
+  const_cast<api::json::object&>(cached.body()) = body;
+}
 
 api::result<api::json::object> patched(const operation_ptr& op, const api::object& before) {
   auto& c = *op->what;
@@ -98,7 +106,7 @@ task<> update_handler::patch(operation_ptr op) {
       op->type->convert ? api::object::make(policies::pipeline::to_served(*op->type, *current)) : current.pointer();
   auto body = patched(op, *served);
   if (!body) co_return op->fail(body.error());
-  if (active(bug::reused_snapshot)) const_cast<api::json::object&>(current->body()) = *body;
+  if (active(bug::reused_snapshot)) overwrite_cached_object(*current, *body);
   replace(op, current, policies::pipeline::to_stored(*op->type, std::move(*body)));
 }
 
