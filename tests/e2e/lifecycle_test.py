@@ -181,7 +181,7 @@ def test_each_help_has_examples_of_its_own(k):
 
 
 def test_a_command_that_does_not_exist_is_named(k):
-    for words, where in ((("backup",), "troupe"), (("store", "backup"), "troupe store"), (("node", "lst"), "troupe node")):
+    for words, where in ((("archive",), "troupe"), (("store", "backup"), "troupe store"), (("node", "lst"), "troupe node")):
         done = run_command([k.cluster.troupe, *words])
         expect(done.returncode != 0, "an error")
         expect_in(f'unknown command "{words[-1]}" for "{where}"', done.stderr)

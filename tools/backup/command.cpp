@@ -1,4 +1,4 @@
-#include "tools/backup/snapshot.hpp"
+#include "tools/backup/restore_flags.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/master.hpp"
@@ -46,16 +46,7 @@ CLI::App* declare_restore(CLI::App& parent, const settings_ptr& s) {
       ->add_option("--data-dir", s->data_dir,
                    "A new directory, or the data directory of one of the cluster's control-plane nodes")
       ->required();
-  restore->add_flag("--replace", s->replace, "Move the node's existing store aside and replace it");
-  restore->add_flag("--one-shard", s->one_shard, "Restore all resource types into shard 0");
-  restore->add_option("--node-name", s->node_name, "Node name to use in a new directory (default: the hostname)");
-  restore->add_option("--pki", s->pki,
-                      "Directory with ca.crt, ca.key and sa.key, for a backup that was saved without keys");
-  restore
-      ->add_option("--revisions-ahead", s->revisions_ahead,
-                   "Number to add to the backup's revision. It must exceed the number of writes since the backup "
-                   "(default: 1,000,000,000 for a cluster, 1 for a standalone store)")
-      ->check(CLI::Range(std::int64_t(1), std::int64_t(1) << 40));
+  declare_cluster_restore_flags(*restore, *s);
   restore->footer("Run this command on the host that will run the cluster. The restored cluster starts with this\n"
                   "control-plane node only, and the other control-plane nodes must join again.\n\n"
                   "Examples:\n"
@@ -67,11 +58,27 @@ CLI::App* declare_restore(CLI::App& parent, const settings_ptr& s) {
 
 } // namespace
 
+std::vector<CLI::Option*> declare_cluster_restore_flags(CLI::App& command, snapshot_settings& s) {
+  return {
+      command.add_flag("--replace", s.replace, "Move the node's existing store aside and replace it"),
+      command.add_flag("--one-shard", s.one_shard, "Restore all resource types into shard 0"),
+      command.add_option("--node-name", s.node_name, "Node name to use in a new directory (default: the hostname)"),
+      command.add_option("--pki", s.pki,
+                         "Directory with ca.crt, ca.key and sa.key, for a backup that was saved without keys"),
+      command
+          .add_option("--revisions-ahead", s.revisions_ahead,
+                      "Number to add to the backup's revision. It must exceed the number of writes since the backup "
+                      "(default: 1,000,000,000 for a cluster, 1 for a standalone store)")
+          ->check(CLI::Range(std::int64_t(1), std::int64_t(1) << 40))};
+}
+
 command_runner declare_snapshot(CLI::App& store) {
   auto s = std::make_shared<snapshot_settings>();
   auto* snapshot = store.add_subcommand("snapshot", "Save, verify and restore backups");
   snapshot->require_subcommand(1);
-  snapshot->footer("Examples:\n  troupe store snapshot save cluster.backup\n"
+  snapshot->footer("These files contain no volume data. To back up the cluster and its volumes together, use\n"
+                   "'troupe backup'.\n\n"
+                   "Examples:\n  troupe store snapshot save cluster.backup\n"
                    "  troupe store snapshot status cluster.backup\n"
                    "  troupe store snapshot restore cluster.backup --data-dir /var/lib/troupe");
   auto* save = declare_save(*snapshot, s);

@@ -178,6 +178,7 @@ command_runner declare(CLI::App& app) {
   add_node(store, s);
   auto* snapshot = add(*inspect, s, "snapshot", "Flush the store's state to disk and truncate the Raft log",
                        "  troupe inspect snapshot\n  troupe inspect snapshot --shard 1 --node host2");
+  snapshot->footer("This is not a backup. To create one, use 'troupe backup create'.\n\n" + snapshot->get_footer());
   add_with_default(*snapshot, "--shard", s->shard, "Shard number");
   add_node(snapshot, s);
   auto* why = add_why(*inspect, s);

@@ -99,6 +99,7 @@ std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
                                       declare_config(app),
                                       image::declare(app, default_data_dir()),
                                       volume::declare(app),
+                                      backup::declare(app),
                                       bench::declare(app),
                                       chaos::declare(app),
                                       inspect::declare(app),

@@ -26,6 +26,9 @@ using command_runner = std::function<std::optional<int>()>;
 /// Adds `list` and `remove` to `troupe node`.
 [[nodiscard]] command_runner declare_node_members(CLI::App& node);
 
+namespace backup {
+[[nodiscard]] command_runner declare(CLI::App& app);
+}
 namespace doctor {
 [[nodiscard]] command_runner declare(CLI::App& app);
 }

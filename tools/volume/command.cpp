@@ -1,4 +1,5 @@
 #include "tools/volume/command.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -8,14 +9,14 @@ namespace troupe::tools::volume {
 
 namespace {
 
-api::json::object post_volume_request(api_client& cluster, const std::string& verb, const api::json::object& request) {
-  auto response = cluster.post("/troupe/v1/volumes/" + verb, api::json::serialize(request));
+api::json::object post_volume_request(api_client& cluster, const std::string& path, const api::json::object& request) {
+  auto response = cluster.post(path, api::json::serialize(request));
   if (!response && response.error().code == 404)
     throw command_error("the API server runs a release without this command; upgrade it first");
   return unwrap(std::move(response));
 }
 
-api::json::object poll_volume_operation(api_client& cluster, const std::string& path) {
+api::json::object poll_volume_operation(api_client& cluster, const std::string& path, operation_group group) {
   std::optional<std::chrono::steady_clock::time_point> deadline;
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
     auto status = cluster.get(path);
@@ -25,11 +26,12 @@ api::json::object poll_volume_operation(api_client& cluster, const std::string& 
     const bool is_temporary = error.code == 0 || error.code == 429 || error.code >= 500;
     if (!is_temporary || now > deadline.value_or(now))
       throw command_error(fmt::format("lost track of the operation, perhaps because the API server restarted: {}. "
-                                      "Check 'troupe volume list', and repeat the command",
-                                      error.message));
+                                      "Check '{}', and repeat the command",
+                                      error.message,
+                                      group == operation_group::volumes ? "troupe volume list" : "troupe backup list"));
     if (deadline) continue;
     deadline = now + std::chrono::seconds(30);
-    fmt::print(stderr, "waiting for the API server: {}\n", error.message);
+    fmt::print(stderr, "waiting for the API server: {}\n", text::escape_controls(error.message));
   }
 }
 
@@ -42,7 +44,7 @@ command_runner declare_cancel(CLI::App& parent) {
                   "Examples:\n  troupe volume cancel");
   return [=]() -> std::optional<int> {
     if (!*command) return std::nullopt;
-    const auto result = post_volume_request(*connect_cluster(*choice), "cancel", {});
+    const auto result = post_volume_request(*connect_cluster(*choice), "/troupe/v1/volumes/cancel", {});
     const auto items = objects_at(result, "items");
     if (choice->json())
       print_document(result, choice->format);
@@ -56,30 +58,37 @@ command_runner declare_cancel(CLI::App& parent) {
 
 } // namespace
 
-api::json::object run_operation(const cluster_choice& choice, const std::string& verb, api::json::object request) {
+api::json::object run_operation(const cluster_choice& choice, const std::string& verb, api::json::object request,
+                                operation_group group) {
   const auto cluster = connect_cluster(choice);
   const bool names_claim = !cell(request, "name").empty() || !cell(request, "claim").empty();
   if (names_claim && cell(request, "namespace").empty()) request["namespace"] = cluster->to().ns;
-  return run_operation(*cluster, verb, request);
+  return run_operation(*cluster, verb, request, group);
 }
 
-api::json::object run_operation(api_client& cluster, const std::string& verb, const api::json::object& request) {
-  const auto path = "/troupe/v1/volumes/operations/" + cell(post_volume_request(cluster, verb, request), "id");
+api::json::object run_operation(api_client& cluster, const std::string& verb, const api::json::object& request,
+                                operation_group group, std::optional<std::chrono::seconds> timeout) {
+  const auto started = std::chrono::steady_clock::now();
+  const std::string prefix = group == operation_group::volumes ? "/troupe/v1/volumes/" : "/troupe/v1/backups/";
+  const auto path = prefix + "operations/" + cell(post_volume_request(cluster, prefix + verb, request), "id");
   std::string shown;
   for (std::chrono::milliseconds delay(10);; delay = std::min(2 * delay, std::chrono::milliseconds(500))) {
     std::this_thread::sleep_for(delay);
-    const auto status = poll_volume_operation(cluster, path);
+    const auto status = poll_volume_operation(cluster, path, group);
     if (status.contains("error")) throw command_error(cell(status, "error"));
     if (status.contains("done")) return api::object_or_empty(status, {"result"});
+    if (timeout && std::chrono::steady_clock::now() - started > *timeout)
+      throw command_error(fmt::format("the operation did not finish within {} seconds", timeout->count()));
     if (const auto progress = cell(status, "progress"); std::exchange(shown, progress) != progress)
-      fmt::print(stderr, "{}\n", progress);
+      fmt::print(stderr, "{}\n", text::escape_controls(progress));
   }
 }
 
 command_runner declare(CLI::App& app) {
   auto* command = app.add_subcommand("volume", "List, back up, restore and move local volumes");
   command->require_subcommand(1);
-  command->footer("Examples:\n  troupe volume list\n  troupe volume backup data -n shop\n"
+  command->footer("To back up and verify the cluster and its volumes together, use 'troupe backup'.\n\n"
+                  "Examples:\n  troupe volume list\n  troupe volume backup data -n shop\n"
                   "  troupe volume restore data -n shop --to data-copy");
   std::vector<command_runner> runners{declare_backups(*command), declare_move(*command), declare_cancel(*command)};
   return [runners]() -> std::optional<int> {
