@@ -66,6 +66,7 @@ def test_pod_traffic_is_checked_without_a_registry(c):
         expect_in("passed: 4 of 4 tested paths", results(findings, "pod-traffic"))
         for check in ("certificates", "links", "store", "versions", "clocks"):
             expect_in("passed: ", results(findings, check))
+        expect_equal({each["status"] for each in findings if each["check"] == "backups"}, {"warning"})
 
         # The router drops large packets without an ICMP error.
         rules = "table ip black_hole { chain drops { type filter hook forward priority 0; udp length > 1000 drop; }; }"
@@ -102,7 +103,10 @@ def test_the_bundle_has_no_secrets(c):
 
         path = pathlib.Path(host.folder, "bundle.tar.gz")
         status, findings = doctor(c, host, "--bundle", path, "--skip", "host")
-        expect_equal(status, 2)
+        # The bucket is unreachable, so the backup check may fail or time out.
+        expect_not_in("passed: ", results(findings, "backups"))
+        failed = {each["check"] for each in findings if each["status"] == "failed"}
+        expect_equal((status, failed), (1, {"backups"}) if failed else (2, set()))
         expect_in("simulated nodes run no containers", results(findings, "pod-traffic"))
         expect_in(secret, json.dumps(findings))
         expect_equal(path.stat().st_mode & 0o777, 0o600)

@@ -3,6 +3,7 @@
 #include "net/certificates/certificate.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/diagnostics/doctor/backup_checks.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include "policies/diagnostics/doctor/component_checks.hpp"
 #include "tools/bench/progress.hpp"
@@ -71,6 +72,14 @@ rules::findings examine_volumes(api_client& cluster, const api::json::array& nod
            "Run 'troupe volume list' with an administrator's kubeconfig.", error.what()}};
 }
 
+rules::findings examine_backups(api_client& cluster) try {
+  constexpr std::chrono::seconds timeout{20};
+  return rules::check_backups(volume::run_operation(cluster, "status", {}, volume::operation_group::backups, timeout));
+} catch (const command_error& error) {
+  return {{"backups", verdict::skipped, "Cannot check the backups",
+           "Run 'troupe backup status' as an administrator. If it hangs, check the backup destination.", error.what()}};
+}
+
 rules::finding examine_server(const joining::address& server, const std::string& ca_hash) {
   const auto address = joining::to_text(server);
   const auto response = fetch_cluster_info(server, ca_hash);
@@ -119,6 +128,7 @@ rules::findings examine_cluster(api_client& cluster) {
       rules::append(out, rules::check_components(*placement, api::list_at(*nodes, {"items"})));
     rules::append(out, examine_volumes(cluster, api::list_at(*nodes, {"items"})));
   }
+  rules::append(out, examine_backups(cluster));
   if (const auto members = read("/troupe/v1/nodes", {"versions", "clocks"})) {
     rules::append(out, rules::check_versions(api::list_at(*members, {"items"})));
     rules::append(out, examine_clocks(cluster, api::list_at(*members, {"items"})));

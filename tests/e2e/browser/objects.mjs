@@ -116,6 +116,7 @@ export async function shop(at) {
     components: ["/components", "scheduler active"],
     actors: ["/actors", "scheduler"],
     store: ["/store", "Shard 0"],
+    backups: ["/backups", "Cluster and volumes"],
     faults: ["/faults", "No active faults"],
     missing: ["/list/%zz", "Page not found"],
   };

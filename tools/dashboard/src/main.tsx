@@ -7,6 +7,7 @@ import { discover, kindNamed, pathOf } from "./api/kinds";
 import { isAllowed, pods } from "./api/rights";
 import { user, whoAmI } from "./api/user";
 import { Actors } from "./pages/actors";
+import { Backups } from "./pages/backups";
 import { Components } from "./pages/components";
 import { Create } from "./pages/create";
 import { Faults } from "./pages/faults";
@@ -85,6 +86,8 @@ function Page() {
       return <Components />;
     case "actors":
       return <Actors />;
+    case "backups":
+      return <Backups />;
     case "store":
       return <Store />;
     case "faults":

@@ -108,7 +108,7 @@ function Menu() {
           </Group>
         ))}
         <Group name="inside" open>
-          {(["components", "actors", "store", "faults"] as const).map((each) => (
+          {(["components", "actors", "store", "backups", "faults"] as const).map((each) => (
             <Entry key={each} to={[each]} here={page === each}>
               {t(each)}
             </Entry>

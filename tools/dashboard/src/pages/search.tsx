@@ -37,7 +37,7 @@ async function objects(): Promise<Hit[]> {
 }
 
 function places(): Hit[] {
-  const pages = (["load", "components", "actors", "store", "faults", "create"] as const).map((page) => ({
+  const pages = (["load", "components", "actors", "store", "backups", "faults", "create"] as const).map((page) => ({
     text: t(page),
     more: "",
     labels: "",
