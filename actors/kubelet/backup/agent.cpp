@@ -45,6 +45,11 @@ volume_agent_actor::behavior_type volume_sizer(stateful<volume_sizer_state, volu
   }};
 }
 
+struct buffered_restic_response {
+  std::string body;
+  memory_account memory{backup_memory_owner};
+};
+
 struct backup_agent_state {
   static inline const char* name = "volume_backup_agent";
   using self_pointer = stateful<backup_agent_state, volume_agent_actor::base>*;
@@ -54,7 +59,7 @@ struct backup_agent_state {
   backup_reply call(const std::string& operation, const api::json::object& arguments, const std::string& data);
   backup_reply open(const std::string& id);
   void run(const api::json::object& request);
-  void respond(const api::json::object& arguments, const std::string& data);
+  backup_reply respond(const api::json::object& arguments, const std::string& data);
   void close();
   api::json::object take_status();
   task<> next(response_promise<std::string, std::string> promise, std::string id);
@@ -68,7 +73,7 @@ struct backup_agent_state {
   caf::actor job;
   std::shared_ptr<backup_channel> channel = std::make_shared<backup_channel>();
   repository_request current;
-  std::string response;
+  std::shared_ptr<buffered_restic_response> response;
 };
 
 backup_reply backup_agent_state::open(const std::string& id) {
@@ -94,8 +99,9 @@ void backup_agent_state::close() {
   channel = std::make_shared<backup_channel>();
   session.clear();
   caller = nullptr;
+  std::string().swap(current.request.body); // An assignment would keep the buffer.
   current = {};
-  std::string().swap(response);
+  response.reset();
 }
 
 void backup_agent_state::run(const api::json::object& request) {
@@ -130,12 +136,23 @@ task<> backup_agent_state::next(response_promise<std::string, std::string> promi
   promise.deliver(api::json::serialize(status), std::string());
 }
 
-void backup_agent_state::respond(const api::json::object& arguments, const std::string& data) {
-  response += data;
-  if (!arguments.contains("status") || !current.responder) return;
+backup_reply backup_agent_state::respond(const api::json::object& arguments, const std::string& data) {
+  if (!current.responder) return backup_reply_of({});
+  if (!response) response = std::make_shared<buffered_restic_response>();
+  if (response->body.size() + data.size() > repository_file_bytes_max) {
+    close();
+    return make_error(errc::invalid_argument, "the control plane sent a file that is too large");
+  }
+  response->body += data;
+  response->memory.set(response->body.capacity(), 1);
+  if (!arguments.contains("status")) return backup_reply_of({});
   const net::http::headers fields{{"Content-Type", "application/vnd.x.restic.rest.v2"}};
   const auto status = static_cast<int>(api::int_at(arguments, {"status"}));
-  std::exchange(current, {}).responder.respond(status, fields, std::exchange(response, {}));
+  // This pointer keeps the account alive until the server releases the body.
+  const std::shared_ptr<const std::string> body(response, &response->body);
+  response.reset();
+  std::exchange(current, {}).responder.respond(status, fields, body);
+  return backup_reply_of({});
 }
 
 backup_reply backup_agent_state::call(const std::string& operation, const api::json::object& arguments,
@@ -154,9 +171,8 @@ backup_reply backup_agent_state::call(const std::string& operation, const api::j
     const auto offset = std::min(static_cast<std::size_t>(api::int_at(arguments, {"offset"})), body.size());
     return {std::string(), body.substr(offset, volume_chunk_bytes)};
   }
-  if (operation == "backup/respond")
-    respond(arguments, data);
-  else if (operation == "backup/run" && !job)
+  if (operation == "backup/respond") return respond(arguments, data);
+  if (operation == "backup/run" && !job)
     run(arguments);
   else if (operation == "backup/close")
     close();

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/memory.hpp"
 #include "net/http/message.hpp"
 #include "net/http/responder.hpp"
 #include "policies/api/json.hpp"
@@ -9,9 +10,14 @@
 
 namespace troupe::actors::kubelet {
 
+inline constexpr const char* backup_memory_owner = "volume_backup";
+/// The control plane stores no larger file.
+inline constexpr std::size_t repository_file_bytes_max = std::size_t{64} << 20;
+
 struct repository_request {
   net::http::request request{};
   net::http::responder responder{};
+  memory_account memory{};
 };
 
 /// Connects the thread of a backup job and restic's HTTP server with the agent.

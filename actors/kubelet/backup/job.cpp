@@ -37,6 +37,25 @@ task<> clean_up_backup_job(backup_job& job) {
                          "Check that the application works, and run a failed post hook yourself."});
 }
 
+task<api::json::array> dispatch_backup_job(backup_job& job, std::string kind, api::json::array volumes) {
+  if ((kind == "restore" || kind == "check" || kind == "drill") && volumes.size() != 1)
+    throw command_error(fmt::format("a {} job needs exactly one volume", kind));
+  api::json::array results;
+  if (kind == "backup")
+    results = co_await save_volumes(job, volumes);
+  else if (kind == "restore")
+    co_await restore_volume(job, volumes);
+  else if (kind == "prune")
+    prune_repositories(job, volumes);
+  else if (kind == "check")
+    results.emplace_back(check_repository(job, volumes.front()));
+  else if (kind == "drill")
+    results.emplace_back(drill_restore(job, volumes.front()));
+  else if (kind != "cleanup")
+    throw command_error(fmt::format("this release does not support the job kind {:?}; upgrade the node", kind));
+  co_return results;
+}
+
 task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::json::object request) {
   const std::string kind(api::string_at(request, {"kind"}));
   const auto volumes = api::list_at(request, {"volumes"});
@@ -46,10 +65,7 @@ task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::jso
     job.load_journal();
     is_loaded = true;
     co_await clean_up_backup_job(job);
-    api::json::array results;
-    if (kind == "backup") results = co_await save_volumes(job, volumes);
-    if (kind == "restore") co_await restore_volume(job, volumes);
-    if (kind == "prune") prune_repositories(job, volumes);
+    auto results = co_await dispatch_backup_job(job, kind, volumes);
     const std::lock_guard guard(job.channel->mutex);
     job.channel->status["results"] = std::move(results);
   } catch (const std::runtime_error& error) {
@@ -62,7 +78,8 @@ task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::jso
 
 caf::behavior backup_job_actor(stateful<backup_job_state>* self, const volume_agent_config& config,
                                const std::shared_ptr<backup_channel>& channel, const api::json::object& request) {
-  tell_state(self, [kind = request.at("kind")] { return api::json::object{{"kind", kind}}; });
+  const std::string kind(api::string_at(request, {"kind"}));
+  tell_state(self, [kind] { return api::json::object{{"kind", kind}}; });
   self->send(self, run_atom::value);
   return {[=](run_atom) { start_task(run_backup_job(self, backup_job(self->core(), config, channel), request)); }};
 }

@@ -9,7 +9,7 @@ namespace troupe::actors::kubelet {
 /// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
 inline constexpr const char* backup_journal_name = ".backup-journal";
 
-/// The context of one backup, restore or prune on a node. It has its own thread, and its methods throw on failure.
+/// The context of one job on a node. It has its own thread, and its methods throw on failure.
 class backup_job {
 public:
   backup_job(actor_core& core, volume_agent_config node, std::shared_ptr<backup_channel> to_agent)
@@ -54,6 +54,9 @@ private:
 /// Returns one result for each volume.
 task<api::json::array> save_volumes(backup_job& job, api::json::array volumes);
 task<> restore_volume(backup_job& job, api::json::array volumes);
+/// These two return {"error": restic's message}, which is empty on success. They throw if the node has a problem.
+[[nodiscard]] api::json::object check_repository(backup_job& job, const api::json::value& volume);
+[[nodiscard]] api::json::object drill_restore(backup_job& job, const api::json::value& volume);
 void prune_repositories(backup_job& job, const api::json::array& volumes);
 
 /// Starts an actor that cleans up after an earlier job, runs the request, cleans up again and exits.

@@ -5,28 +5,40 @@
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/encoding.hpp"
-#include "policies/text/strings.hpp"
 #include <array>
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
-#include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
 #include <spdlog/spdlog.h>
+#include <tuple>
 
 namespace troupe::actors::kubelet {
 
-restic_runner::restic_runner(std::shared_ptr<backup_channel> channel, std::size_t repository,
-                             const std::string& password, std::string directory)
-    : channel_(std::move(channel)), directory_(std::move(directory)) {
+namespace {
+
+[[noreturn]] void throw_restic_error(const std::string& outcome, const policies::node::restic_output& output,
+                                     bool crashed) {
+  const auto message = fmt::format("restic {}: {}", outcome, text::escape_controls(output.messages));
+  if (crashed || output.has_host_error) throw command_error(message);
+  throw restic_failure(message);
+}
+
+} // namespace
+
+restic_runner::restic_runner(const backup_job& job, std::size_t repository, const api::json::value& volume,
+                             std::string directory)
+    : channel_(job.channel), disk_(job.config.disk), directory_(std::move(directory)) {
   if (net::process::find_program("restic").empty())
     throw command_error("restic is not installed; run 'apt install restic' on this node");
   // Other processes of the host can connect to the port.
   const auto secret = fmt::format("/{}/", net::certificates::random_name(net::certificates::system_random(), 32));
   net::http::server_config config;
-  config.limits.body_bytes_max = std::size_t{64} << 20;
-  config.limits.buffered_bytes_max = std::size_t{128} << 20;
+  const auto& budget = job.config.node->env->memory();
+  // Two packs of up to 17 MiB must fit, and the server gives large bodies only 7/8 of its buffer.
+  config.limits.buffered_bytes_max = budget->share(16, 48 << 20, 128 << 20);
+  config.limits.body_bytes_max = std::min(repository_file_bytes_max, config.limits.buffered_bytes_max / 8 * 7);
   config.limits.connections_max = 32;
   config.knows = [secret](const net::http::request& head) {
     return net::certificates::equal_secrets(head.path.substr(0, secret.size()), secret);
@@ -38,48 +50,69 @@ restic_runner::restic_runner(std::shared_ptr<backup_channel> channel, std::size_
       return;
     }
     request.path.replace(0, secret.size(), fmt::format("{}/", repository));
+    const memory_account account(backup_memory_owner);
+    account.set(request.body.capacity(), 1);
     const std::lock_guard guard(to->mutex);
     std::erase_if(to->requests, [](const repository_request& each) { return each.responder.closed(); });
-    to->requests.push_back({std::move(request), std::move(responder)});
+    to->requests.push_back({std::move(request), std::move(responder), account});
   };
   server_ = unwrap(net::http::server::start(std::move(config), enqueue));
   environment_ = {fmt::format("RESTIC_REPOSITORY=rest:http://127.0.0.1:{}{}", server_->port(), secret),
-                  "RESTIC_PASSWORD=" + password,
+                  fmt::format("RESTIC_PASSWORD={}", api::string_at(volume, {"password"})),
                   "RESTIC_CACHE_DIR=" + directory_ + "/cache",
                   "TMPDIR=" + directory_,
                   "RESTIC_PACK_SIZE=8",
                   "RESTIC_PROGRESS_FPS=0.5",
+                  fmt::format("GOMEMLIMIT={}", budget->share(4, 128 << 20, std::size_t{2} << 30)),
                   "GOMAXPROCS=2"};
 }
 
-void restic_runner::read_line(std::string_view line, api::json::object& summary, std::string& errors) const {
-  constexpr std::size_t error_bytes_max = 1000;
-  auto message = api::parse_or_empty(line.substr(std::min(line.find('{'), line.size())));
-  const auto type = api::string_at(message, {"message_type"});
-  if (type == "status") {
-    channel_->report("progress", fmt::format("saving, {} of {} MiB read", api::int_at(message, {"bytes_done"}) >> 20,
-                                             api::int_at(message, {"total_bytes"}) >> 20));
-  } else if (type == "summary") {
-    summary = std::move(message);
-  } else {
-    for (const auto* symptom : {"not found pack file", "with unexpected size"})
-      if (line.find(symptom) != std::string_view::npos) summary["damaged"] = true;
-    errors.append(line).append(" ");
-    errors.erase(0, errors.size() - std::min(errors.size(), error_bytes_max));
+void restic_runner::check_can_continue(restic_reserve reserve) const {
+  channel_->throw_if_canceled();
+  if (reserve == restic_reserve::eviction) disk_.require_eviction_reserve(directory_);
+  if (reserve == restic_reserve::volume) disk_.require_free_space(directory_);
+}
+
+policies::node::restic_output restic_runner::read_output(int descriptor, std::string_view verb,
+                                                         restic_reserve reserve) const {
+  constexpr int check_interval_ms = 10;
+  // restic retries for minutes, but the proxy has no transient errors. A backup or a repair can succeed without the
+  // file.
+  const bool needs_all_files = verb == "check" || verb == "restore" || verb == "stats" || verb == "prune";
+  policies::node::restic_output output;
+  std::string line;
+  std::array<char, 4096> buffer{};
+  for (;;) {
+    check_can_continue(reserve);
+    if (needs_all_files && output.retries_load)
+      throw_restic_error(fmt::format("{} could not read a file of the repository", verb), output, false);
+    pollfd readable{descriptor, POLLIN, 0};
+    if (::poll(&readable, 1, check_interval_ms) <= 0) continue;
+    const auto count = ::read(descriptor, buffer.data(), buffer.size());
+    if (count <= 0) break;
+    for (const char each : std::string_view(buffer.data(), static_cast<std::size_t>(count))) {
+      if (each == '\n')
+        output.read_line(std::exchange(line, {}));
+      else if (line.size() < buffer.size())
+        line += each;
+    }
+    if (!output.progress.empty()) channel_->report("progress", output.progress);
   }
+  output.read_line(line);
+  return output;
 }
 
 bool restic_runner::accepts(text::command_line arguments) const {
   try {
-    run(arguments.add({"--help"}));
+    run(arguments.add({"--help"}), restic_reserve::none);
     return true;
-  } catch (const command_error&) {
+  } catch (const restic_failure&) {
     return false;
   }
 }
 
-api::json::object restic_runner::run(const text::command_line& arguments, std::uintmax_t free_bytes_min) const {
-  channel_->throw_if_canceled();
+api::json::object restic_runner::run(const text::command_line& arguments, restic_reserve reserve) const {
+  check_can_continue(reserve);
   const auto& verb = arguments.words().at(0);
   text::command_line command{"restic", "--option=rest.connections=2", "--json"};
   command.append(arguments);
@@ -95,32 +128,19 @@ api::json::object restic_runner::run(const text::command_line& arguments, std::u
   if (const auto set = runtime::files::put(fmt::format("/proc/{}/oom_score_adj", child.pid), "1000"); !set)
     spdlog::info("volume_backup: oom_score_unchanged error={:?}", set.error());
 
-  api::json::object summary;
-  std::string line, errors;
-  std::array<char, 4096> buffer{};
-  bool is_full = false;
-  while (!channel_->canceled && !is_full) {
-    std::error_code unknown; // restic reports a disk that fails.
-    is_full = std::filesystem::space(directory_, unknown).available < free_bytes_min;
-    pollfd readable{output.number(), POLLIN, 0};
-    if (::poll(&readable, 1, 100) <= 0) continue;
-    const auto count = ::read(output.number(), buffer.data(), buffer.size());
-    if (count <= 0) break;
-    for (const char each : std::string_view(buffer.data(), static_cast<std::size_t>(count))) {
-      if (each == '\n')
-        read_line(std::exchange(line, {}), summary, errors);
-      else if (line.size() < buffer.size())
-        line += each;
-    }
+  policies::node::restic_output result;
+  try {
+    result = read_output(output.number(), verb, reserve);
+  } catch (const std::exception&) {
+    net::owned::signal_child(child, SIGKILL);
+    std::ignore = net::process::reap(child);
+    throw;
   }
-  if (channel_->canceled || is_full) net::owned::signal_child(child, SIGKILL);
   const int code = net::process::reap(child);
   channel_->throw_if_canceled();
-  if (is_full) throw command_error("the disk is almost full; free some space, or choose another node");
-  if (code != 0)
-    throw command_error(fmt::format("restic {} exited with status {}: {}", verb, code,
-                                    text::escape_controls(text::trim(errors + line))));
-  return summary;
+  if (code == 0) return std::move(result.summary);
+  // Go exits with 2 after a runtime error. Statuses from 126 mean that restic did not start, or got a signal.
+  throw_restic_error(fmt::format("{} exited with status {}", verb, code), result, code < 0 || code == 2 || code >= 126);
 }
 
 } // namespace troupe::actors::kubelet

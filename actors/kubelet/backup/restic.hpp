@@ -1,28 +1,46 @@
 #pragma once
-#include "actors/kubelet/backup/channel.hpp"
+#include "actors/kubelet/backup/job.hpp"
 #include "net/http/server.hpp"
+#include "policies/kubelet/volumes/backup_rules.hpp"
 #include "policies/text/command_line.hpp"
 
 namespace troupe::actors::kubelet {
+
+/// restic could not open the repository, found it damaged, or rejected the command. Problems of the node, such as a
+/// full disk or a killed process, have other types.
+class restic_failure : public command_error {
+public:
+  using command_error::command_error;
+};
+
+/// The free space that a restic command must leave. See `disk_guard`.
+enum class restic_reserve : std::uint8_t {
+  none,     ///< For commands that write no local files
+  eviction, ///< For the cache and temporary files
+  volume,   ///< For the data of a volume
+};
 
 /// Runs restic on one repository. restic uses its REST protocol on a loopback port, and the control plane fetches the
 /// requests from the channel. All calls block, and throw a `command_error`.
 class restic_runner {
 public:
   /// `directory` is restic's working directory, and gets its cache and temporary files.
-  restic_runner(std::shared_ptr<backup_channel> channel, std::size_t repository, const std::string& password,
-                std::string directory);
+  restic_runner(const backup_job& job, std::size_t repository, const api::json::value& volume, std::string directory);
 
   /// Returns the summary of a backup. The result of `rebuild-index` has "damaged" if files were missing or truncated.
-  /// Fails if the disk's free space falls below `free_bytes_min`.
-  api::json::object run(const text::command_line& arguments, std::uintmax_t free_bytes_min = 0) const;
+  /// Throws a `disk_space_error` when the disk reaches the reserve.
+  api::json::object run(const text::command_line& arguments, restic_reserve reserve = restic_reserve::eviction) const;
   /// Whether the installed version has this command with these flags.
   [[nodiscard]] bool accepts(text::command_line arguments) const;
 
 private:
-  void read_line(std::string_view line, api::json::object& summary, std::string& errors) const;
+  void check_can_continue(restic_reserve reserve) const;
+  /// Reads until restic closes its output. If this throws, restic is still running.
+  [[nodiscard]] policies::node::restic_output read_output(int descriptor, std::string_view verb,
+                                                          restic_reserve reserve) const;
 
   std::shared_ptr<backup_channel> channel_;
+  disk_guard disk_;
   std::string directory_;
   std::vector<std::string> environment_;
   std::unique_ptr<net::http::server> server_;

@@ -4,6 +4,7 @@
 #include "actors/kubelet/volumes/project_quota.hpp"
 #include "actors/kubelet/volumes/volume_space.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/encoding.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
@@ -27,34 +28,70 @@ task<bool> check_restore_target(const backup_job& job, const api::json::array& v
   co_return true;
 }
 
-/// Extracts the snapshot to `scratch`/data, and syncs it.
-void extract_snapshot(const backup_job& job, const api::json::value& volume, const std::filesystem::path& scratch) {
-  const auto needed = api::int_at(volume, {"bytes"}), capacity = api::int_at(volume, {"capacity"});
-  const restic_runner restic(job.channel, 0, std::string(api::string_at(volume, {"password"})), scratch);
-  // The backup's size includes holes.
+/// The volume does not have to exist.
+std::string create_scratch_beside(backup_job& job, const api::json::value& volume) {
+  prepare_volume_home(job.config.home, api::string_at(volume, {"handle"}));
+  return job.create_scratch_directory(job.path_of(volume));
+}
+
+/// restic allocates a whole file at once, so the checks during a restore can come too late.
+void require_space_for_snapshot(const backup_job& job, const restic_runner& restic, const api::json::value& volume,
+                                const std::string& directory, bool sparse) {
+  try {
+    job.config.disk.require_free_space(directory, api::int_at(volume, {"bytes"}));
+  } catch (const disk_space_error&) {
+    if (!sparse) throw;
+    // The backup's size includes holes. The size of its unique data is a lower bound.
+    const auto sizes = restic.run({"stats", "--no-lock", "--mode=raw-data", api::string_at(volume, {"snapshot"})});
+    const auto bytes = std::max(api::int_at(sizes, {"total_size"}), api::int_at(sizes, {"total_uncompressed_size"}));
+    job.config.disk.require_free_space(directory, bytes);
+  }
+}
+
+/// Extracts the snapshot to `scratch`/data, and verifies it. Returns whether restic has restored the holes.
+bool extract_snapshot(const backup_job& job, const api::json::value& volume, const std::filesystem::path& scratch) {
+  const restic_runner restic(job, 0, volume, scratch);
   const bool sparse = restic.accepts({"restore", "--sparse"});
-  require_free_space(scratch.parent_path(), sparse ? 0 : needed);
-  const std::string data = scratch / "data";
-  unwrap(net::owned::make_directories(data, 0700));
-  limit_directory(data, 0); // Only new files join a quota. Its limit applies once the holes are back.
+  require_space_for_snapshot(job, restic, volume, scratch.parent_path(), sparse);
   // Another node wrote the snapshot, so the kernel must keep restic from following its links and opening its devices.
   constexpr unsigned long confined = MS_BIND | MS_REMOUNT | MS_NOSYMFOLLOW | MS_NODEV | MS_NOSUID | MS_NOEXEC;
-  const net::process::fd disk(::open(scratch.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!disk || ::mount(scratch.c_str(), scratch.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
+  if (::mount(scratch.c_str(), scratch.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
       ::mount(nullptr, scratch.c_str(), nullptr, confined, nullptr) != 0)
     throw command_error(fmt::format("mount {}: {}", scratch.string(), std::strerror(errno)));
-  job.channel->report("progress", fmt::format("restoring {} MiB", needed >> 20));
+  job.channel->report("progress", fmt::format("restoring {} MiB", api::int_at(volume, {"bytes"}) >> 20));
   text::command_line command{"restore", "--no-lock", "--verify", "--target=."};
   if (sparse) command.add({"--sparse"});
   command.add({api::string_at(volume, {"snapshot"})});
-  restic.run(command, reserved_disk_bytes(scratch));
+  restic.run(command, restic_reserve::volume);
   unwrap(net::owned::directory(scratch.parent_path()).unmount(scratch.filename().string()));
-  if (!std::filesystem::is_directory(std::filesystem::symlink_status(data)))
-    throw command_error("the snapshot does not contain a volume");
+  if (!std::filesystem::is_directory(std::filesystem::symlink_status(scratch / "data")))
+    throw restic_failure("the snapshot does not contain a volume");
+  return sparse;
+}
+
+/// Creates the volume in `scratch`/data, with its quota, and syncs it.
+void stage_restored_volume(const backup_job& job, const api::json::value& volume,
+                           const std::filesystem::path& scratch) {
+  const std::string data = scratch / "data";
+  unwrap(net::owned::make_directories(data, 0700));
+  limit_directory(data, 0); // Only new files join a quota. Its limit applies once the holes are back.
+  const net::process::fd disk(::open(scratch.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!disk) throw command_error(fmt::format("open {}: {}", scratch.string(), std::strerror(errno)));
+  const bool sparse = extract_snapshot(job, volume, scratch);
   if (!sparse) punch_zero_blocks(data);
-  require_free_space(scratch.parent_path(), 0);
-  limit_directory(data, capacity);
+  job.config.disk.require_free_space(scratch.parent_path());
+  limit_directory(data, api::int_at(volume, {"capacity"}));
   if (::syncfs(disk.number()) != 0) throw command_error(fmt::format("sync {}: {}", data, std::strerror(errno)));
+}
+
+api::json::object restic_verification_result(const std::function<void()>& verify) {
+  std::string message;
+  try {
+    verify();
+  } catch (const restic_failure& failure) {
+    message = text::valid_utf8(failure.what());
+  }
+  return api::json::object{{"error", message}};
 }
 
 } // namespace
@@ -62,12 +99,22 @@ void extract_snapshot(const backup_job& job, const api::json::value& volume, con
 task<> restore_volume(backup_job& job, api::json::array volumes) {
   co_await check_restore_target(job, volumes);
   const auto path = job.path_of(volumes.at(0));
-  prepare_volume_home(job.config.home, api::string_at(volumes.at(0), {"handle"}));
-  const auto scratch = job.create_scratch_directory(path);
-  extract_snapshot(job, volumes.at(0), scratch);
+  const auto scratch = create_scratch_beside(job, volumes.at(0));
+  stage_restored_volume(job, volumes.at(0), scratch);
   const bool replaces = co_await check_restore_target(job, volumes);
   job.channel->throw_if_canceled();
   install_volume(scratch + "/data", path, api::string_at(volumes.at(0), {"volume"}), replaces);
+}
+
+api::json::object check_repository(backup_job& job, const api::json::value& volume) {
+  job.channel->report("progress", "checking the repository");
+  const restic_runner restic(job, 0, volume, create_scratch_beside(job, volume));
+  return restic_verification_result([&] { restic.run({"check", "--no-lock", "--quiet"}); });
+}
+
+api::json::object drill_restore(backup_job& job, const api::json::value& volume) {
+  const auto scratch = create_scratch_beside(job, volume);
+  return restic_verification_result([&] { extract_snapshot(job, volume, scratch); });
 }
 
 } // namespace troupe::actors::kubelet

@@ -65,6 +65,7 @@ void update_staged_copies(const backup_job& job, std::vector<staged_volume>& sta
       if (now < next_check) return true;
       next_check = now + std::chrono::milliseconds(10);
       job.channel->report("progress", fmt::format("copying, {} MiB", totals.copied_bytes >> 20));
+      job.config.disk.require_eviction_reserve(volume.scratch);
       is_full = std::filesystem::space(volume.scratch).available < volume.free_bytes_min;
       return !is_full && !job.channel->canceled && (!freeze || freeze->is_frozen());
     });
@@ -113,7 +114,7 @@ void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, cons
 /// restic does not upload data that its index lists, so a lost file would also ruin all later backups. Returns a
 /// warning if files were lost.
 std::string repair_repository(const backup_job& job, const restic_runner& restic, const api::json::value& volume) {
-  if (api::bool_at(volume, {"create"})) return {};
+  if (api::bool_at(volume, {"create"}) || !api::bool_at(volume, {"repair"}, true)) return {};
   text::command_line command{"repair", "index"};
   if (!restic.accepts(command)) command = {"rebuild-index"};
   if (!restic.run(command).contains("damaged")) return {};
@@ -133,7 +134,7 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
     const auto path = job.path_of(volume);
     if (!std::filesystem::exists(path)) throw command_error(path + " does not exist; run 'troupe volume restore'");
     const auto scratch = job.create_scratch_directory(path);
-    restic_runner restic(job.channel, staged.size(), std::string(api::string_at(volume, {"password"})), scratch);
+    restic_runner restic(job, staged.size(), volume, scratch);
     if (api::bool_at(volume, {"create"})) restic.run({"init"});
     if (api::bool_at(volume, {"locked"})) restic.run({"unlock"}); // It removes only stale locks.
     auto warning = repair_repository(job, restic, volume);
@@ -155,6 +156,20 @@ api::json::array upload_staged_copies(const backup_job& job, const std::vector<s
                                         {"addedBytes", api::int_at(summary, {"data_added"})}});
   }
   return results;
+}
+
+void prune_repository(const restic_runner& restic, const api::json::value& volume) {
+  const text::command_line unlock{"unlock", "--no-cache"};
+  if (api::bool_at(volume, {"locked"})) restic.run(unlock, restic_reserve::none);
+  text::command_line command{"prune"};
+  if (!api::bool_at(volume, {"repack"}, true)) command.add({"--max-repack-size=0"});
+  try {
+    restic.run(command);
+  } catch (const disk_space_error&) {
+    // Expired backups may be what fills this disk. This slower prune writes no local files.
+    restic.run(unlock, restic_reserve::none);
+    restic.run({"prune", "--no-cache", "--max-repack-size=0"}, restic_reserve::none);
+  }
 }
 
 } // namespace
@@ -186,7 +201,7 @@ void prune_repositories(backup_job& job, const api::json::array& volumes) {
   for (std::size_t i = 0; i < volumes.size(); ++i) {
     if (!api::bool_at(volumes[i], {"prune"})) continue;
     const auto scratch = job.create_scratch_directory(job.path_of(volumes[i]));
-    restic_runner(job.channel, i, std::string(api::string_at(volumes[i], {"password"})), scratch).run({"prune"});
+    prune_repository(restic_runner(job, i, volumes[i], scratch), volumes[i]);
   }
 }
 

@@ -54,6 +54,7 @@ struct move_agent_state {
     bool idle = false;
   };
   std::string home;
+  disk_guard disk; ///< Only the target checks it, so a volume can leave a full node.
   std::size_t memory_bytes = 0;
   std::map<std::string, session> sessions; ///< By the ID of the move
 
@@ -69,7 +70,7 @@ struct move_agent_state {
     if (operation == "move/measure") return measure_for_move(path);
     if (operation == "move/read" && transfer.reader) return transfer.read(out);
     if (operation == "move/write" && transfer.writer) {
-      require_free_space(path.parent_path(), std::ssize(in));
+      disk.require_free_space(path.parent_path(), std::ssize(in));
       return transfer.write(in);
     }
     if (operation == "move/hide" && transfer.reader) {
@@ -81,7 +82,7 @@ struct move_agent_state {
     if (operation == "move/prepare") {
       prepare_volume_home(home, handle);
       if (std::filesystem::exists(path)) throw command_error(path.string() + " exists already; move it aside");
-      require_free_space(path.parent_path(), api::int_at(request, {"bytes"}));
+      disk.require_free_space(path.parent_path(), api::int_at(request, {"bytes"}));
     } else if (operation == "move/send") {
       transfer.reader = std::make_unique<net::owned::tree_reader>(path, memory_bytes);
       permit_hiding(home, hidden);
@@ -97,7 +98,8 @@ struct move_agent_state {
 };
 
 move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent_actor::base>* self, std::string home,
-                                           std::size_t memory_bytes) {
+                                           disk_guard disk, std::size_t memory_bytes) {
+  self->state.disk = std::move(disk);
   self->state.memory_bytes = memory_bytes;
   self->state.home = std::move(home);
   tell_state(self, [self] { return api::json::object{{"moves", self->state.sessions.size()}}; });
@@ -129,8 +131,9 @@ move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent
 
 } // namespace
 
-volume_agent_actor spawn_move_agent(caf::local_actor& parent, const environment& env, std::string home) {
-  return spawn_blocking(parent, env, move_agent, std::move(home), copy_memory_bytes(env));
+volume_agent_actor spawn_move_agent(caf::local_actor& parent, const environment& env, std::string home,
+                                    disk_guard disk) {
+  return spawn_blocking(parent, env, move_agent, std::move(home), std::move(disk), copy_memory_bytes(env));
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/node/volume_agent.hpp"
+#include "actors/kubelet/volumes/volume_space.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -17,6 +18,7 @@ namespace troupe::actors::kubelet {
 /// | move/renew, move/end | Both | Keep and release the move's memory and descriptors. |
 ///
 /// The agent never deletes a copy or shows it to pods: the volume controller decides that.
-[[nodiscard]] volume_agent_actor spawn_move_agent(caf::local_actor& parent, const environment& env, std::string home);
+[[nodiscard]] volume_agent_actor spawn_move_agent(caf::local_actor& parent, const environment& env, std::string home,
+                                                  disk_guard disk);
 
 } // namespace troupe::actors::kubelet

@@ -11,10 +11,11 @@ std::string volume_agents::home() const {
 
 volume_agent_actor volume_agents::agent(const std::string& name) {
   if (const auto found = running_.find(name); found != running_.end()) return found->second;
-  const volume_agent_config config{context_.ctx, kubelet_inside(context_.self), home()};
+  const disk_guard guard{std::filesystem::path(home()).parent_path().string(), context_.config().eviction.thresholds};
+  const volume_agent_config config{context_.ctx, kubelet_inside(context_.self), home(), guard};
   volume_agent_actor started;
   if (name == "backup") started = spawn_backup_agent(*context_.self, config);
-  if (name == "move") started = spawn_move_agent(*context_.self, *config.node->env, config.home);
+  if (name == "move") started = spawn_move_agent(*context_.self, *config.node->env, config.home, guard);
   if (!started) return started;
   context_.self->link_to(started);
   return running_[name] = started;

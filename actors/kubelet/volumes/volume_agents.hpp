@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/kubelet/agent/kubelet_context.hpp"
+#include "actors/kubelet/volumes/volume_space.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -7,6 +8,7 @@ struct volume_agent_config {
   node_context_ptr node{};
   kubelet_inside parent{};
   std::string home{}; ///< The default directory of local volumes
+  disk_guard disk{};
 };
 
 /// The kubelet's volume agents. Each starts with its first request, and is linked to the kubelet.

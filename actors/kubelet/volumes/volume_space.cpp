@@ -1,10 +1,12 @@
 #include "actors/kubelet/volumes/volume_space.hpp"
+#include "actors/kubelet/machine.hpp"
 #include "net/owned/tree_change.hpp"
-#include "policies/framework/command_error.hpp"
+#include "policies/kubelet/volumes/backup_rules.hpp"
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <sys/xattr.h>
 
 namespace troupe::actors::kubelet {
@@ -33,6 +35,16 @@ void punch_zero_blocks_of(const net::owned::entry& entry) {
   net::owned::require_call(::futimens(file.number(), times.data()) == 0, "set the time of", entry.name);
 }
 
+bool shares_free_space(const std::string& first, const std::string& second) {
+  struct stat first_status{};
+  struct stat second_status{};
+  if (::stat(first.c_str(), &first_status) != 0 || ::stat(second.c_str(), &second_status) != 0) return false;
+  if (first_status.st_dev == second_status.st_dev) return true;
+  // Btrfs subvolumes have different device numbers. They report the same capacity and no inode count.
+  const auto one = file_system_of(first), other = file_system_of(second);
+  return one.inodes == 0 && other.inodes == 0 && one.capacity_bytes == other.capacity_bytes;
+}
+
 } // namespace
 
 std::size_t copy_memory_bytes(const environment& env) {
@@ -51,16 +63,28 @@ volume_size measure_volume(const std::string& path, const std::function<bool()>&
   return walked ? size : volume_size{size.bytes, false, walked.error()};
 }
 
-std::uintmax_t reserved_disk_bytes(const std::string& directory) {
-  return std::min(std::filesystem::space(directory).capacity / 20, std::uintmax_t{1} << 30);
+std::uintmax_t disk_guard::eviction_reserve(const std::string& directory) const {
+  if (!shares_free_space(data_dir, directory)) return 0;
+  return policies::node::eviction_reserve_bytes(thresholds, file_system_of(data_dir));
 }
 
-void require_free_space(const std::string& directory, std::int64_t bytes) {
-  const auto available = std::filesystem::space(directory).available, reserve = reserved_disk_bytes(directory);
-  if (available < static_cast<std::uintmax_t>(bytes) + reserve)
-    throw command_error(fmt::format("not enough space in {}: {} MiB are free, and the copy needs at least {} MiB plus "
-                                    "a reserve of {} MiB",
-                                    directory, available >> 20, bytes >> 20, reserve >> 20));
+void disk_guard::require_eviction_reserve(const std::string& directory, std::int64_t bytes) const {
+  if (!shares_free_space(data_dir, directory)) return;
+  const auto checked =
+      policies::node::check_eviction_reserve(thresholds, file_system_of(data_dir), static_cast<std::uint64_t>(bytes));
+  if (!checked)
+    throw disk_space_error(fmt::format("not enough space in {}: {}; free some space, or lower --eviction-hard",
+                                       data_dir, checked.error()));
+}
+
+void disk_guard::require_free_space(const std::string& directory, std::int64_t bytes) const {
+  require_eviction_reserve(directory, bytes);
+  const auto space = std::filesystem::space(directory);
+  const auto reserve = std::min(space.capacity / 20, std::uintmax_t{1} << 30);
+  if (space.available < static_cast<std::uintmax_t>(bytes) + reserve)
+    throw disk_space_error(fmt::format(
+        "not enough space in {}: {} MiB are free, and the copy needs at least {} MiB plus a reserve of {} MiB",
+        directory, space.available >> 20, bytes >> 20, reserve >> 20));
 }
 
 void punch_zero_blocks(const std::string& directory) {

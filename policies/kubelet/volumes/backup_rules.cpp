@@ -2,6 +2,7 @@
 #include "policies/framework/command_error.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
@@ -28,6 +29,30 @@ void read_backup_timeout(corev1::pod pod, std::string_view annotation, std::chro
   if (!parsed || *parsed < least || *parsed > most)
     throw command_error(fmt::format("{} must be a duration from {}s to {}m", annotation, least.count(), most.count()));
   timeout = std::chrono::ceil<std::chrono::milliseconds>(*parsed);
+}
+
+/// The margin absorbs the writes between two checks, and leaves some room for pods.
+std::uint64_t threshold_with_margin(const eviction_threshold& threshold, std::uint64_t capacity) {
+  constexpr std::uint64_t bytes_min = 32 << 20, bytes_max = 1 << 30, inodes_min = 1'000, inodes_max = 10'000;
+  if (capacity == 0 || threshold.amount == 0) return 0; // Such a threshold never evicts a pod.
+  const std::uint64_t percent = capacity / 100;
+  const auto margin = threshold.what == signal::disk ? std::clamp(percent, bytes_min, bytes_max)
+                                                     : std::clamp(percent, inodes_min, inodes_max);
+  return static_cast<std::uint64_t>(threshold.of(static_cast<std::int64_t>(capacity))) + margin;
+}
+
+void read_restic_message(restic_output& output, std::string_view message) {
+  constexpr std::size_t message_bytes_max = 1000;
+  const auto has = [message](std::string_view part) { return message.find(part) != std::string_view::npos; };
+  if (message.empty()) return;
+  if (has("not found pack file") || has("with unexpected size")) output.summary["damaged"] = true;
+  if (has("Load(<") && has("returned error, retrying")) output.retries_load = true;
+  for (const auto* symptom : {"no space left on device", "disk quota exceeded", "read-only file system",
+                              "input/output error", "too many open files", "cannot allocate memory", "request timeout"})
+    if (has(symptom)) output.has_host_error = true;
+  auto& all = output.messages;
+  all.append(all.empty() ? "" : " ").append(message);
+  all.erase(0, all.size() - std::min(all.size(), message_bytes_max));
 }
 
 } // namespace
@@ -63,6 +88,51 @@ std::string freezer_file(std::string_view process_cgroups, std::string_view pod_
     if (controllers.empty()) unified = fmt::format("/sys/fs/cgroup{}/cgroup.freeze", group);
   }
   return unified;
+}
+
+std::uint64_t eviction_reserve_bytes(const std::vector<eviction_threshold>& thresholds,
+                                     const metrics::file_system& disk) {
+  std::uint64_t reserve = 0;
+  for (const auto& threshold : thresholds)
+    if (threshold.what == signal::disk)
+      reserve = std::max(reserve, threshold_with_margin(threshold, disk.capacity_bytes));
+  return reserve;
+}
+
+tl::expected<void, std::string> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
+                                                       const metrics::file_system& disk, std::uint64_t bytes) {
+  const auto remaining = disk.available_bytes - std::min(disk.available_bytes, bytes);
+  for (const auto& threshold : thresholds) {
+    const auto reserve =
+        threshold_with_margin(threshold, threshold.what == signal::disk ? disk.capacity_bytes : disk.inodes);
+    if (threshold.what == signal::disk && remaining < reserve)
+      return tl::unexpected(fmt::format("the operation would leave less than {} MiB free, which is too close to the "
+                                        "eviction threshold nodefs.available<{}",
+                                        reserve >> 20, threshold.text));
+    if (threshold.what == signal::inodes && disk.inodes_free < reserve)
+      return tl::unexpected(fmt::format("the operation would leave fewer than {} inodes free, which is too close to "
+                                        "the eviction threshold nodefs.inodesFree<{}",
+                                        reserve, threshold.text));
+  }
+  return {};
+}
+
+void restic_output::read_line(std::string_view line) {
+  auto fields = api::parse_or_empty(line.substr(std::min(line.find('{'), line.size())));
+  const auto type = api::string_at(fields, {"message_type"});
+  if (type == "status") {
+    const auto total = api::int_at(fields, {"total_bytes"}) >> 20;
+    if (fields.contains("bytes_done"))
+      progress = fmt::format("saving, {} of {} MiB read", api::int_at(fields, {"bytes_done"}) >> 20, total);
+    if (fields.contains("bytes_restored"))
+      progress = fmt::format("restoring, {} of {} MiB written", api::int_at(fields, {"bytes_restored"}) >> 20, total);
+  } else if (type == "summary" || fields.contains("total_size")) { // The result of `stats` has no type.
+    summary = std::move(fields);
+  } else {
+    const auto message = api::string_at(fields, {"message"}, api::string_at(fields, {"error", "message"}, line));
+    read_restic_message(*this, api::string_at(fields, {"item"}));
+    read_restic_message(*this, text::trim(message));
+  }
 }
 
 } // namespace troupe::policies::node

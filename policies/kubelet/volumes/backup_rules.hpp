@@ -1,11 +1,13 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
+#include "policies/kubelet/node/pressure.hpp"
+#include "policies/runtime/interface/machine_usage.hpp"
 #include <chrono>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
 
-/// How a node pauses a pod while it copies the pod's volumes.
+/// How a node pauses a pod while it copies the pod's volumes, and when the copy or restic must stop.
 namespace troupe::policies::node {
 
 struct pod_backup_rules {
@@ -21,5 +23,25 @@ struct pod_backup_rules {
 /// Returns the control file that freezes a whole pod, given /proc/PID/cgroup of one of its processes. The result is
 /// empty if the process is not in a cgroup of that pod.
 [[nodiscard]] std::string freezer_file(std::string_view process_cgroups, std::string_view pod_uid);
+
+/// Returns the bytes that must stay free on the file system that eviction watches: the highest threshold plus a margin.
+[[nodiscard]] std::uint64_t eviction_reserve_bytes(const std::vector<eviction_threshold>& thresholds,
+                                                   const metrics::file_system& disk);
+
+/// Fails if that file system would be within the margin of a byte or inode threshold after `bytes` more are written.
+[[nodiscard]] tl::expected<void, std::string> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
+                                                                     const metrics::file_system& disk,
+                                                                     std::uint64_t bytes);
+
+/// Collects the output of one restic command. Depending on the version and the command, a line is text or JSON.
+struct restic_output {
+  void read_line(std::string_view line);
+
+  api::json::object summary{}; ///< For an index rebuild, it has "damaged" if files were missing or truncated.
+  std::string progress{};
+  std::string messages{};      ///< The end of the other output
+  bool retries_load = false;   ///< restic could not read a file of the repository, and will try again.
+  bool has_host_error = false; ///< The node caused an error, so the repository may be intact.
+};
 
 } // namespace troupe::policies::node

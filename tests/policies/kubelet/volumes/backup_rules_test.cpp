@@ -36,5 +36,59 @@ TEST(backup_rules, only_the_cgroup_of_the_pod_is_frozen) {
   EXPECT_EQ(freezer_file("0::/kubepods/poda-1/c\n", ""), "");
 }
 
+std::string eviction_reserve_error(std::string_view thresholds, const metrics::file_system& disk, std::uint64_t bytes) {
+  const auto checked = check_eviction_reserve(parse_thresholds(thresholds).value(), disk, bytes);
+  return checked ? "" : checked.error();
+}
+
+TEST(backup_rules, a_copy_stops_above_the_eviction_threshold) {
+  const metrics::file_system disk{.capacity_bytes = 6000ULL << 20, .available_bytes = 420 << 20};
+  EXPECT_EQ(eviction_reserve_error("nodefs.available<5%", disk, 60 << 20), "");
+  EXPECT_TRUE(eviction_reserve_error("nodefs.available<5%", disk, 61 << 20).ends_with("nodefs.available<5%"));
+  EXPECT_NE(eviction_reserve_error("nodefs.available<5%", disk, ~0ULL), "");
+  EXPECT_TRUE(eviction_reserve_error("nodefs.available<5%,imagefs.available<1Gi", disk, 0).ends_with("<1Gi"));
+  for (const auto* inactive : {"none", "memory.available<1Ti", "nodefs.available<0%", "nodefs.inodesFree<100"}) {
+    EXPECT_EQ(eviction_reserve_error(inactive, disk, 420 << 20), "") << inactive;
+    EXPECT_EQ(eviction_reserve_bytes(parse_thresholds(inactive).value(), disk), 0U) << inactive;
+  }
+}
+
+TEST(backup_rules, the_margin_is_small_on_a_large_disk) {
+  const metrics::file_system disk{.capacity_bytes = 1000ULL << 30, .available_bytes = 70ULL << 30};
+  EXPECT_EQ(eviction_reserve_error("nodefs.available<5%", disk, 19ULL << 30), "");
+  const auto thresholds = parse_thresholds("nodefs.available<5%,imagefs.available<1Gi").value();
+  EXPECT_EQ(eviction_reserve_bytes(thresholds, disk), 51ULL << 30);
+}
+
+TEST(backup_rules, a_copy_leaves_inodes) {
+  metrics::file_system disk{.inodes = 200'000, .inodes_free = 12'000};
+  EXPECT_EQ(eviction_reserve_error("nodefs.inodesFree<5%", disk, 0), "");
+  --disk.inodes_free;
+  EXPECT_TRUE(eviction_reserve_error("nodefs.inodesFree<5%", disk, 0).ends_with("nodefs.inodesFree<5%"));
+}
+
+TEST(backup_rules, restic_output_is_text_or_json) {
+  restic_output output;
+  output.read_line("pack 1: does not exist");
+  output.read_line(R"({"message_type":"error","error":{"message":"invalid"},"item":"/a"})");
+  output.read_line(R"({"message_type":"status","total_bytes":2097152,"bytes_restored":1048576})");
+  output.read_line(R"({"message_type":"exit_error","code":1,"message":"Fatal: errors\n"})");
+  output.read_line(R"({"total_size":7})");
+  EXPECT_EQ(output.messages, "pack 1: does not exist /a invalid Fatal: errors");
+  EXPECT_EQ(output.progress, "restoring, 1 of 2 MiB written");
+  EXPECT_EQ(api::int_at(output.summary, {"total_size"}), 7);
+}
+
+TEST(backup_rules, restic_output_separates_repository_errors_from_host_errors) {
+  restic_output output;
+  output.read_line("Save(<data/d4fe4cc3ed>) returned error, retrying after 552ms: 503");
+  EXPECT_FALSE(output.retries_load);
+  output.read_line("Load(<data/d4fe4cc3ed>, 100043, 0) returned error, retrying after 552ms: does not exist");
+  EXPECT_TRUE(output.retries_load);
+  EXPECT_FALSE(output.has_host_error);
+  output.read_line("ignoring error for /data/a: write data/a: no space left on device");
+  EXPECT_TRUE(output.has_host_error);
+}
+
 } // namespace
 } // namespace troupe::policies::node
