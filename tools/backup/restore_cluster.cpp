@@ -8,7 +8,9 @@
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
+#include "actors/cluster/process/restored_store.hpp"
 #include "actors/cluster/process/store_directories.hpp"
+#include "actors/framework/base/chance.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
@@ -22,6 +24,7 @@
 #include "tools/backup/snapshot.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 #include <fmt/ostream.h>
@@ -40,7 +43,7 @@ namespace {
 namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
-using actors::cluster::cluster_config;
+using actors::cluster::cluster_config, actors::cluster::restored_store;
 
 /// Clients have seen revisions that the backup does not know of. That is what etcd advises for Kubernetes: more than a
 /// cluster writes in days.
@@ -79,14 +82,14 @@ std::string former_node_name(const snapshot_settings& s, const cluster_facts& kn
   const fs::path directory = s.data_dir;
   // Without a kubeconfig, the backups may have been copied to a new host.
   if (!name.empty() || !fs::exists(directory / "kubeconfig")) return name;
+  const policies::cluster::backup_names names(known.identity.settings.id);
   std::error_code no_backups;
-  for (const auto& entry : fs::directory_iterator(directory / actors::cluster::scheduled_backups_name, no_backups))
-    for (const auto& node : known.nodes) {
-      const policies::cluster::backup_names names(known.identity.settings.id, node.name);
-      if (!names.time_of(entry.path().filename().string())) continue;
-      if (!name.empty() && name != node.name) return {};
-      name = node.name;
-    }
+  for (const auto& entry : fs::directory_iterator(directory / actors::cluster::scheduled_backups_name, no_backups)) {
+    const auto saved = names.parse(entry.path().filename().string());
+    if (!saved || std::ranges::count(known.nodes, saved->source, &policies::cluster::node_record::name) == 0) continue;
+    if (!name.empty() && name != saved->source) return {};
+    name = saved->source;
+  }
   return name;
 }
 
@@ -186,7 +189,8 @@ void write_beside_store(const cluster_config& c, const key_files& keys, const jo
 class editor {
 public:
   editor(const joining::restored_members& members, const policies::cluster::shard_map& shards, bool one_shard,
-         std::uint64_t last_id) {
+         std::uint64_t last_id, const policies::cluster::backup_lineage& lineage) {
+    records_[std::string(policies::cluster::backup_lineage_key)] = lineage.encode();
     records_[std::string(joining::last_id_key)] = std::to_string(last_id);
     // What is encrypted stays so: the node has the keys of the cluster.
     if (!one_shard) shard_map_ = encode(joining::restore_shards(shards));
@@ -228,8 +232,8 @@ std::size_t create_stores(const snapshot_settings& s, const fs::path& folder, st
   unwrap(from.open());
   storage::backup::restore_config config{member, s.revisions_ahead > 0 ? s.revisions_ahead : usual_revisions_ahead,
                                          std::ref(edit)};
-  std::vector<std::unique_ptr<new_store>> stores;
-  new_store* to = nullptr; ///< of the shard that is being read
+  std::vector<std::unique_ptr<restored_store>> stores;
+  restored_store* to = nullptr; ///< of the shard that is being read
   storage::mvcc::revision first = 1; ///< of shard 0
   key_progress line("restored");
   while (auto entry = unwrap(from.next())) {
@@ -239,7 +243,7 @@ std::size_t create_stores(const snapshot_settings& s, const fs::path& folder, st
       to = stores.empty() ? nullptr : stores.front().get();
       if (!to || !(s.one_shard || (known && known->in_memory))) {
         const auto name = shard->id == 0 ? "store" : fmt::format("store-{}", shard->id);
-        to = stores.emplace_back(unwrap(new_store::create(folder / name, config))).get();
+        to = stores.emplace_back(unwrap(restored_store::create(folder / name, config))).get();
         if (shard->id == 0) first = shard->revision;
       }
     }
@@ -279,6 +283,8 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
   fmt::print(out, "Cluster restored into {} as of {}: {} keys in {} shard{}\n\n  troupe {} --data-dir {}\n",
              r.node.data_dir, when(found.head.taken_seconds), found.keys, r.shards, r.shards == 1 ? "" : "s",
              r.node.founder ? "up" : "node", shell_word(r.node.data_dir));
+  fmt::print(out, "\nThe restored cluster starts the backup lineage {}.\n"
+                  "It reads the backups of its source, but never deletes them.\n", r.lineage.id);
   if (!r.put_aside.empty()) fmt::print(out, "\nThe previous store was moved to {}\n", r.put_aside);
   if (auto& former = r.members.former; !former.empty())
     fmt::print(out, "\nNo longer members, because their data differs from the backup: {}\nOn each of them, run "
@@ -320,8 +326,9 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
+  out.lineage = known.lineage.child(actors::system_chance());
   editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard,
-              last_skipped_id(nodes, known.last_id));
+              last_skipped_id(nodes, known.last_id), out.lineage);
   out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
   // The old store goes first, so that it never starts with the backup's roster and keys.
   out.put_aside = set_stores_aside(folder, now_seconds);
@@ -347,6 +354,10 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
       auto map = policies::cluster::decode_shard_map(*kv->value);
       if (map) known.shards = std::move(*map);
       else unreadable = map.error();
+    } else if (kv && kv->key == policies::cluster::backup_lineage_key) {
+      auto lineage = policies::cluster::backup_lineage::decode(*kv->value);
+      if (lineage) known.lineage = std::move(*lineage);
+      else unreadable = lineage.error();
     } else if (kv && kv->key == policies::joining::last_id_key) {
       auto& text = *kv->value;
       std::from_chars(text.data(), text.data() + text.size(), known.last_id);

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "policies/cluster/backup_history.hpp"
 #include "policies/cluster/join/identity.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "tools/backup/snapshot.hpp"
@@ -13,12 +14,14 @@ struct cluster_facts {
   std::vector<policies::cluster::node_record> nodes;
   std::uint64_t last_id = 0; ///< the highest id ever given to a node that joined
   policies::cluster::shard_map shards;
+  policies::cluster::backup_lineage lineage;
 };
 
 /// What became of a cluster's backup.
 struct restored_cluster {
   actors::cluster::cluster_config node;       ///< that runs it
   policies::joining::restored_members members;
+  policies::cluster::backup_lineage lineage;
   std::size_t shards = 0;
   std::string put_aside;                      ///< folder with the store that was there before; empty: there was none
 };

@@ -1,5 +1,6 @@
 #include "actors/cluster/process/data_directory.hpp"
 #include "actors/cluster/lifecycle/saved_files.hpp"
+#include "actors/cluster/process/store_drill.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/certificates/files.hpp"
@@ -54,6 +55,7 @@ bool is_membership_state(const std::string& name) {
                                         "logs",
                                         "kubeconfig",
                                         "kubeconfig.path",
+                                        drill_directory_name,
                                         initializing_marker};
   const bool has_suffixes = name.starts_with("store-") || name.starts_with("recovery-") ||
                             name.find(".damaged-") != std::string::npos ||
@@ -79,9 +81,9 @@ tl::expected<void, std::string> close_to_others(const fs::path& path) {
 
 bool is_troupe_entry(const std::string& name) {
   constexpr std::string_view directories[] = {
-      "certs.d", "device-plugins",   "dra",  "images",    "layers",  "logs",  "pki",     scheduled_backups_name,
-      "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes", "pod-resources",
-      "pods-api"};
+      "certs.d",  "device-plugins",    "dra",  "images",    "layers",  "logs",  "pki",     scheduled_backups_name,
+      "plugins",  "plugins_registry",  "pods", "restoring", "seccomp", "store", "volumes", "pod-resources",
+      "pods-api", drill_directory_name};
   constexpr std::string_view files[] = {"cluster.json",       "config.json",     "image-access.json",
                                         "image-imports.json", "kubeconfig",      "lock",
                                         "removed.json",       "clock",           reset_marker,

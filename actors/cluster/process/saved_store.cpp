@@ -1,14 +1,16 @@
 #include "actors/cluster/process/saved_store.hpp"
-#include "actors/cluster/backup/archive.hpp"
+#include "actors/cluster/backup/whole_file.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/stopped_store.hpp"
 #include "actors/cluster/process/store_directories.hpp"
+#include "actors/cluster/process/store_drill.hpp"
 #include "actors/store/member/replica_record.hpp"
 #include "policies/cluster/backup_schedule.hpp"
 #include "policies/store/interface/saved_state.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
+#include "policies/text/shell_word.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -52,17 +54,36 @@ std::string newest_intact_backup(const cluster_config& config) {
   // Without cluster.json, only the default directory is known to hold this node's backups.
   auto directory = config.options.get<backup_options>().directory;
   if (directory.empty() || config.cluster_id.empty()) directory = fs::path(config.data_dir) / scheduled_backups_name;
-  const auto archive = backup::directory_archive(directory);
-  const policies::cluster::backup_names own(config.cluster_id, config.node_name);
-  auto names = archive->list("");
-  if (!names) spdlog::warn("troupe: backups_not_listed error=\"{}\"", names.error());
-  if (!names) return {};
-  std::ranges::sort(*names, std::greater<>());
-  for (const auto& name : *names) {
-    if (config.cluster_id.empty() ? !name.ends_with(".backup") : !own.time_of(name)) continue;
-    auto source = archive->read(name);
-    if (source && storage::backup::verify(std::move(*source))) return fs::path(directory) / name;
-    spdlog::warn("troupe: backup_damaged name={}", name);
+  policies::cluster::backup_list backups;
+  std::set<std::string> lineages;
+  std::error_code error;
+  for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
+    const auto name = it->path().filename().string();
+    const bool has_identity = !config.cluster_id.empty();
+    const policies::cluster::backup_names names(has_identity ? config.cluster_id : name.substr(name.find('-') + 1, 8));
+    auto found = names.parse(name);
+    if (!found || (has_identity && found->source != config.node_name)) continue;
+    lineages.insert(names.prefix() + found->lineage);
+    backups.push_back(std::move(*found));
+  }
+  if (error && error != std::errc::no_such_file_or_directory) {
+    spdlog::warn("troupe: backups_not_listed error=\"{}: {}\"", directory, error.message());
+    return {};
+  }
+  // A restored copy can have this node's name, and only the lost store knew which lineage is this node's.
+  if (lineages.size() > 1) {
+    spdlog::warn("troupe: several_backup_lineages advice=\"to list them, run 'troupe backup restore --from {} "
+                 "--data-dir {} --replace'\"",
+                 text::shell_word(directory), text::shell_word(config.data_dir));
+    return {};
+  }
+  policies::cluster::sort_backups(backups);
+  std::ranges::reverse(backups);
+  for (const auto& each : backups) {
+    auto path = (fs::path(directory) / each.id).string();
+    auto source = backup::read_from(path);
+    if (source && storage::backup::verify(std::move(*source))) return path;
+    spdlog::warn("troupe: backup_damaged name={}", each.id);
   }
   return {};
 }
@@ -100,6 +121,7 @@ node_stores& local_stores() {
 
 store::replica_storages open_saved_store(const cluster_config& config, const store::store_config& store,
                                          std::function<void(store::shard_files&)> on_open) try {
+  if (!store.path.empty()) remove_drill_directory(config.data_dir);
   auto storages = store::replica_directories(store.path, std::move(on_open));
   const bool is_new = store.path.empty() || fs::exists(fs::path(config.data_dir) / initializing_marker);
   const bool is_sole = store_peers(config, local_disk()).empty();

@@ -21,9 +21,9 @@ using policies::cluster::node_record;
 const std::string shard_map = R"({"format":1,"changes":4,"shards":[{"id":0,"founder":0},{"id":2,"founder":0}],)"
                               R"("types":{"pods":{"shard":2,"since":3,"until":8,"moves":1}},"moves":[]})";
 
-/// The ID counter and the node records, as `content` shows them.
-const std::string records = "/counters/node@50 /nodes/00000000000000000001@7 /nodes/00000000000000000002@8 "
-                            "/nodes/00000000000000000003@9 ";
+/// The lineage, the ID counter and the node records, as `content` shows them.
+const std::string records = "/backup/lineage@50 /counters/node@50 /nodes/00000000000000000001@7 "
+                            "/nodes/00000000000000000002@8 /nodes/00000000000000000003@9 ";
 
 /// The backup of a cluster of two control-plane nodes and a worker, with pods in shard 2.
 class restore_cluster_test : public ::testing::Test {
@@ -38,7 +38,7 @@ protected:
   ~restore_cluster_test() override {
     for (auto& made : instances) fs::remove("/run/troupe/" + made + ".json");
   }
-  void write(const std::string& name, const policies::joining::cluster_identity& who) {
+  void write(const std::string& name, const policies::joining::cluster_identity& who, const std::string& lineage = "") {
     storage::backup::writer w({1'700'000'000, encode(who)});
     auto put = [&, at = mvcc::revision(1)](const std::string& key, const std::string& value) mutable {
       ++at;
@@ -48,6 +48,7 @@ protected:
     put("/registry/configmaps/default/c", "{}");
     put("/registry/leases.coordination.k8s.io/kube-node-lease/host2", "{}");
     for (auto* node : {"host1", "host2", "host3"}) put(std::string("/registry/nodes/") + node, "{}");
+    if (!lineage.empty()) put(std::string(policies::cluster::backup_lineage_key), lineage);
     auto node = [&](std::uint64_t id, bool control_plane) {
       node_record record{.id = id, .name = "host" + std::to_string(id), .control_plane = control_plane,
                          .pod_cidr = "10.200." + std::to_string(id - 1) + ".0/24"};
@@ -108,6 +109,23 @@ TEST_F(restore_cluster_test, makes_the_first_node_of_a_new_cluster) {
   EXPECT_FALSE(fs::exists(dir / "new/restoring"));
   EXPECT_NE(out.str().find("troupe up --data-dir " + dir / "new"), std::string::npos) << out.str();
   EXPECT_NE(out.str().find("differs from the backup: host2\n"), std::string::npos) << out.str();
+}
+
+TEST_F(restore_cluster_test, each_restore_starts_a_child_of_the_lineage_in_the_backup) {
+  const auto restore_into = [&](const std::string& name) {
+    EXPECT_EQ(restore({.data_dir = dir / name, .node_name = "host1"}), 0) << err.str();
+    actors::store::store_config config;
+    config.path = dir / name + "/store";
+    const auto files = actors::store::open_shard(config).value();
+    const auto found = files->state->range({.keys = {std::string(policies::cluster::backup_lineage_key), {}}});
+    return policies::cluster::backup_lineage::decode(*found->kvs.at(0)->value).value();
+  };
+  const auto first = restore_into("first");
+  EXPECT_EQ(first.ancestors, std::vector<std::string>{"initial"});
+  EXPECT_NE(out.str().find("backup lineage " + first.id), std::string::npos) << out.str();
+  EXPECT_NE(restore_into("sibling").id, first.id);
+  write("backup", identity, first.encode());
+  EXPECT_EQ(restore_into("child").ancestors, (std::vector<std::string>{first.id, "initial"}));
 }
 
 TEST_F(restore_cluster_test, can_put_all_into_one_shard_where_the_map_of_shards_counts_no_more) {
