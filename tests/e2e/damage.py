@@ -32,6 +32,8 @@ def entries(root):
     for path in sorted(pathlib.Path(root).rglob("*")):
         name = str(path.relative_to(root))
         if not re.search(r"damaged|unreported|\.(new|next|part|invalid)$|tmp", name) and (path.is_file() or path.is_dir()):
+            # Backups have random markers, and a suffix after a restore.
+            name = re.sub(r"(?<=/markers/)\w+", "N", re.sub(r"Z_\w+\.backup", "Z.backup", name))
             found.setdefault(re.sub(r"\d{4,}", "N", name), []).append(path)
     return found
 

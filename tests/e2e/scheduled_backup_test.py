@@ -63,11 +63,14 @@ def test_backups_are_copied_to_s3(c):
         wait_for("the event", lambda: "SignatureDoesNotMatch" in k.run("get", "events"))
         expect_equal(server.keys(), [])
 
+        def uploads():
+            return [key for key in server.keys() if key.endswith(".backup")]
+
         write_credentials(credentials)
-        first = wait_for("an upload", server.keys)[0]
-        wait_for("newer backups to replace it", lambda: first not in server.keys())
+        first = wait_for("an upload", uploads)[0]
+        wait_for("newer backups to replace it", lambda: first not in uploads())
         expect(server.continued_listings, "no listing had a second page")
         node.stop()
         download = pathlib.Path(host.folder, "download")
-        download.write_bytes(server.objects[server.keys()[-1]])
+        download.write_bytes(server.objects[uploads()[-1]])
         expect_in("with its keys", host.run(c.troupe, "store", "snapshot", "status", str(download)))

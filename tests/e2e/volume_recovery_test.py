@@ -1,10 +1,11 @@
-"""The steps of "Recover from the loss of all hosts" in docs/guide/volume-backups.md, with Debian's PostgreSQL."""
+"""A backup, a drill and the recovery from the loss of all hosts, with `troupe backup` and Debian's PostgreSQL."""
 
 import json
 import os
 import pathlib
 import shutil
 
+from backup_sites import FRESH, BackupCommands
 from harness import Skipped, container, expect_equal, wait_for
 from hosts import Hosts
 from long_tests import long_only
@@ -54,6 +55,7 @@ def postgres(host):
 def recover(c, hosts, settings, download):
     lab, (first, second, worker) = Lab(c, hosts), list(hosts)[:3]
     fleet, k, database = lab.fleet, lab.k, postgres(worker)
+    commands = BackupCommands(fleet, first)
 
     def join_others():
         fleet.join(second)
@@ -78,9 +80,12 @@ def recover(c, hosts, settings, download):
     wait_for("the load", lambda: commits() > 1000)
     k.run("annotate", "namespace", "default", "troupe.dev/backup=true")
     acknowledged = commits()
-    expect_equal(len(lab.volume("backup", "--all")), 2)
+    expect_equal({row.get("name") for row in commands.backup("create")}, {None, "data-db-0", "wal-db-0"})
     afterwards = commits()
     wait_for("the load to continue", lambda: commits() > afterwards)
+    drilled = {(row.get("name"), row["restored"]) for row in commands.backup("verify", "--restore")}
+    expect_equal(drilled, {(None, True), ("data-db-0", True), ("wal-db-0", True)})
+    expect_equal(set(commands.states().values()) - FRESH, set())
 
     for host in (first, second, worker):
         host.crash()
@@ -89,18 +94,21 @@ def recover(c, hosts, settings, download):
             (shutil.rmtree if entry.is_dir() and not entry.is_symlink() else os.unlink)(entry)
         host.boot()
 
-    fleet.of(first, "store", "snapshot", "restore", download())
+    fleet.of(first, "backup", "restore", "--from", download())
     fleet.up(first, *settings)
     fleet.of(first, "node", "remove", worker.name)
     join_others()
     wait_for("the pod to wait for its data", lambda: "troupe volume restore" in k.run("get", "events"), 180)
     expect_equal([row["status"] for row in lab.volume("list")], ["Missing", "Missing"])
-    expect_equal(len(lab.volume("restore", "--all")), 2)
+    expect_equal(commands.states()["data-db-0"], "Inherited")
+    expect_equal(len(commands.backup("restore", "--all")), 2)
 
     wait_for_database()
     k.run("exec", "db-0", "--", "pg_amcheck", "--install-missing", "--heapallindexed", "--parent-check")
     expect_equal(acknowledged <= commits() <= afterwards, True)
     expect_equal(sql("select sum(abalance) from pgbench_accounts"), sql("select sum(delta) from pgbench_history"))
+    commands.backup("create")
+    expect_equal(set(commands.states().values()) - FRESH, set())
 
 
 @long_only(
@@ -110,7 +118,7 @@ def recover(c, hosts, settings, download):
 def test_postgresql_comes_back_from_a_directory(c):
     with Hosts(3, disks=True) as hosts:
         directory = pathlib.Path(hosts.home, "file server")
-        recover(c, hosts, ["--backup-dir", str(directory)], lambda: str(max(directory.glob("*.backup"))))
+        recover(c, hosts, ["--backup-dir", str(directory)], lambda: directory)
 
 
 @long_only("volume_backup.lost_data_is_restored_from_s3", "scheduled_backup.backups_are_copied_to_s3")

@@ -19,7 +19,6 @@ from xml.sax.saxutils import escape
 
 BUCKET, REGION = "backups", "us-east-1"
 ACCESS_KEY, SECRET_KEY = "id", "a/b+c"
-PAGE_SIZE = 1
 AUTHORIZATION = re.compile(r"AWS4-HMAC-SHA256 Credential=(\S+?), ?SignedHeaders=(\S+?), ?Signature=([0-9a-f]{64})")
 
 
@@ -99,9 +98,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             raise RequestError(404, "NoSuchBucket")
         if self.command == "GET":
             return self.server.get(key, self.headers.get("Range", "")) if key else self.server.list_page(dict(query))
+        if self.server.is_read_only:
+            raise RequestError(403, "AccessDenied")
         if self.command == "PUT":
-            self.server.objects[key] = body
-            return Response(200)
+            return self.server.put(key, body)
         self.server.objects.pop(key, None)
         return Response(204)
 
@@ -144,6 +144,9 @@ class S3Server(socketserver.ThreadingTCPServer):
         self.objects: dict[str, bytes] = {}
         self.last_key_by_token: dict[str, str] = {}
         self.continued_listings = 0
+        self.page_size = 1
+        self.is_read_only = False
+        self.capacity: int | None = None  # In bytes
 
     def __enter__(self) -> "S3Server":
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
@@ -157,6 +160,12 @@ class S3Server(socketserver.ThreadingTCPServer):
         with self.lock:
             return sorted(self.objects)
 
+    def put(self, key: str, body: bytes) -> Response:
+        if self.capacity is not None and sum(map(len, (self.objects | {key: body}).values())) > self.capacity:
+            raise RequestError(507, "InsufficientStorage")
+        self.objects[key] = body
+        return Response(200)
+
     def get(self, key: str, byte_range: str) -> Response:
         if key not in self.objects:
             raise RequestError(404, "NoSuchKey")
@@ -169,19 +178,31 @@ class S3Server(socketserver.ThreadingTCPServer):
             raise RequestError(416, "InvalidRange")
         return Response(206, part, f"bytes {first}-{first + len(part) - 1}/{len(content)}")
 
+    def entries(self, prefix: str, delimiter: str) -> dict[str, str]:
+        """Returns the XML of each key and common prefix. As in AWS, both count toward the size of a page."""
+        found = {}
+        for key in (key for key in self.objects if key.startswith(prefix)):
+            if delimiter and (end := key.find(delimiter, len(prefix))) >= 0:
+                common = key[:end] + delimiter
+                found[common] = f"<CommonPrefixes><Prefix>{escape(common)}</Prefix></CommonPrefixes>"
+            else:
+                found[key] = f"<Contents><Key>{escape(key)}</Key><Size>{len(self.objects[key])}</Size></Contents>"
+        return found
+
     def list_page(self, query: dict[str, str]) -> Response:
         token = query.get("continuation-token")
         if query.get("list-type") != "2" or (token is not None and token not in self.last_key_by_token):
             raise RequestError(400, "InvalidArgument")
         self.continued_listings += token is not None
         after = self.last_key_by_token[token] if token else ""
-        keys = sorted(key for key in self.objects if key.startswith(query.get("prefix", "")) and key > after)
-        page = keys[:PAGE_SIZE]
+        entries = self.entries(query.get("prefix", ""), query.get("delimiter", ""))
+        keys = sorted(key for key in entries if key > after)
+        page = keys[: self.page_size]
         xml = f"<IsTruncated>{str(page != keys).lower()}</IsTruncated>"
         if page != keys:
             # The tokens of AWS are in Base64. This one always has the three characters that need encoding in a URL.
             token = "1+/" + base64.b64encode(os.urandom(16)).decode()
             self.last_key_by_token[token] = page[-1]
             xml += f"<NextContinuationToken>{token}</NextContinuationToken>"
-        xml += "".join(f"<Contents><Key>{escape(key)}</Key><Size>{len(self.objects[key])}</Size></Contents>" for key in page)
+        xml += "".join(entries[key] for key in page)
         return Response(200, f"<ListBucketResult>{xml}</ListBucketResult>".encode())

@@ -1,0 +1,220 @@
+"""Situations in which a user could wrongly believe that they have a backup, or in which a backup could do harm."""
+
+import contextlib
+import os
+import pathlib
+import re
+import shutil
+import time
+
+from backup_destinations import Directory, with_flipped_bit
+from backup_sites import EXCLUDED, FRESH, Site
+from harness import expect, expect_equal, expect_in, expect_not_in, wait_for
+from hosts import Hosts
+from long_tests import long_only
+from scheduled_backup_test import condition
+
+RUNS = "hosts"
+long_variant = long_only("backup_safety.the_status_shows_what_can_be_restored")
+
+
+@contextlib.contextmanager
+def site_with_share(c, *flags, disks=False):
+    with Hosts(1, disks=disks) as hosts:
+        share = Directory(hosts[0])
+        yield Site(c, hosts[0], *share.flags(hosts[0]), *flags).start(), share
+
+
+def select_local_class(site):
+    site.fleet.kubectl(site.host).run("annotate", "storageclass", "local", "troupe.dev/backup=true")
+
+
+def ids(rows):
+    return [row["id"] for row in rows]
+
+
+def test_the_status_shows_what_can_be_restored(c):
+    with site_with_share(c) as (site, share):
+        helm = {"meta.helm.sh/release-name": "app", "meta.helm.sh/release-namespace": "default"}
+        other = {"metadata": {"name": "other"}, "provisioner": "local.troupe.dev", "volumeBindingMode": "WaitForFirstConsumer"}
+        site.request("POST", "/apis/storage.k8s.io/v1/storageclasses", other)
+        volume = site.add_claim("files", helm)
+        site.add_claim("imported", {}, storage_class="other")
+        site.add_claim("cache", EXCLUDED)
+        select_local_class(site)
+        left_out = {"imported": "NotScheduled", "cache": "Excluded"}
+        expect_equal(site.states(), {"cluster": "NoBackup", "files": "NoBackup", **left_out})
+
+        created = site.run("backup", "create")
+        expect_equal([row["kind"] for row in created["items"]], ["Volume", "Cluster"])
+        expect_in("default/imported", created["stderr"])
+        expect_not_in("default/cache", created["stderr"])
+        expect_equal(site.states(), {"cluster": "SameDisk", "files": "SameDisk", **left_out})
+        listed = site.backup("list")
+        expect(set(ids(created["items"])) <= set(ids(listed)), listed)
+        expect_equal({(row["state"], row["lineage"]) for row in listed}, {("Verified", "initial")})
+
+        volume.file.write_text("second")
+        files, volumes = share.files(), site.volumes()
+        drilled = site.backup("verify", "--restore")
+        expect_equal([(row["kind"], row["restored"]) for row in drilled], [("Cluster", True), ("Volume", True)])
+        expect(share.files() == files, "the drill changed the destination")
+        expect_equal((site.volumes(), volume.file.read_text()), (volumes, "second"))
+        expect_equal(list(volume.path.parent.glob(".backup-*")), [])
+
+        with share.missing():
+            site.fails("troupe backup init", "create")
+            expect_equal(set(site.states().values()), {"Unknown", "Excluded"})
+
+        site.delete_claim("files")
+        site.backup("restore", "files")
+        annotations = site.request("GET", f"{site.claims}/files")["metadata"]["annotations"]
+        expect(helm.items() <= annotations.items(), annotations)
+        expect_equal(site.volume("files").file.read_text(), "first")
+
+        shutil.rmtree(share.path)
+        site.fails("troupe backup init", "create")
+        expect(not share.path.exists(), "the directory was created below the mount point")
+        expect_equal(site.backup("init"), [{"location": share.location}])
+        expect_equal(site.states(), {"cluster": "NoBackup", "files": "NoBackup", **left_out})
+
+
+@long_variant
+def test_a_clone_keeps_the_backups_of_its_source_until_they_are_retired(c):
+    with site_with_share(c) as (site, share):
+        volume, hosts = site.add_claim("files"), site.fleet.hosts
+        site.backup("create")
+        spare = hosts.add()
+        hosts.network.cut([spare], [site.host])
+        clone = Site(c, spare, *share.flags(spare))
+        clone.retention = 1
+        clone.restore_cluster(share.path).backup("restore", "--all")
+        expect_equal(clone.states(), {"cluster": "Inherited", "files": "Inherited"})
+        expect_equal(clone.backup("retire", "initial", "--yes", "--force"), [])
+
+        volume.file.write_text("second")
+        site.backup("create", "files")
+        files = share.files()
+        (lineage,) = {row["lineage"] for row in clone.backup("create")}
+        expect(lineage != "initial" and files.items() <= share.files().items(), "the clone changed its source's backups")
+        expect_equal(site.restored_copy("files"), b"second")
+
+        clone.fails("--force", "retire", "initial", "--yes")
+        clone.fails("lineage of this cluster", "retire", lineage, "--yes", "--force")
+        site.stop()
+        clone.backup("retire", "initial", "--yes", "--force")
+        expect_equal({row["lineage"] for row in clone.backup("list")}, {lineage})
+        clone.backup("verify", "--restore")
+
+
+@long_variant
+def test_a_restored_cluster_finds_a_volume_that_was_moved(c):
+    with site_with_share(c) as (site, share):
+        worker = site.fleet.hosts.add()
+        site.add_worker(worker)
+        volume = site.add_claim("files")
+        site.backup("create")
+        site.move("files", worker.name).file.write_text("second")
+        site.restore_cluster(share.path)
+        site.fails(f"--node {worker.name}", "restore", "--all")
+        expect(not volume.path.exists(), "the older backup was restored")
+        (row,) = site.backup("restore", "files", "--node", worker.name)
+        expect_equal((row["reused"], site.volume("files").file.read_text()), (True, "second"))
+
+
+@long_variant
+def test_a_restored_cluster_finds_a_pvc_that_is_newer_than_its_backup(c):
+    with site_with_share(c) as (site, share):
+        site.add_claim("files")
+        site.backup("create")
+        volume = site.add_claim("late")
+        site.backup("create", "late")
+        volume.file.write_text("second")
+        site.restore_cluster(share.path)
+        expect_in("default/late has a backup but no volume", site.run("backup", "restore", "--all")["stderr"])
+        site.fails(f"--node {site.node}", "restore", "late")
+        (row,) = site.backup("restore", "late", "--node", site.node)
+        expect_equal((row["reused"], site.volume("late").file.read_text()), (True, "second"))
+
+
+@long_variant
+def test_a_backup_from_a_wrong_clock_is_superseded_and_expires(c):
+    with site_with_share(c) as (site, _):
+        volume = site.add_claim("files")
+        site.retention = 2
+        site.set_clock(is_ahead=True)
+        future = ids(site.backup("create"))
+        site.set_clock(is_ahead=False)
+        expect_equal(site.states(), {"cluster": "Stale", "files": "Stale"})
+        volume.file.write_text("second")
+        current = ids(site.backup("create"))
+        expect_equal(set(ids(site.status().values())), set(current))
+        expect_equal(site.restored_copy("files"), b"second")
+        site.delete_claim("copy")
+        site.backup("create")
+        expect_equal(set(ids(site.backup("list"))) & set(future + current), set(current))
+
+
+@long_variant
+def test_a_lower_retention_frees_a_full_destination(c):
+    with site_with_share(c) as (site, share), share.full(free_bytes=16 << 20):
+        volume = site.add_claim("files")
+        for _ in range(2):
+            volume.file.write_bytes(os.urandom(5 << 20))
+            site.backup("create", "files")
+        volume.file.write_bytes(os.urandom(5 << 20))
+        site.fails("backup-retention", "create", "files")
+        expect_equal([row["state"] for row in site.backup("list", "files")], ["Verified"] * 2)
+        site.retention = 1
+        site.restart()
+        expect_equal(ids(site.backup("create", "files")), ids(site.backup("list", "files")))
+        expect(site.restored_copy("files") == volume.file.read_bytes(), "the content differs")
+
+
+@long_variant
+def test_a_backup_fails_before_it_causes_evictions(c):
+    with site_with_share(c, "--eviction-hard=nodefs.available<24Gi", disks=True) as (site, _):
+        volume, filler = site.add_claim("files"), pathlib.Path(site.host.data).with_name("filler")
+        volume.file.write_bytes(b"x" * (64 << 20))
+        site.host.run("fallocate", "-l", shutil.disk_usage(volume.path).free - (24 << 30) - (48 << 20), filler)
+        site.fails("eviction threshold", "create", "files")
+        expect_equal(list(volume.path.parent.glob(".backup-*")), [])
+        expect_not_in("EvictionThresholdMet", site.fleet.kubectl(site.host).run("get", "events", "-A"))
+        filler.unlink()
+        site.host.run("sync", "--file-system", volume.path)
+        site.backup("create", "files")
+
+
+@long_variant
+def test_the_metric_covers_unselected_and_failing_volumes(c):
+    with site_with_share(c, "--backup-interval=3s") as (site, _):
+        k, started = site.fleet.kubectl(site.host), time.time() - 60
+
+        def recent_targets():
+            pattern = r'^troupe_backup_last_success_timestamp_seconds\{target="(.+)"\} (\S+)'
+            return {name: float(value) > started for name, value in re.findall(pattern, site.request("GET", "/metrics"), re.M)}
+
+        volume = site.add_claim("files", {})
+        wait_for("the unselected volume", lambda: recent_targets() == {"directory": True, "unselected-volumes": False})
+        aside = volume.path.rename(f"{site.host.folder}/aside")
+        select_local_class(site)
+        wait_for("the failure", lambda: "default/files" in condition(k, site.node, "BackupDegraded").get("message", ""))
+        expect_equal(recent_targets(), {"directory": True, "volumes": False})
+        aside.rename(volume.path)
+        wait_for("the backup", lambda: recent_targets() == {"directory": True, "volumes": True})
+
+
+@long_variant
+def test_verify_finds_a_corrupt_pack_and_the_next_backup_replaces_it(c):
+    with site_with_share(c) as (site, _):
+        content = os.urandom(1 << 20)
+        site.add_claim("files").file.write_bytes(content)
+        (saved,) = site.backup("create", "files")
+        pack = max(pathlib.Path(saved["repository"]).glob("data/*/*"), key=os.path.getsize)
+        pack.write_bytes(with_flipped_bit(pack.read_bytes()))
+        site.fails(pack.name, "verify")
+        expect_equal(site.states()["files"], "Damaged")
+        expect_equal([row["state"] for row in site.backup("list", "files")], ["Damaged"])
+        site.backup("create", "files")
+        expect_in(site.states()["files"], FRESH)
+        expect(site.restored_copy("files") == content, "the content differs")
