@@ -124,7 +124,7 @@ outcome<void> bucket::send(const operation& call) {
 
 outcome<void> bucket::send_once(const operation& call) {
   status_ = 0;
-  retryable_ = false;
+  retryable_ = full_ = false;
   const auto path = "/" + config_.location.bucket + call.path;
   const auto failed = [&](std::string_view reason) {
     return tl::unexpected(fmt::format("{} {}{}: {}", call.method, config_.location.endpoint, path, reason));
@@ -147,6 +147,7 @@ outcome<void> bucket::send_once(const operation& call) {
   if (status_ / 100 != 2) {
     const auto body = session_.read_all(response_bytes_max, response_timeout).value_or("");
     retryable_ = is_retryable_response(status_, body);
+    full_ = status_ == 507 || body.find("QuotaExceeded</Code>") != std::string::npos;
     return failed(error_text(status_, body));
   }
   if (call.consume)
@@ -165,12 +166,13 @@ outcome<std::string> bucket::download(operation call, std::size_t bytes_max, std
   return send(call).map([&] { return std::move(out); });
 }
 
-outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::string& prefix) {
+outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::string& prefix, bool recursive) {
   const auto& folder = config_.location.folder;
   std::map<std::string, std::uint64_t> out;
   std::string continuation;
   for (std::size_t page = 0; page < listed_objects_max / 100 && out.size() <= listed_objects_max; ++page) {
     http::query_parameters query{{"list-type", "2"}, {"prefix", folder + prefix}};
+    if (!recursive) query.emplace_back("delimiter", "/");
     if (page > 0) query.emplace_back("continuation-token", continuation);
     const auto body = download({.query = std::move(query)}, response_bytes_max, response_timeout);
     if (!body) return tl::unexpected(body.error());
@@ -187,16 +189,6 @@ outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::st
     continuation = token.front();
   }
   return tl::unexpected(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
-}
-
-outcome<std::vector<std::string>> bucket::list(const std::string& prefix) {
-  return list_objects(prefix).map([](const auto& objects) {
-    std::vector<std::string> names;
-    names.reserve(objects.size());
-    for (const auto& each : objects)
-      names.push_back(each.first);
-    return names;
-  });
 }
 
 outcome<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,

@@ -28,10 +28,10 @@ public:
 
   bucket(bucket_config config, tls::context trust, curl::session_limits limits);
 
-  /// Returns the names with this prefix.
-  [[nodiscard]] outcome<std::vector<std::string>> list(const std::string& prefix);
-  /// Also returns their sizes.
-  [[nodiscard]] outcome<std::map<std::string, std::uint64_t>> list_objects(const std::string& prefix);
+  /// Returns the names with this prefix, and their sizes. Unless it is `recursive`, a server leaves out the names that
+  /// have a slash after the prefix.
+  [[nodiscard]] outcome<std::map<std::string, std::uint64_t>> list_objects(const std::string& prefix,
+                                                                           bool recursive = true);
   /// Returns part of an object, or nothing if it does not exist. A length of 0 means the rest.
   [[nodiscard]] outcome<std::optional<std::string>> get_range(const std::string& name, std::uint64_t offset,
                                                               std::uint64_t length, std::size_t bytes_max);
@@ -41,6 +41,8 @@ public:
   [[nodiscard]] outcome<void> get(const std::string& name, const body_reader& consume);
   [[nodiscard]] outcome<std::size_t> read(std::span<char> into);
   [[nodiscard]] outcome<void> remove(const std::string& name);
+  /// Whether the last request failed because of a quota or a full disk.
+  [[nodiscard]] bool was_full() const { return full_; }
 
 private:
   struct operation;
@@ -55,7 +57,8 @@ private:
   curl::session_limits limits_;
   curl::session session_;
   bool retryable_ = false; ///< The last attempt failed for a reason that may be temporary.
-  int status_ = 0;         ///< Of the last request, or 0 if it had no response
+  bool full_ = false;
+  int status_ = 0; ///< Of the last request, or 0 if it had no response
 };
 
 } // namespace troupe::net::s3

@@ -4,54 +4,27 @@
 
 namespace troupe::policies::cluster {
 
-namespace {
+backup_names::backup_names(std::string_view cluster_id) : prefix_(fmt::format("troupe-{:.8}-", cluster_id)) {}
 
-constexpr std::string_view backup_suffix = ".backup", partial_suffix = ".part";
-
-} // namespace
-
-backup_names::backup_names(std::string_view cluster_id, std::string_view node)
-    : prefix_(fmt::format("troupe-{}-{}-", cluster_id.substr(0, 8), node)) {}
-
-std::string backup_names::at(api::time_point taken) const {
-  auto stamp = api::format_time(taken);
+std::string backup_names::name_of(const backup_entry& backup) const {
+  auto stamp = api::format_time(backup.taken);
   std::erase_if(stamp, [](char c) { return c == '-' || c == ':'; });
-  return fmt::format("{}{}{}", prefix_, stamp, backup_suffix);
+  return fmt::format("{}{}-{}{}.backup", prefix_, backup.source, stamp, backup.name_suffix());
 }
 
-std::optional<api::time_point> backup_names::time_of(std::string_view name) const {
+std::optional<backup_entry> backup_names::parse(std::string_view name) const {
   constexpr std::size_t stamp_size = std::string_view("20260101T120000Z").size();
-  if (name.size() != prefix_.size() + stamp_size + backup_suffix.size()) return std::nullopt;
-  std::string stamp(name.substr(prefix_.size(), stamp_size));
+  const auto hyphen = name.rfind('-');
+  if (!name.starts_with(prefix_) || hyphen <= prefix_.size() || name.size() <= hyphen + stamp_size) return std::nullopt;
+  std::string stamp(name.substr(hyphen + 1, stamp_size));
   stamp.insert(13, ":").insert(11, ":").insert(6, "-").insert(4, "-");
   const auto taken = api::parse_time(stamp);
-  return taken && at(*taken) == name ? taken : std::nullopt;
-}
-
-bool backup_names::is_partial(std::string_view name) const {
-  return name.ends_with(partial_suffix) && time_of(name.substr(0, name.size() - partial_suffix.size()));
-}
-
-std::optional<api::time_point> backup_names::newest(const std::vector<std::string>& names, api::time_point now) const {
-  std::optional<api::time_point> out;
-  for (const auto& name : names)
-    if (const auto taken = time_of(name); taken && *taken <= now) out = std::max(out, taken);
-  return out;
-}
-
-std::vector<std::string> backup_names::expired(std::vector<std::string> names, std::size_t retention,
-                                               api::time_point now) const {
-  std::erase_if(names, [&](const std::string& name) {
-    const auto taken = time_of(name);
-    return !taken || *taken > now;
-  });
-  std::ranges::sort(names);
-  names.resize(names.size() - std::min(names.size(), retention));
-  return names;
-}
-
-bool is_backup_due(std::optional<api::time_point> newest, api::duration interval, api::time_point now) {
-  return !newest || now >= *newest + interval;
+  if (!taken) return std::nullopt;
+  backup_entry backup{{}, *taken, std::string(name.substr(prefix_.size(), hyphen - prefix_.size())), std::string(name)};
+  const auto suffix = name.substr(hyphen + 1 + stamp_size);
+  backup.read_name_suffix(suffix.substr(0, suffix.find('.')));
+  if (name_of(backup) != name) return std::nullopt;
+  return backup;
 }
 
 api::duration backup_retry_delay(api::duration interval) {
@@ -60,7 +33,7 @@ api::duration backup_retry_delay(api::duration interval) {
 
 api::time_point next_backup_round(const backup_result& last, api::duration interval, api::time_point now) {
   if (!last.saved || !last.failure.reason.empty()) return now + backup_retry_delay(interval);
-  return *last.saved + interval;
+  return std::min(*last.saved + interval, now + std::min<api::duration>(interval, backup_listing_period));
 }
 
 node::component_failure backup_problem(const backup_result& last, api::duration interval, api::time_point now) {

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/time.hpp"
+#include "policies/cluster/backup_history.hpp"
 #include "policies/framework/events/component_conditions.hpp"
 #include <cstddef>
 #include <optional>
@@ -7,29 +7,19 @@
 #include <string_view>
 #include <vector>
 
-/// When a host takes scheduled backups, how it names them, and which ones it deletes.
+/// When a host takes scheduled backups of the cluster, and how it names them.
 namespace troupe::policies::cluster {
 
-/// The names of one host's backups. Several hosts and clusters can share a directory or bucket, so a file with any
-/// other name is never deleted.
+/// The names of one cluster's backups. Clusters can share a directory or bucket, so other names are ignored.
 class backup_names {
 public:
-  backup_names(std::string_view cluster_id, std::string_view node);
+  explicit backup_names(std::string_view cluster_id);
 
   [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
-  /// Returns a name such as "troupe-1a2b3c4d-host1-20260101T120000Z.backup".
-  [[nodiscard]] std::string at(api::time_point taken) const;
-  /// Returns nothing if `at` cannot produce the name.
-  [[nodiscard]] std::optional<api::time_point> time_of(std::string_view name) const;
-  /// Whether the name belongs to a backup whose write was interrupted.
-  [[nodiscard]] bool is_partial(std::string_view name) const;
-
-  // These two ignore backups that are dated after `now`, so that a clock that was once wrong can neither stop the
-  // schedule nor displace good backups.
-  [[nodiscard]] std::optional<api::time_point> newest(const std::vector<std::string>& names, api::time_point now) const;
-  /// Returns all backups except for the newest `retention`.
-  [[nodiscard]] std::vector<std::string> expired(std::vector<std::string> names, std::size_t retention,
-                                                 api::time_point now) const;
+  /// Returns a name such as "troupe-1a2b3c4d-host1-20260101T120000Z.backup". The name suffix follows the time.
+  [[nodiscard]] std::string name_of(const backup_entry& backup) const;
+  /// Returns nothing if `name_of` cannot produce the name.
+  [[nodiscard]] std::optional<backup_entry> parse(std::string_view name) const;
 
 private:
   std::string prefix_;
@@ -39,9 +29,11 @@ private:
 struct backup_result {
   std::optional<api::time_point> saved, uploaded; ///< When the newest backup in each place was taken
   node::component_failure failure;
+  std::string created{}; ///< The path of the backup that this round took, if any
 };
 
-[[nodiscard]] bool is_backup_due(std::optional<api::time_point> newest, api::duration interval, api::time_point now);
+/// How often the schedule looks at the destination while nothing is due.
+inline constexpr std::chrono::hours backup_listing_period{1};
 
 /// Returns the delay before the first round, and after a failed one.
 [[nodiscard]] api::duration backup_retry_delay(api::duration interval);

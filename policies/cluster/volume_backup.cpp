@@ -51,13 +51,21 @@ volume_selection select_volumes(const storage_objects& objects) {
     const bool selected = choice == "true", excluded = choice == "false";
     if (!choice.empty() && !selected && !excluded)
       out.errors.push_back(claim->key().text() + R"(: the annotation troupe.dev/backup must be "true" or "false")");
-    if (volumes::is_local(*volume))
-      out.claims.push_back({claim, volume, selected, excluded});
-    else if (selected)
+    (volumes::is_local(*volume) ? out.claims : out.unsupported).push_back({claim, volume, selected, excluded});
+    if (selected && !volumes::is_local(*volume))
       out.errors.push_back(claim->key().text() + ": only volumes of local.troupe.dev can be backed up; annotate the "
                                                  "PVC with troupe.dev/backup=false");
   }
   return out;
+}
+
+std::vector<std::string> volume_selection::left_out() const {
+  std::vector<std::string> names;
+  for (const auto& each : claims)
+    if (!each.selected && !each.excluded) names.push_back(each.claim->key().text());
+  for (const auto& each : unsupported)
+    if (!each.excluded) names.push_back(each.claim->key().text());
+  return names;
 }
 
 bool must_have_directory(const api::object& volume) {
@@ -85,53 +93,35 @@ std::vector<local_claim> consistency_group(const local_claim& first, std::vector
   return group;
 }
 
-std::string volume_backup::file() const {
-  return fmt::format("index/{}/{}/{}_{}_{}_{}.json", claim.ns, claim.name, taken.time_since_epoch().count(), uid,
-                     snapshot, bytes);
+std::string index_file(const backup_entry& backup) {
+  return fmt::format("index/{}/{}_{}_{}_{}{}.json", backup.claim.text(), backup.taken.time_since_epoch().count(),
+                     backup.source, backup.id, backup.bytes, backup.name_suffix());
 }
 
-std::optional<volume_backup> volume_backup::parse(std::string_view file) {
+std::optional<backup_entry> parse_index_file(std::string_view file) {
   const auto folders = text::split(file, '/');
-  const auto fields = text::split(folders.back(), '_');
-  if (folders.size() != 4 || fields.size() != 4 || !is_hex_id(fields[2], 8)) return std::nullopt;
-  volume_backup backup{{std::string(folders[1]), std::string(folders[2])},
-                       api::time_point(api::duration(text::leading_number<std::int64_t>(fields[0]))),
-                       std::string(fields[1]),
-                       std::string(fields[2]),
-                       text::leading_number<std::int64_t>(fields[3])};
-  if (backup.file() != file) return std::nullopt;
+  if (folders.size() != 4 || folders[2].empty()) return std::nullopt;
+  auto fields = folders[3].substr(0, folders[3].rfind('.'));
+  backup_entry backup{{std::string(folders[1]), std::string(folders[2])}};
+  backup.taken += api::duration(text::leading_number<std::int64_t>(text::take_until(fields, '_')));
+  backup.source = text::take_until(fields, '_');
+  backup.id = text::take_until(fields, '_');
+  backup.bytes = text::leading_number<std::int64_t>(text::take_until(fields, '_'));
+  backup.read_name_suffix(fields);
+  // These become the names of directories.
+  for (const auto& part : {backup.claim.ns, backup.claim.name, backup.source})
+    if (part.empty() || part.starts_with('.')) return std::nullopt;
+  if (!is_hex_id(backup.id, 8) || backup.taken < api::time_point() || index_file(backup) != file) return std::nullopt;
   return backup;
 }
 
-std::string repository_folder(const api::object_key& claim, std::string_view uid) {
-  return fmt::format("repositories/{}/{}/{}/", claim.ns, claim.name, uid);
+std::string repository_folder(const backup_entry& backup) {
+  return fmt::format("repositories/{}/{}{}/", backup.claim.text(), backup.source, lineage_suffix(backup.lineage));
 }
 
-std::vector<volume_backup> backups_of(std::vector<volume_backup> all, std::string_view uid, api::time_point now) {
-  std::erase_if(all, [&](const volume_backup& each) { return each.uid != uid || each.taken > now; });
-  std::ranges::sort(all, {}, &volume_backup::taken);
-  return all;
-}
-
-std::vector<std::string> restore_warnings(const std::vector<volume_backup>& index,
-                                          const std::vector<volume_backup>& restored, bool chosen_by_user) {
-  std::vector<std::string> warnings;
-  for (const auto& backup : restored) {
-    const volume_backup* same_name = nullptr;
-    for (const auto& other : index) {
-      if (other.claim == backup.claim && other.uid != backup.uid) same_name = &other;
-      if (other.taken == backup.taken && other.claim.ns == backup.claim.ns &&
-          std::ranges::count(restored, other.file(), &volume_backup::file) == 0)
-        warnings.push_back(
-            fmt::format("{} was saved together with {}; if they must match, restore that PVC with --backup {}",
-                        backup.claim.text(), other.claim.name, other.snapshot));
-    }
-    if (same_name && !chosen_by_user)
-      warnings.push_back(fmt::format("another PVC was also named {}; to get its last backup, of {}, restore with "
-                                     "--backup {}",
-                                     backup.claim.text(), api::format_time(same_name->taken), same_name->snapshot));
-  }
-  return warnings;
+std::string check_file(const backup_entry& backup, std::string_view verifier) {
+  return fmt::format("checks/{}/{}{}{}.json", backup.claim.text(), backup.source, lineage_suffix(backup.lineage),
+                     verifier == backup.lineage ? "" : fmt::format(".by-{}", verifier));
 }
 
 void volume_backup_queue::set_due(const std::vector<std::string>& nodes) {
@@ -140,11 +130,9 @@ void volume_backup_queue::set_due(const std::vector<std::string>& nodes) {
     if (!running_.contains(name) && std::ranges::count(waiting_, name) == 0) waiting_.push_back(name);
 }
 
-std::optional<std::string> volume_backup_queue::start_next(api::duration now) {
-  // Each running backup needs a thread, and memory for one file of its repository.
-  constexpr std::size_t running_nodes_max = 8;
+std::optional<std::string> volume_backup_queue::start_next(api::duration now, std::size_t running_max) {
   constexpr std::chrono::minutes next_node_delay{1};
-  if (waiting_.empty() || running_.size() >= running_nodes_max) return std::nullopt;
+  if (waiting_.empty() || running_.size() >= running_max) return std::nullopt;
   for (const auto& each : running_)
     if (now - each.second < next_node_delay) return std::nullopt;
   auto name = std::move(waiting_.front());
@@ -190,7 +178,7 @@ std::optional<repository_access> parse_repository_access(std::string_view method
 bool job_may_access(std::string_view kind, const repository_access& access) {
   using action = repository_access::action;
   if (access.verb == action::read || access.verb == action::list) return true;
-  if (kind == "restore") return false;
+  if (kind != "backup" && kind != "prune") return false;
   // restic can rebuild its index from the data.
   return access.verb != action::remove || kind == "prune" || access.file.starts_with("locks/") ||
          access.file.starts_with("index/");

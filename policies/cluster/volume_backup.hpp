@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/api/time.hpp"
+#include "policies/cluster/backup_history.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,7 +13,7 @@ struct storage_objects {
   api::object_table claims{}, volumes{}, classes{}, namespaces{};
 };
 
-/// A PVC that is bound to a local volume.
+/// A bound PVC and its volume.
 struct local_claim {
   api::object_ptr claim{}, volume{};
   bool selected{}, excluded{}; ///< By the annotation troupe.dev/backup
@@ -21,8 +21,12 @@ struct local_claim {
 
 struct volume_selection {
   std::vector<local_claim> claims{};
-  std::vector<std::string> errors{};   ///< Annotations that request a backup in vain
-  std::vector<std::string> warnings{}; ///< Volumes that are not where their StorageClass says
+  std::vector<local_claim> unsupported{}; ///< Their volumes are not local.
+  std::vector<std::string> errors{};      ///< Annotations that request a backup in vain
+  std::vector<std::string> warnings{};    ///< Volumes that are not where their StorageClass says
+
+  /// Returns the PVCs that get no scheduled backup, although the user has not excluded them.
+  [[nodiscard]] std::vector<std::string> left_out() const;
 };
 
 /// A PVC's annotation overrides that of its namespace, which overrides that of its StorageClass.
@@ -35,29 +39,15 @@ struct volume_selection {
 [[nodiscard]] std::vector<local_claim> consistency_group(const local_claim& first, std::vector<local_claim> candidates,
                                                          const api::object_table& pods);
 
-/// One completed backup. The name of its file in the index has all fields, so one listing finds all backups.
-struct volume_backup {
-  api::object_key claim{};
-  api::time_point taken{};
-  std::string uid{}, snapshot{}; ///< The PVC's UID, and the start of restic's snapshot ID
-  std::int64_t bytes{};
+/// The name of a backup's file in the index has all its fields, so one listing finds all backups.
+[[nodiscard]] std::string index_file(const backup_entry& backup);
+[[nodiscard]] std::optional<backup_entry> parse_index_file(std::string_view file);
 
-  [[nodiscard]] std::string file() const;
-  [[nodiscard]] static std::optional<volume_backup> parse(std::string_view file);
-};
-
-/// A recreated PVC gets a new repository, so backups of an empty volume cannot displace those of the lost one.
-[[nodiscard]] std::string repository_folder(const api::object_key& claim, std::string_view uid);
-
-/// Returns the backups of one PVC, oldest first, except for those that are dated after `now`.
-[[nodiscard]] std::vector<volume_backup> backups_of(std::vector<volume_backup> all, std::string_view uid,
-                                                    api::time_point now);
-
-/// Returns why the `restored` backups may not be the intended ones: another PVC had the same name, or volumes that were
-/// saved together were not restored together. `index` has the oldest backup first.
-[[nodiscard]] std::vector<std::string> restore_warnings(const std::vector<volume_backup>& index,
-                                                        const std::vector<volume_backup>& restored,
-                                                        bool chosen_by_user);
+/// Each PVC has a repository in each lineage. A recreated PVC gets a new one, so backups of an empty volume cannot
+/// displace those of the lost one.
+[[nodiscard]] std::string repository_folder(const backup_entry& backup);
+/// The file with that repository's `repository_check`, as the lineage `verifier` has written it.
+[[nodiscard]] std::string check_file(const backup_entry& backup, std::string_view verifier);
 
 /// Decides when the scheduled backup of each node starts. A slow node looks like a stuck one, so it keeps running while
 /// the next node starts. All times are readings of a steady clock.
@@ -66,7 +56,7 @@ public:
   /// Nodes that already wait keep their place, and running nodes are not added.
   void set_due(const std::vector<std::string>& nodes);
   /// Returns the node whose backup must start now, if there is one.
-  [[nodiscard]] std::optional<std::string> start_next(api::duration now);
+  [[nodiscard]] std::optional<std::string> start_next(api::duration now, std::size_t running_max);
   void finish(const std::string& name) { running_.erase(name); }
   [[nodiscard]] api::duration started_at(const std::string& name) const { return running_.at(name); }
 
@@ -91,7 +81,7 @@ struct repository_access {
 /// `path` starts with the repository's number. Returns nothing for a request that restic does not need.
 [[nodiscard]] std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,
                                                                        std::string_view range);
-/// Whether a job of this kind ("backup", "restore" or "prune") may send the request.
+/// Whether a job of this kind may send the request. Only "backup" and "prune" may change the repository.
 [[nodiscard]] bool job_may_access(std::string_view kind, const repository_access& access);
 
 } // namespace troupe::policies::cluster

@@ -30,7 +30,15 @@ MODULES = {
         "roundtrip": 5,
     },
     "chaos": {"chaos_harness": 3, "chaos_harness_nodes": 3, "chaos_healing": 2},
-    "crash": {"multi_host_failure": 5, "power": 5, "damage": 15, "exactly_once": 15, "real_images": 30, "volume_move_faults": 10},
+    "crash": {
+        "multi_host_failure": 5,
+        "power": 5,
+        "damage": 15,
+        "exactly_once": 15,
+        "real_images": 30,
+        "volume_move_faults": 10,
+        "backup_model": 25,
+    },
     "soak": {"leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 10, "soak": 125},
 }
 
@@ -105,6 +113,7 @@ def seeds() -> Iterator[Step]:
         ("simulation_forgetful_test", "forgetful_members.*", 5_000),
         ("simulation_store_test", "store_simulation.keeps*", 2_000),
         ("actors_disclosure_test", "disclosure_test.*", 10_000),
+        ("actors_backup_model_test", "backup_model_test.*", 2_000),
         ("policies_cel_test", "cel_mutation.*", 500_000),
         ("policies_documents_test", "forms.*", 5_000_000),
     ):

@@ -203,7 +203,7 @@ void declare_destination_verbs(CLI::App& parent, const std::shared_ptr<backup_co
                "Examples:\n  troupe backup init");
   auto* retire = parent.add_subcommand("retire", "Delete the superseded backups of another lineage");
   retire->add_option("lineage", flags->lineage, "Lineage to retire, as 'troupe backup list' shows it")->required();
-  retire->add_flag("--force", flags->force, "Retire the lineage even if it created a backup in the last two intervals");
+  retire->add_flag("--force", flags->force, "Retire the lineage even if it has a recent backup");
   retire->add_flag("-y,--yes", flags->yes, "Do not ask for confirmation");
   retire->footer("A restored cluster starts a new lineage and keeps the backups of its source. Retire the old lineage\n"
                  "only if that cluster no longer exists. Backups without a verified replacement are kept.\n\n"

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/cluster/backup/object_store.hpp"
 #include "net/s3/bucket.hpp"
 #include "storage/backup/reader.hpp"
 #include <memory>
@@ -7,13 +8,15 @@ namespace troupe::actors::backup {
 
 using net::s3::outcome;
 
-/// A place that stores backups by name. All calls block.
-class archive {
+/// A destination of backups. Cluster backups are too large for memory, so it also has streams.
+class archive : public object_store {
 public:
-  virtual ~archive() = default;
-  /// Returns at least the names that start with `prefix`.
-  [[nodiscard]] virtual outcome<std::vector<std::string>> list(const std::string& prefix) = 0;
-  [[nodiscard]] virtual outcome<void> remove(const std::string& name) = 0;
+  using consumer = std::function<outcome<void>(const storage::backup::reader::source&)>;
+
+  /// Returns at least the names that start with `prefix` and are not in a folder, and their sizes.
+  [[nodiscard]] virtual std::map<std::string, std::uint64_t> list_top_level(const std::string& prefix) = 0;
+  /// `consume` runs again if a download is retried.
+  [[nodiscard]] virtual outcome<void> stream(const std::string& name, const consumer& consume) = 0;
 };
 
 /// A backup that is being written. It is discarded unless `commit` succeeds.
@@ -27,20 +30,24 @@ public:
 
 class local_archive : public archive {
 public:
-  /// Returns where a user finds the backup. It does not block.
-  [[nodiscard]] virtual std::string path_of(const std::string& name) const { return name; }
   [[nodiscard]] virtual outcome<std::unique_ptr<draft>> create(const std::string& name) = 0;
-  [[nodiscard]] virtual outcome<storage::backup::reader::source> read(const std::string& name) = 0;
+  [[nodiscard]] virtual outcome<storage::backup::reader::source> open(const std::string& name) = 0;
+  outcome<void> stream(const std::string& name, const consumer& consume) override {
+    return open(name).and_then(consume);
+  }
 };
 
 class remote_archive : public archive {
 public:
   /// Uploads a backup, downloads it again and verifies it. A copy that fails verification is deleted.
-  [[nodiscard]] virtual outcome<void> copy(local_archive& from, const std::string& name) = 0;
+  [[nodiscard]] virtual outcome<void> copy(local_archive& from, const std::string& file, const std::string& name) = 0;
 };
 
-/// The directory is created with the first backup. A backup may use at most half of the free space.
-[[nodiscard]] std::shared_ptr<local_archive> directory_archive(std::string path);
+/// Returns the bytes that the node needs to stay free in an existing directory.
+using space_reserve = std::function<std::uintmax_t(const std::string& directory)>;
+/// The directory is created with the first write. Backups leave the `reserve`. Those of volumes also leave 1 GiB or a
+/// tenth of the disk, and those of the cluster half of the free space.
+[[nodiscard]] std::shared_ptr<local_archive> directory_archive(std::string path, space_reserve reserve);
 
 [[nodiscard]] std::unique_ptr<remote_archive> bucket_archive(net::s3::bucket_config config, net::tls::context trust,
                                                              net::curl::session_limits limits);

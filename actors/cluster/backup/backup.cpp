@@ -33,11 +33,11 @@ void backup_state::serve(const apiserver::http_exchange_ptr& x, const apiserver:
   auto& r = x->request;
   auto allowed = may_have_all(*x, who);
   // As it came: what is decoded may hold line ends.
-  if (!allowed || !r.path.starts_with("/troupe/v1/volumes/operations/"))
+  if (!allowed || r.path.find("/operations/") == std::string::npos)
     spdlog::info("backup: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={}", net::http::percent_encode(who.name),
                  r.method, r.path, r.query.empty() ? "" : "?", r.query, allowed.has_value());
   if (!allowed) return to->refuse(allowed.error());
-  if (r.path.starts_with(volume_routes::prefix)) return volumes.serve(*self, {env, directory, config.volumes}, *x);
+  if (volume_routes::serves(r.path)) return volumes.serve(*self, {env, directory, config.schedule}, *x);
   if (r.method != "GET") return to->refuse(apiserver::wrong_method());
   if (sessions.size() >= config.sessions_max)
     return to->refuse(api::too_many_requests(

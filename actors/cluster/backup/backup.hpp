@@ -19,7 +19,7 @@ struct backup_config {
   session_config session;                       ///< `about` is made from the identity
   std::size_t sessions_max = 2;                 ///< at a time; each has a thread, and keeps the disk from being cleared
   std::function<outlet_ptr(const apiserver::http_exchange_ptr&)> answer = answer_to;
-  volume_settings volumes{};
+  schedule_config schedule{};
 };
 
 struct backup_state {

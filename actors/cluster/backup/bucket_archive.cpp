@@ -1,4 +1,5 @@
 #include "actors/cluster/backup/archive.hpp"
+#include "net/certificates/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/backup/digest.hpp"
 #include <fmt/format.h>
@@ -31,24 +32,51 @@ outcome<fingerprint> verified_fingerprint(const storage::backup::reader::source&
 class backup_bucket final : public remote_archive {
 public:
   backup_bucket(net::s3::bucket_config config, net::tls::context trust, net::curl::session_limits limits)
-      : bucket_(std::move(config), std::move(trust), std::move(limits)) {}
+      : place_(config.location), bucket_(std::move(config), std::move(trust), std::move(limits)) {}
 
-  outcome<std::vector<std::string>> list(const std::string& prefix) override { return bucket_.list(prefix); }
-  outcome<void> remove(const std::string& name) override { return bucket_.remove(name); }
+  [[nodiscard]] std::string location() const override {
+    return fmt::format("s3:{}/{}/{}", place_.endpoint, place_.bucket, place_.folder);
+  }
+  std::map<std::string, std::uint64_t> list(const std::string& folder) override {
+    return unwrap(bucket_.list_objects(folder));
+  }
+  std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
+    return unwrap(bucket_.get_range(name, offset, length, object_bytes_max));
+  }
+  void write(const std::string& name, std::string_view content) override {
+    const auto source = [rest = content](char* to, std::size_t max) mutable -> net::s3::outcome<std::size_t> {
+      const auto count = rest.copy(to, max);
+      rest.remove_prefix(count);
+      return count;
+    };
+    const auto open = [&] { return net::curl::body_stream{content.size(), source}; };
+    const auto sent = bucket_.put(name, open, net::certificates::sha256(content));
+    if (!sent && bucket_.was_full()) throw destination_full(sent.error());
+    unwrap(sent);
+  }
+  void remove(const std::string& name) override { unwrap(bucket_.remove(name)); }
 
-  outcome<void> copy(local_archive& from, const std::string& name) override {
-    const auto original = from.read(name).and_then(verified_fingerprint);
-    if (!original) return tl::unexpected(fmt::format("verify {}: {}", name, original.error()));
+  std::map<std::string, std::uint64_t> list_top_level(const std::string& prefix) override {
+    return unwrap(bucket_.list_objects(prefix, false));
+  }
+  outcome<void> stream(const std::string& name, const consumer& consume) override {
+    const auto download = [this](char* to, std::size_t max) { return bucket_.read({to, max}); };
+    return bucket_.get(name, [&] { return consume(download); });
+  }
+
+  outcome<void> copy(local_archive& from, const std::string& file, const std::string& name) override {
+    const auto original = from.open(file).and_then(verified_fingerprint);
+    if (!original) return tl::unexpected(fmt::format("verify {}: {}", file, original.error()));
     const auto open = [&] {
-      return from.read(name).map(
+      return from.open(file).map(
           [&](auto source) { return net::curl::body_stream{original->bytes, std::move(source)}; });
     };
     if (auto sent = bucket_.put(name, open, original->sha256); !sent) return sent;
 
-    const auto download = [this](char* to, std::size_t max) { return bucket_.read({to, max}); };
     fingerprint found;
-    const auto stored = bucket_.get(
-        name, [&] { return verified_fingerprint(download).map([&](const fingerprint& result) { found = result; }); });
+    const auto stored = stream(name, [&](const storage::backup::reader::source& download) {
+      return verified_fingerprint(download).map([&](const fingerprint& result) { found = result; });
+    });
     if (stored && found == *original) return {};
     const auto removed = bucket_.remove(name); // Otherwise the next round would take the copy for a good one.
     return tl::unexpected(
@@ -57,6 +85,7 @@ public:
   }
 
 private:
+  policies::cluster::s3_location place_;
   net::s3::bucket bucket_;
 };
 

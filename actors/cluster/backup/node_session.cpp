@@ -18,12 +18,15 @@ std::optional<std::string> access_repository(object_store& store, std::string_vi
   const auto access = policies::cluster::parse_repository_access(method, path, api::string_at(request, {"range"}));
   if (!access || access->repository >= volumes.size() || !policies::cluster::job_may_access(kind, *access))
     throw denied();
-  const auto name = fmt::format("{}{}", api::string_at(volumes[access->repository], {"repository"}), access->file);
+  const std::string folder(api::string_at(volumes[access->repository], {"repository"}));
+  const auto& hidden = api::object_or_empty(volumes[access->repository], {"hidden"});
+  const auto name = folder + access->file;
   if (access->verb == action::read) return store.read(name, access->offset, access->length);
   if (access->verb == action::list) {
     api::json::array files;
     for (const auto& [file, size] : store.list(name))
-      files.push_back(api::json::object{{"name", file.substr(file.rfind('/') + 1)}, {"size", size}});
+      if (!hidden.contains(file.substr(folder.size())))
+        files.push_back(api::json::object{{"name", file.substr(file.rfind('/') + 1)}, {"size", size}});
     return api::json::serialize(files);
   }
   if (access->verb == action::remove) {
@@ -55,7 +58,7 @@ void node_session::check_deadline(std::chrono::steady_clock::time_point since) c
                                     api::human_duration(allowed)));
 }
 
-task<> node_session::hold(task<> work) const {
+task<> node_session::acquire() const {
   for (const auto since = now();;) {
     const auto opened = co_await call("open");
     if (!opened.fields.contains("busy")) break;
@@ -63,6 +66,15 @@ task<> node_session::hold(task<> work) const {
     operation_.progress(fmt::format("{}: waiting for another backup or restore on node {}", label_, node_));
     co_await wait_for(*operation_.core, std::chrono::milliseconds(500));
   }
+}
+
+task<> node_session::keep_alive(std::string progress) {
+  operation_.progress(fmt::format("{}: {}", label_, progress));
+  co_await call("read");
+}
+
+task<> node_session::hold(task<> work) const {
+  co_await acquire();
   std::exception_ptr failure;
   try {
     co_await work;
@@ -81,6 +93,8 @@ task<> node_session::hold(task<> work) const {
 task<> node_session::serve(api::json::object request) {
   const auto size = static_cast<std::size_t>(api::int_at(request, {"bytes"}));
   if (size > object_store::object_bytes_max) throw command_error("the node sent a file that is too large");
+  const memory_account buffers("volume_backup");
+  buffers.set(size, 1);
   std::string body;
   body.reserve(size);
   api::json::object arguments;
@@ -93,6 +107,7 @@ task<> node_session::serve(api::json::object request) {
   }
   const auto response = access_repository(store_, kind_, volumes_, request, body);
   auto rest = response ? std::string_view(*response) : std::string_view();
+  buffers.set(size + rest.size(), 1);
   transferred_bytes_ += size + rest.size();
   const int success = api::string_at(request, {"range"}).empty() ? 200 : 206;
   do {
@@ -104,15 +119,23 @@ task<> node_session::serve(api::json::object request) {
 }
 
 task<api::json::array> node_session::run(std::string kind, api::json::array volumes) {
+  // A job whose request failed at the destination still waits for the response.
+  if (std::exchange(has_unfinished_job_, true)) {
+    co_await call("close");
+    co_await acquire();
+  }
   kind_ = std::move(kind);
-  volumes_ = std::move(volumes);
+  volumes_ = volumes;
+  for (auto& each : volumes)
+    each.as_object().erase("hidden");
   job_started_ = now();
-  const api::json::object job{{"kind", kind_}, {"volumes", volumes_}};
+  const api::json::object job{{"kind", kind_}, {"volumes", volumes}};
   co_await call("run", job, "");
   for (;;) {
     const auto next = co_await call("next");
     const auto& status = next.fields;
     if (status.contains("done")) {
+      has_unfinished_job_ = false;
       if (const auto* results = api::array_at(status, {"results"})) co_return *results;
       const auto error = api::string_at(status, {"error"}, "the job was interrupted");
       throw command_error(fmt::format("node {}: {:.1500}", node_, error));

@@ -1,22 +1,23 @@
 #pragma once
-#include "actors/cluster/backup/object_store.hpp"
 #include "actors/cluster/backup/volume_operation.hpp"
+#include "actors/cluster/backup/volume_repository.hpp"
 
 namespace troupe::actors::backup {
 
 /// Runs jobs on a node's backup agent, and carries out the requests of its restic. The node can reach only the
 /// repositories of the job, and only while the job runs.
-class node_session {
+class node_session final : public repository_jobs {
 public:
   /// `label` starts each progress message.
   node_session(const volume_operation& operation, object_store& store, std::string node, std::string label);
 
   /// Waits until the node has no other session, runs `work`, and ends the session even if that fails.
   task<> hold(task<> work) const;
-  /// Runs a job, and returns its results. Each volume names the folder of its "repository".
-  task<api::json::array> run(std::string kind, api::json::array volumes);
+  task<api::json::array> run(std::string kind, api::json::array volumes) override;
+  task<> keep_alive(std::string progress) override;
 
 private:
+  task<> acquire() const;
   task<agent_reply> call(const char* verb, api::json::object arguments, std::string data) const;
   task<agent_reply> call(const char* verb) const { return call(verb, {}, {}); }
   task<> serve(api::json::object request);
@@ -28,6 +29,7 @@ private:
   object_store& store_;
   std::string node_, label_, id_, kind_;
   api::json::array volumes_;
+  bool has_unfinished_job_ = false;
   std::uint64_t transferred_bytes_ = 0;
   std::chrono::steady_clock::time_point job_started_{};
 };

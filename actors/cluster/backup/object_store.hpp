@@ -1,11 +1,25 @@
 #pragma once
-#include "net/s3/bucket.hpp"
+#include "policies/framework/command_error.hpp"
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 
 namespace troupe::actors::backup {
 
-/// The destination of volume backups. Names are relative paths. All calls block, and throw a `std::runtime_error`.
+/// A write failed because the destination has no room.
+class destination_full : public command_error {
+public:
+  using command_error::command_error;
+};
+
+/// One object exists but cannot be read, for example because of a bad sector.
+class unreadable_object : public command_error {
+public:
+  using command_error::command_error;
+};
+
+/// A directory or a bucket. Names are relative paths. All calls block, and throw a `std::runtime_error`.
 class object_store {
 public:
   /// restic's largest files have about a quarter of this size.
@@ -24,9 +38,7 @@ public:
   virtual void remove(const std::string& name) = 0;
 };
 
-/// Leaves half of the disk's free space, and at least 1 GiB or a tenth of the disk.
-[[nodiscard]] std::shared_ptr<object_store> directory_store(std::string path);
-[[nodiscard]] std::shared_ptr<object_store> bucket_store(const net::s3::bucket_config& config, net::tls::context trust,
-                                                         net::curl::session_limits limits);
+/// `folder` ends with a slash.
+[[nodiscard]] std::shared_ptr<object_store> subfolder(std::shared_ptr<object_store> parent, std::string folder);
 
 } // namespace troupe::actors::backup

@@ -1,4 +1,6 @@
 #include "actors/cluster/backup/round.hpp"
+#include "actors/cluster/backup/cluster_backups.hpp"
+#include "actors/cluster/backup/destination.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -39,81 +41,88 @@ struct round_state {
     if (writer) actors::notify(writer, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
   }
 
-  [[nodiscard]] policies::cluster::backup_names names() const { return {config.cluster_id, config.node_name}; }
-  outcome<void> begin();
-  outcome<void> commit();
-  outcome<void> upload();
-  outcome<void> prune(archive& place) const;
-  void finish(const outcome<void>& saved);
+  [[nodiscard]] destinations places() const { return {self->core(), *env, directory, config, request.canceled}; }
+  [[nodiscard]] backup_series series(archive& place) const { return {place, config, lineage.value().id}; }
+  task<> attempt(const char* reason, task<> step);
+  task<> begin();
+  task<> commit();
+  task<> upload();
+  task<> start();
+  task<> finish();
 
   self_pointer self;
   environment_ptr env;
   directory::directory_actor directory;
   schedule_config config;
   round_request request;
-  api::time_point taken;
+  std::optional<policies::cluster::backup_lineage> lineage;
+  std::optional<backup_series> local;
+  backup_entry next;
   std::shared_ptr<draft_outlet> output;
   caf::actor writer;
   policies::cluster::backup_result result;
 };
 
+task<> round_state::attempt(const char* reason, task<> step) {
+  try {
+    co_await step;
+  } catch (const std::runtime_error& error) {
+    if (result.failure.reason.empty()) result.failure = {reason, error.what()};
+  }
+}
+
 /// Starts `writer` if a backup is due.
-outcome<void> round_state::begin() {
-  const auto own = names();
-  const auto present = config.local->list(own.prefix());
-  if (!present) return tl::unexpected(present.error());
-  taken = std::chrono::floor<std::chrono::seconds>(env->now());
-  result.saved = own.newest(*present, taken);
-  if (request.list_only || !policies::cluster::is_backup_due(result.saved, config.interval, env->now())) return {};
-  if (auto problem = env->clock_problem(); !problem.empty()) return tl::unexpected(std::move(problem));
-  for (const auto& file : *present)
-    if (const auto removed = own.is_partial(file) ? config.local->remove(file) : outcome<void>(); !removed)
-      spdlog::warn("backup: partial_file_not_removed name={} error=\"{}\"", file, removed.error());
-  return config.local->create(own.at(taken)).map([this](std::unique_ptr<draft> created) {
-    output = std::make_shared<draft_outlet>(std::move(created));
-    writer = spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output));
-    self->monitor(writer);
-  });
+task<> round_state::begin() {
+  const auto known = places();
+  lineage = co_await known.lineage();
+  const auto use = request.list_only ? destination_use::read : destination_use::write;
+  co_await known.open_directory(use);
+  auto& own = local.emplace(series(*config.local));
+  if (request.list_only) co_return;
+  if (const auto problem = env->clock_problem(); !problem.empty()) throw command_error(problem);
+  try {
+    own.maintain(env->now());
+  } catch (const std::runtime_error& error) {
+    result.failure = {"BackupFailed", error.what()}; // A file that cannot be deleted must not stop new backups.
+  }
+  if (!request.forced && !policies::cluster::is_backup_due(own.history(), config.interval, env->now())) co_return;
+  next = own.next(env->now());
+  output = std::make_shared<draft_outlet>(unwrap(config.local->create(next.id)));
+  writer = spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output));
+  self->monitor(writer);
 }
 
-outcome<void> round_state::commit() {
+task<> round_state::commit() {
   writer = nullptr;
-  if (auto committed = output->commit(); !committed) return committed;
-  result.saved = taken;
-  spdlog::info("backup: saved name={}", names().at(taken));
-  return {};
+  result.failure = {};
+  unwrap(output->commit());
+  result.created = config.local->location() + next.id;
+  spdlog::info("backup: saved name={}", next.id);
+  local.value().add(next, env->now());
+  co_return;
 }
 
-outcome<void> round_state::prune(archive& place) const {
-  const auto present = place.list(names().prefix());
-  if (!present) return tl::unexpected(present.error());
-  for (const auto& file : names().expired(*present, config.retention, env->now()))
-    if (auto removed = place.remove(file); !removed) return removed;
-  return {};
+task<> round_state::upload() {
+  const auto known = places();
+  const auto bucket = co_await known.open_bucket(destination_use::write);
+  auto own = series(*bucket);
+  result.uploaded = policies::cluster::last_success(own.history(), env->now());
+  own.upload(*bucket, local.value(), !result.created.empty(), env->now());
+  result.uploaded = policies::cluster::last_success(own.history(), env->now());
 }
 
-outcome<void> round_state::upload() {
-  if (!config.open_remote || !result.saved) return {};
-  const auto newest = *result.saved;
-  const auto remote = config.open_remote({.given_up = request.canceled});
-  if (!remote) return tl::unexpected(remote.error());
-  const auto present = (*remote)->list(names().prefix());
-  if (!present) return tl::unexpected(present.error());
-  result.uploaded = names().newest(*present, env->now());
-  if (result.uploaded < newest) {
-    if (auto copied = (*remote)->copy(*config.local, names().at(newest)); !copied) return copied;
-    result.uploaded = newest;
-    spdlog::info("backup: uploaded name={}", names().at(newest));
-  }
-  return prune(**remote);
+task<> round_state::start() {
+  result.saved = request.last.saved;
+  result.uploaded = request.last.uploaded;
+  co_await attempt("BackupFailed", begin());
+  if (request.list_only) result.failure = {}; // The store may still be starting.
+  if (!writer) co_await finish();
 }
 
-void round_state::finish(const outcome<void>& saved) {
-  if (!request.list_only) {
-    if (const auto uploaded = upload(); !uploaded) result.failure = {"UploadFailed", uploaded.error()};
-    const auto pruned = saved.and_then([this] { return prune(*config.local); });
-    if (!pruned) result.failure = {"BackupFailed", pruned.error()};
-  }
+task<> round_state::finish() {
+  if (writer) co_await attempt("BackupFailed", commit());
+  if (local) result.saved = policies::cluster::last_success(local->history(), env->now());
+  if (local && config.open_remote && !request.list_only) co_await attempt("UploadFailed", upload());
   request.done(result);
   self->quit();
 }
@@ -125,12 +134,10 @@ caf::behavior backup_round(round_state::self_pointer self, environment_ptr env, 
   s.directory = std::move(directory);
   s.config = std::move(config);
   s.request = std::move(request);
-  self->set_down_handler([&s](caf::down_msg&) { s.finish(s.commit()); });
+  self->set_down_handler([&s](caf::down_msg&) { start_task(s.finish()); });
   tell_state(self, [&s] { return api::json::object{{"writing", static_cast<bool>(s.writer)}}; });
   self->send(self, run_atom::value);
-  return {[&s](run_atom) {
-    if (const auto begun = s.begin(); !s.writer) s.finish(begun);
-  }};
+  return {[&s](run_atom) { start_task(s.start()); }};
 }
 
 } // namespace

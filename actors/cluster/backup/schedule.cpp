@@ -14,8 +14,6 @@ namespace {
 
 using policies::cluster::backup_result;
 
-constexpr metrics::family last_success_metric{"troupe_backup_last_success_timestamp_seconds", "gauge",
-                                              "When this host took the newest scheduled backup in each target."};
 constexpr metrics::family failures_metric{"troupe_backup_failures_total", "counter",
                                           "Failed attempts to save or upload a scheduled backup."};
 
@@ -45,28 +43,21 @@ struct schedule_state {
   volume_schedule volumes;
   /// The requests for a backup outside the schedule: those for the next round, and those for the current one
   std::vector<response_promise<std::string, std::string>> waiting, served;
-  api::time_point round_started{};
   std::optional<api::time_point> next_round; ///< Unset until the first listing has ended
   std::uint64_t timer = 0;                   ///< Identifies the current timer
   std::shared_ptr<metrics::cell> saved_at, uploaded_at, failures;
 };
 
 void schedule_state::start_round(bool list_only) {
-  round_result = std::make_shared<backup_result>();
+  round_result = std::make_shared<backup_result>(backup_result{last.saved, last.uploaded, {}});
   const auto store = [to = round_result](backup_result result) { *to = std::move(result); };
-  auto settings = config;
   served = std::exchange(waiting, {});
-  if (!served.empty()) settings.interval = {};
-  round_started = std::chrono::floor<std::chrono::seconds>(env->now());
-  round = spawn_round(*self, env, directory, std::move(settings), {list_only, canceled, store});
+  round = spawn_round(*self, env, directory, config, {list_only, canceled, store, last, !served.empty()});
   self->monitor(round);
 }
 
 void schedule_state::respond(const backup_result& result) {
-  const policies::cluster::backup_names names(config.cluster_id, config.node_name);
-  std::string location;
-  if (result.saved && *result.saved >= round_started)
-    location = config.node_name + ":" + config.local->path_of(names.at(*result.saved));
+  const auto location = result.created.empty() ? "" : config.node_name + ":" + result.created;
   for (const auto& promise : std::exchange(served, {}))
     promise.deliver(location, result.failure.message);
 }
@@ -76,12 +67,7 @@ void schedule_state::round_ended(const caf::error& reason) {
   auto result = *round_result;
   if (reason) result.failure = {"BackupFailed", text_of(reason)};
   respond(result);
-  if (!result.failure.reason.empty()) {
-    ++*failures;
-    // A round that fails early does not find the backups that exist.
-    result.saved = std::max(result.saved, last.saved);
-    result.uploaded = std::max(result.uploaded, last.uploaded);
-  }
+  if (!result.failure.reason.empty()) ++*failures;
   last = std::move(result);
   const auto seconds = [](std::optional<api::time_point> time) {
     return time ? std::chrono::floor<std::chrono::seconds>(*time).time_since_epoch().count() : 0;
@@ -111,13 +97,13 @@ void schedule_state::check() {
                     {},
                     problem.message,
                     problem == volumes.failure
-                        ? "See 'troupe volume list'. The backup is retried."
+                        ? "See 'troupe backup status'. The backup is retried."
                         : "Check the store, the backup directory and the S3 settings. The backup is retried."},
                    last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round
                                                                                  : std::chrono::seconds(0));
   auto remaining = next_round.value_or(now) - now;
   if (!waiting.empty()) {
-    // Two backups of the same second would have the same name.
+    // Two backups of the same second would need a sequence number in their name.
     const api::time_point second = std::chrono::floor<std::chrono::seconds>(now);
     remaining = last.saved == second ? second + std::chrono::seconds(1) - now : api::duration{0};
   }
@@ -137,7 +123,7 @@ api::json::object describe(const schedule_state& s) {
 }
 
 caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr env,
-                              directory::directory_actor directory, schedule_config config, volume_settings volumes) {
+                              directory::directory_actor directory, schedule_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = std::move(directory);
@@ -150,8 +136,8 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
   self->set_down_handler([&s](caf::down_msg& down) { s.round_ended(down.reason); });
   tell_state(self, [&s] { return describe(s); });
   s.start_round(true);
-  if (volumes.open_store) {
-    s.volumes.context = {s.env, s.directory, std::move(volumes), &self->core()};
+  if (s.config.host) {
+    s.volumes.context = {s.env, s.directory, s.config, &self->core()};
     dependencies(self, s.directory).bind(roles::api_server, s.volumes.context.server);
     start_task(s.volumes.run([&s] {
       if (!s.volumes.failure.reason.empty()) ++*s.failures;
@@ -176,9 +162,8 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
 } // namespace
 
 caf::actor spawn_schedule(caf::local_actor& parent, const environment_ptr& env,
-                          const directory::directory_actor& directory, schedule_config config,
-                          volume_settings volumes) {
-  return parent.spawn(backup_schedule, env, directory, std::move(config), std::move(volumes));
+                          const directory::directory_actor& directory, schedule_config config) {
+  return parent.spawn(backup_schedule, env, directory, std::move(config));
 }
 
 } // namespace troupe::actors::backup

@@ -1,13 +1,11 @@
 #pragma once
 #include "actors/cluster/backup/round.hpp"
-#include "actors/cluster/backup/volume_operation.hpp"
 
 namespace troupe::actors::backup {
 
 /// Starts the actor that runs this host's backup rounds. It reports them as metrics, as Events and as the node
 /// condition `BackupDegraded`. Between rounds it has no thread.
 [[nodiscard]] caf::actor spawn_schedule(caf::local_actor& parent, const environment_ptr& env,
-                                        const directory::directory_actor& directory, schedule_config config,
-                                        volume_settings volumes = {});
+                                        const directory::directory_actor& directory, schedule_config config);
 
 } // namespace troupe::actors::backup

@@ -1,182 +1,248 @@
+#include "actors/cluster/backup/cluster_backups.hpp"
 #include "actors/cluster/backup/interface.hpp"
 #include "actors/cluster/backup/node_session.hpp"
+#include "actors/cluster/backup/operations.hpp"
+#include "actors/cluster/backup/round.hpp"
 #include "actors/cluster/backup/volume_catalog.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/cluster/volume_restore.hpp"
 #include <fmt/format.h>
 #include <set>
-#include <spdlog/spdlog.h>
 
 namespace troupe::actors::backup {
 
 namespace {
 
-/// One command or scheduled round. A group that fails does not stop the others.
+/// Runs a round without the schedule's actor, which exists only if there is an interval.
+task<std::string> run_unscheduled_round(const volume_operation& operation) {
+  const auto status = std::make_shared<operation_status>();
+  round_request request;
+  request.forced = true;
+  request.canceled = destinations_of(operation).canceled;
+  request.done = [status](const policies::cluster::backup_result& result) {
+    status->set("error", api::json::string(result.failure.message));
+  };
+  const auto round =
+      spawn_round(operation.core->self(), operation.env, operation.host_directory, operation.settings, request);
+  constexpr std::chrono::milliseconds step{50};
+  for (auto waited = step; status->get().empty() && waited < requested_backup_timeout; waited += step)
+    co_await wait_for(*operation.core, step);
+  actors::notify(round, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
+  co_return std::string(api::string_at(status->get(), {"error"}, "it did not finish in time"));
+}
+
+task<> take_cluster_backup(const volume_operation& operation) {
+  std::string error;
+  if (operation.settings.interval.count() == 0) {
+    error = co_await run_unscheduled_round(operation);
+  } else {
+    const directory::client providers(*operation.core, operation.host_directory, requested_backup_timeout);
+    const auto schedule = co_await providers.find(roles::backup_schedule);
+    const schedule_client client(*operation.core, schedule, requested_backup_timeout);
+    const auto taken = co_await client.take();
+    error = std::get<1>(taken);
+    if (error.empty() && std::get<0>(taken).empty()) error = "it was interrupted";
+  }
+  if (!error.empty()) throw command_error("the cluster backup failed: " + error);
+}
+
+/// One command or scheduled round.
 class volume_backup_round {
 public:
-  volume_backup_round(const volume_operation& operation, bool only_due)
-      : operation_(operation), store_(operation.open_store()), only_due_(only_due) {}
+  volume_backup_round(const volume_operation& operation, operation_report& report, bool only_due)
+      : operation_(operation), report_(report), only_due_(only_due) {}
 
+  /// Checks that the destination is the right one.
+  task<> open() { destination = co_await open_volume_destination(operation_, destination_use::write); }
   task<> prepare_key();
-  [[nodiscard]] bool needs_backup(const local_claim& local) const { return is_due(local, index_); }
-  task<> back_up(local_claim first, const std::vector<local_claim>& candidates);
+  [[nodiscard]] volume_repository repository_of(const local_claim& local) const;
+  task<> back_up(const local_claim& first, const std::vector<local_claim>& candidates);
+  /// Verifies a repository and deletes its expired backups, if that is due on `node`.
+  task<> maintain(const backup_entry& owner, const std::vector<local_claim>& claims, std::string node);
 
-  api::json::array items, errors, warnings;
+  volume_destination destination;
 
 private:
-  [[nodiscard]] std::vector<volume_backup> read_history(const local_claim& local) const {
-    return policies::cluster::backups_of(read_backup_index(*store_, local.claim->key()), local.claim->uid(),
-                                         operation_.env->now());
+  [[nodiscard]] bool is_due(const local_claim& local) const {
+    return !only_due_ || is_backup_due(repository_of(local).backups(), destination.interval, operation_.env->now());
   }
-  [[nodiscard]] bool is_due(const local_claim& local, const std::vector<volume_backup>& index) const;
-  [[nodiscard]] api::json::object prepare_repository(const local_claim& local) const;
-  void record(const local_claim& local, api::time_point taken, const api::json::value& result);
-  [[nodiscard]] bool forget_expired(const local_claim& local) const;
   task<> save(node_session& session, const std::vector<local_claim>& group);
+  task<> maintain_in(node_session& session, const backup_entry& owner, api::json::object volume);
+  void report_damage(const volume_repository& repository) const;
 
   const volume_operation& operation_;
-  std::shared_ptr<object_store> store_;
+  operation_report& report_;
   bool only_due_;
-  std::vector<volume_backup> index_ = read_backup_index(*store_, {});
-  std::string key_;
   std::set<api::object_ptr> attempted_;
 };
 
-/// A destination gets its first volume backup only after a cluster backup that contains the key.
+/// A destination gets its first volume backup only after a cluster backup that contains the key and the lineage.
 task<> volume_backup_round::prepare_key() {
-  key_ = co_await load_backup_key(operation_, index_.empty());
-  if (operation_.settings.interval.count() == 0) {
-    warnings.emplace_back("scheduled backups are disabled, so run 'troupe store snapshot save FILE' too: volume "
-                          "backups cannot be read without the key in a cluster backup");
-    co_return;
-  }
-  const auto marker = fmt::format("key-{:.16}.txt", net::certificates::sha256(key_));
-  if (store_->read(marker, 0, 0)) co_return;
+  if (destination.key.empty() && backups_of(destination.index({}), destination.lineage.id).empty())
+    destination.key = co_await create_backup_key(operation_);
+  destination.require_key();
+  const auto marker =
+      fmt::format("key-{}{}.txt", destination.key_hash(), policies::cluster::lineage_suffix(destination.lineage.id));
+  if (destination.interval.count() == 0 || destination.store->read(marker, 0, 0)) co_return;
   operation_.progress("taking a cluster backup, which contains the key");
-  const directory::client providers(*operation_.core, operation_.host_directory, requested_backup_timeout);
-  const auto schedule = co_await providers.find(roles::backup_schedule);
-  const schedule_client client(*operation_.core, schedule, requested_backup_timeout);
-  const auto taken = co_await client.take();
-  if (std::get<0>(taken).empty() || !std::get<1>(taken).empty())
-    throw command_error("the cluster backup that preserves the key failed: " + std::get<1>(taken));
-  store_->write(marker, fmt::format("The key is in {} and all later cluster backups.\n", std::get<0>(taken)));
+  co_await take_cluster_backup(operation_);
+  destination.store->write(marker,
+                           fmt::format("The key is in the last cluster backup before {}, and in all later ones.\n",
+                                       api::format_time(operation_.env->now())));
 }
 
-bool volume_backup_round::is_due(const local_claim& local, const std::vector<volume_backup>& index) const {
-  const auto now = operation_.env->now();
-  const auto history = policies::cluster::backups_of(index, local.claim->uid(), now);
-  return !only_due_ || history.empty() || now >= history.back().taken + operation_.settings.interval;
+volume_repository volume_backup_round::repository_of(const local_claim& local) const {
+  backup_entry owner{.claim = local.claim->key(), .source = std::string(local.claim->uid())};
+  owner.lineage = destination.lineage.id;
+  return {destination, std::move(owner), job_volume(*local.volume)};
 }
 
-api::json::object volume_backup_round::prepare_repository(const local_claim& local) const {
-  auto volume = job_volume(*local.volume, {.claim = local.claim->key(), .uid = std::string(local.claim->uid())}, key_);
-  const auto folder = policies::cluster::repository_folder(local.claim->key(), local.claim->uid());
-  volume["locked"] = !store_->list(folder + "locks/").empty();
-  if (store_->read(folder + "config", 0, 0)) return volume;
-  if (!read_history(local).empty() || !store_->list(folder + "data/").empty())
-    throw command_error(fmt::format("{}{}config is missing; put it back, or delete this repository and the PVC's index",
-                                    store_->location(), folder));
-  // The key of an interrupted `restic init` would hide the new one.
-  for (const auto& key : store_->list(folder + "keys/"))
-    store_->remove(key.first);
-  volume["create"] = true;
-  return volume;
-}
-
-void volume_backup_round::record(const local_claim& local, api::time_point taken, const api::json::value& result) {
-  const volume_backup backup{local.claim->key(), taken, std::string(local.claim->uid()),
-                             std::string(api::string_at(result, {"snapshot"}).substr(0, 8)),
-                             api::int_at(result, {"bytes"})};
-  if (!volume_backup::parse(backup.file())) throw command_error("restic did not report a snapshot");
-  const api::json::object saved{{"node", policies::volumes::node_of(*local.volume)},
-                                {"labels", local.claim->labels()},
-                                {"selected", policies::volumes::annotation(*local.claim, "troupe.dev/backup")},
-                                {"spec", local.claim->spec()}};
-  store_->write(backup.file(), api::json::serialize(saved));
-  spdlog::info("volume_backup: saved pvc={} id={}", backup.claim.text(), backup.snapshot);
-  if (const auto warning = api::string_at(result, {"warning"}); !warning.empty())
-    warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
-  auto item = describe_backup(backup, *store_);
-  item["addedBytes"] = api::int_at(result, {"addedBytes"});
-  items.push_back(std::move(item));
-}
-
-/// Deleting a snapshot's file is all that `restic forget` does.
-bool volume_backup_round::forget_expired(const local_claim& local) const {
-  auto expired = read_history(local);
-  expired.resize(expired.size() - std::min(expired.size(), operation_.settings.retention));
-  const auto folder = policies::cluster::repository_folder(local.claim->key(), local.claim->uid()) + "snapshots/";
-  for (const auto& backup : expired) {
-    for (const auto& file : store_->list(folder))
-      if (file.first.starts_with(folder + backup.snapshot)) store_->remove(file.first);
-    store_->remove(backup.file());
-  }
-  return !expired.empty();
+void volume_backup_round::report_damage(const volume_repository& repository) const {
+  const auto damaged = std::ranges::find_if(repository.backups(), &backup_entry::is_damaged);
+  if (damaged == repository.backups().end()) return;
+  health::reporter(operation_.core->self())
+      .record({"VolumeBackupDamaged", "persistentvolumeclaims/" + damaged->claim.text(),
+               fmt::format("backup {} is damaged: {}", damaged->id, damaged->problem),
+               "Check the destination's disk and lifecycle rules. 'troupe backup list' shows the usable backups."});
 }
 
 task<> volume_backup_round::save(node_session& session, const std::vector<local_claim>& group) {
-  // Another host with the same destination may have been faster.
-  if (!is_due(group.front(), read_history(group.front()))) co_return;
+  // The round may have started hours ago, and another host with the same destination may have been faster.
+  co_await open();
+  if (!is_due(group.front())) co_return;
   if (const auto problem = operation_.env->clock_problem(); !problem.empty()) throw command_error(problem);
-  api::json::array volumes;
+  std::vector<volume_to_save> volumes;
   for (const auto& each : group) {
-    // The round may have listed the volume hours ago.
     const auto current = co_await operation_.find(volumes_path, "", std::string(each.volume->name()));
     if (!current || policies::volumes::node_of(*current) != policies::volumes::node_of(*each.volume))
       throw command_error("the volume was moved or deleted while the backup waited; try again");
     const auto move = policies::volumes::move_of(*current);
     if (move && move->phase != policies::volumes::volume_move::stage::deleting)
       throw command_error("the volume is moving; try again afterwards");
-    volumes.push_back(prepare_repository(each));
+    volumes.push_back({repository_of(each), describe_claim(each)});
   }
-  const auto taken = operation_.env->now();
-  const auto results = co_await session.run("backup", volumes);
-  if (results.size() != group.size()) throw command_error("the node did not report every volume");
-  for (std::size_t i = 0; i < group.size(); ++i)
-    record(group[i], taken, results[i]);
-  try {
-    for (std::size_t i = 0; i < group.size(); ++i)
-      volumes[i].as_object()["prune"] = forget_expired(group[i]);
-    co_await session.run("prune", volumes);
-  } catch (const std::runtime_error& error) {
-    // The next round finds nothing due, so its result would hide this failure.
-    health::reporter(operation_.core->self())
-        .record({"VolumeCleanupFailed", "persistentvolumeclaims/" + group.front().claim->key().text(), error.what(),
-                 "Check the destination. Expired data is deleted after the next backup."});
-    throw command_error(fmt::format("saved the backup, but could not delete expired ones: {}", error.what()));
+  co_await save_volumes_together(session, destination, volumes);
+  for (const auto& each : volumes) {
+    const auto& backup = each.repository.backups().back();
+    report_damage(each.repository);
+    if (!each.error.empty()) report_.errors.emplace_back(fmt::format("{}: {}", backup.claim.text(), each.error));
+    if (const auto warning = api::string_at(each.result, {"warning"}); !warning.empty())
+      report_.warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
+    auto item = describe_backup(backup, *destination.store);
+    item["addedBytes"] = api::int_at(each.result, {"addedBytes"});
+    if (!backup.is_damaged()) report_.items.push_back(std::move(item));
   }
 }
 
-task<> volume_backup_round::back_up(local_claim first, const std::vector<local_claim>& candidates) {
-  if (attempted_.contains(first.claim) || !needs_backup(first)) co_return;
+task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {
+  if (attempted_.contains(first.claim) || !is_due(first)) co_return;
   const auto claim = first.claim->key();
-  try {
-    const auto pods = co_await list_table(operation_.api_client(), pods_path, claim.ns);
-    const auto group = policies::cluster::consistency_group(first, candidates, pods);
-    for (const auto& each : group)
-      attempted_.insert(each.claim);
-    node_session session(operation_, *store_, std::string(policies::volumes::node_of(*first.volume)), claim.text());
-    co_await session.hold(save(session, group));
-  } catch (const std::runtime_error& error) {
-    errors.emplace_back(fmt::format("{}: {}", claim.text(), error.what()));
+  const auto pods = co_await list_table(operation_.api_client(), pods_path, claim.ns);
+  const auto group = policies::cluster::consistency_group(first, candidates, pods);
+  for (const auto& each : group)
+    attempted_.insert(each.claim);
+  const auto files = destination.store; // `open` replaces the member.
+  node_session session(operation_, *files, std::string(policies::volumes::node_of(*first.volume)), claim.text());
+  co_await session.hold(save(session, group));
+}
+
+task<> volume_backup_round::maintain_in(node_session& session, const backup_entry& owner, api::json::object volume) {
+  co_await open();
+  const bool has_claim = volume.contains("volume");
+  volume_repository repository(destination, owner, std::move(volume));
+  if (repository.time_to_maintenance(has_claim).count() > 0) co_return;
+  co_await repository.maintain(session, has_claim);
+  report_damage(repository);
+}
+
+task<> volume_backup_round::maintain(const backup_entry& owner, const std::vector<local_claim>& claims,
+                                     std::string node) {
+  const auto placement = co_await place_jobs(operation_, destination, claims, owner);
+  if (placement.node != node) co_return;
+  const auto files = destination.store;
+  node_session session(operation_, *files, node, owner.claim.text());
+  co_await session.hold(maintain_in(session, owner, placement.volume));
+}
+
+/// Returns whether the request selects a volume.
+task<bool> back_up_requested(const volume_operation& operation, api::json::object request, operation_report& report) {
+  const auto scope = requested_claims(request);
+  const auto found = co_await find_local_claims(operation.api_client(), scope.ns);
+  const bool is_named = !scope.name.empty();
+  std::vector<local_claim> wanted, candidates;
+  for (const auto& each : found.claims) {
+    if (is_named ? each.claim->name() == scope.name : each.selected) wanted.push_back(each);
+    if (is_named ? !each.excluded : each.selected) candidates.push_back(each);
   }
+  if (is_named && wanted.empty())
+    throw command_error(scope.text() + " is not a PVC with a local volume; see 'troupe volume list'");
+  if (!is_named) {
+    report.errors.insert(report.errors.end(), found.errors.begin(), found.errors.end());
+    for (const auto& name : found.left_out())
+      report.warnings.emplace_back(name + " is not backed up; see 'troupe backup status'");
+  }
+  if (wanted.empty()) co_return !found.errors.empty();
+  volume_backup_round round(operation, report, api::bool_at(request, {"onlyDue"}));
+  co_await round.open();
+  co_await round.prepare_key();
+  for (const auto& each : wanted)
+    co_await report.attempt(each.claim->key().text(), round.back_up(each, candidates));
+  co_return true;
+}
+
+task<> back_up_cluster(const volume_operation& operation, operation_report& report) {
+  operation.progress("backing up the cluster");
+  co_await take_cluster_backup(operation);
+  const auto places = destinations_of(operation);
+  const auto lineage = co_await places.lineage();
+  const auto opened = co_await places.open_all(destination_use::read, report.errors);
+  for (const auto& place : opened)
+    if (const auto newest = newest_usable(backup_series(*place, operation.settings, lineage.id).history()))
+      report.items.push_back(describe_backup(*newest, *place));
 }
 
 } // namespace
 
 task<api::json::object> plan_volume_backups(volume_operation& operation, api::json::object) {
   const auto found = co_await find_local_claims(operation.api_client(), "");
-  volume_backup_round round(operation, true);
-  const bool has_selected = std::ranges::any_of(found.claims, &local_claim::selected);
-  if (has_selected) co_await round.prepare_key();
+  operation_report report;
+  volume_backup_round round(operation, report, true);
+  co_await round.open();
+  if (std::ranges::any_of(found.claims, &local_claim::selected)) co_await round.prepare_key();
+  const auto now = operation.env->now();
+  const auto interval = operation.settings.interval;
   std::set<std::string> due;
-  for (const auto& each : found.claims)
-    if (each.selected && round.needs_backup(each)) due.emplace(policies::volumes::node_of(*each.volume));
-  api::json::object result;
+  std::map<std::string, backup_list, std::less<>> histories;
+  auto quiet = std::min<api::duration>(interval, policies::cluster::backup_listing_period);
+  const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
+  for (const auto& owner : owners) {
+    try {
+      const auto placement = co_await place_jobs(operation, round.destination, found.claims, owner);
+      const volume_repository repository(round.destination, owner);
+      histories[owner.source] = repository.backups();
+      if (placement.node.empty()) continue;
+      const auto remaining = repository.time_to_maintenance(placement.volume.contains("volume"));
+      if (remaining.count() <= 0) due.insert(placement.node);
+      quiet = std::min(quiet, remaining);
+    } catch (const std::runtime_error& error) {
+      report.errors.emplace_back(fmt::format("{}: {}", owner.claim.text(), error.what()));
+    }
+  }
+  auto oldest = now;
+  for (const auto& each : found.claims) {
+    if (!each.selected) continue;
+    const auto& history = histories[std::string(each.claim->uid())];
+    if (is_backup_due(history, interval, now)) due.emplace(policies::volumes::node_of(*each.volume));
+    oldest = std::min(oldest, last_success(history, now).value_or(api::time_point()));
+  }
+  report.errors.insert(report.errors.end(), found.errors.begin(), found.errors.end());
+  quiet = due.empty() && report.errors.empty() ? std::min(quiet, oldest + interval - now) : api::duration();
+  auto result = report.result();
   result["nodes"] = api::json::array(due.begin(), due.end());
-  result["errors"] = api::json::array(found.errors.begin(), found.errors.end());
+  result["oldestBackup"] = std::chrono::floor<std::chrono::seconds>(oldest).time_since_epoch().count();
+  result["quietSeconds"] = std::chrono::floor<std::chrono::seconds>(quiet).count();
   co_return result;
 }
 
@@ -186,35 +252,40 @@ task<api::json::object> back_up_node_volumes(volume_operation& operation, api::j
   std::vector<local_claim> wanted;
   for (const auto& each : found.claims)
     if (each.selected && policies::volumes::node_of(*each.volume) == node) wanted.push_back(each);
-  volume_backup_round round(operation, true);
-  co_await round.prepare_key();
+  operation_report report;
+  volume_backup_round round(operation, report, true);
+  co_await round.open();
+  if (!wanted.empty()) co_await round.prepare_key();
   for (const auto& each : wanted)
-    co_await round.back_up(each, wanted);
-  api::json::object result;
-  result["errors"] = round.errors;
-  co_return result;
+    co_await report.attempt(each.claim->key().text(), round.back_up(each, wanted));
+  const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
+  for (const auto& owner : owners)
+    co_await report.attempt(owner.claim.text(), round.maintain(owner, found.claims, node));
+  co_return report.result();
 }
 
 task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request) {
-  const std::string ns(api::string_at(request, {"namespace"})), name(api::string_at(request, {"name"}));
-  const auto found = co_await find_local_claims(operation.api_client(), ns);
-  std::vector<local_claim> wanted, candidates;
-  for (const auto& each : found.claims) {
-    if (name.empty() ? each.selected : each.claim->name() == name) wanted.push_back(each);
-    if (name.empty() ? each.selected : !each.excluded) candidates.push_back(each);
-  }
-  const bool only_due = api::bool_at(request, {"onlyDue"});
-  if (wanted.empty() && !name.empty())
-    throw command_error(fmt::format("{}/{} is not a PVC with a local volume; see 'troupe volume list'", ns, name));
-  if (wanted.empty() && found.errors.empty() && !only_due)
+  operation_report report;
+  const bool has_volumes = co_await back_up_requested(operation, request, report);
+  if (!has_volumes && !api::bool_at(request, {"onlyDue"}))
     throw command_error("no volume is selected; annotate a PVC, namespace or StorageClass with troupe.dev/backup=true");
-  volume_backup_round round(operation, only_due);
-  if (!wanted.empty()) co_await round.prepare_key();
-  for (const auto& each : wanted)
-    co_await round.back_up(each, candidates);
-  if (name.empty()) round.errors.insert(round.errors.end(), found.errors.begin(), found.errors.end());
-  api::json::object result{{"items", round.items}, {"errors", round.errors}, {"warnings", round.warnings}};
-  co_return result;
+  if (operation.settings.interval.count() == 0)
+    report.warnings.emplace_back("scheduled backups are disabled, so run 'troupe backup create' too: volume backups "
+                                 "cannot be read without the key in a cluster backup");
+  co_return report.result();
+}
+
+task<api::json::object> create_backups(volume_operation& operation, api::json::object request) {
+  if (!requested_claims(request).name.empty()) co_return co_await back_up_volumes(operation, request);
+  operation_report report;
+  try {
+    co_await back_up_requested(operation, request, report);
+  } catch (const std::runtime_error& error) {
+    report.errors.emplace_back(fmt::format("the volume backups failed: {}", error.what()));
+  }
+  // The cluster is last, so that its backup has the key and the PVC of each volume backup.
+  co_await report.attempt("", back_up_cluster(operation, report));
+  co_return report.result();
 }
 
 } // namespace troupe::actors::backup

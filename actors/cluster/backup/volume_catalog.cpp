@@ -1,7 +1,8 @@
 #include "actors/cluster/backup/volume_catalog.hpp"
-#include "net/certificates/digest.hpp"
+#include "actors/cluster/backup/operations.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/framework/node/volume_agent.hpp"
 #include "net/certificates/random.hpp"
-#include "net/owned/directory.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/text/base64.hpp"
 #include <fmt/format.h>
@@ -21,21 +22,8 @@ api::json::object new_backup_key() {
           {"data", api::json::object{{"key", text::encode_base64(key)}}}};
 }
 
-task<> measure_on_node(const volume_operation& operation, std::string node, api::json::object request,
-                       api::json::object& sizes) {
-  const auto handles = api::strings_at(request, {"handles"});
-  try {
-    auto reply = co_await operation.call(node, "backup/measure", request, "");
-    for (const auto& handle : handles)
-      sizes[handle] = reply.fields[handle];
-  } catch (const command_error& error) {
-    for (const auto& handle : handles)
-      sizes[handle] = error.what();
-  }
-}
-
-api::json::object describe_volume(const local_claim& local, const api::json::object& sizes,
-                                  const std::vector<volume_backup>& backups) {
+api::json::object describe_volume(const local_claim& local, const api::json::object& sizes, backup_list backups,
+                                  const policies::cluster::backup_lineage& lineage) {
   const auto& size = sizes.at(policies::volumes::handle_of(*local.volume));
   api::json::object row{{"namespace", local.claim->ns()},
                         {"name", local.claim->name()},
@@ -53,8 +41,9 @@ api::json::object describe_volume(const local_claim& local, const api::json::obj
     row["bytes"] = size;
   }
   if (policies::volumes::is_moving(*local.volume)) row["status"] = "Moving";
-  for (const auto& backup : backups)
-    if (backup.uid == local.claim->uid()) row["lastBackup"] = api::format_time(backup.taken);
+  std::erase_if(backups, [&](const auto& each) { return each.source != local.claim->uid() || each.is_damaged(); });
+  if (const auto last = policies::cluster::default_backup(backups, lineage))
+    row["lastBackup"] = api::format_time(last->taken);
   return row;
 }
 
@@ -80,61 +69,97 @@ task<policies::cluster::volume_selection> find_local_claims(apiserver::client cl
   co_return policies::cluster::select_volumes(objects);
 }
 
-std::vector<volume_backup> read_backup_index(object_store& store, const api::object_key& claim,
-                                             api::json::array* warnings) {
-  std::string folder = "index";
-  for (const auto& part : {claim.ns, claim.name})
-    if (!part.empty()) folder.append("/").append(part);
-  if (!net::owned::is_strictly_below(folder)) throw command_error(claim.text() + " is not a valid name");
-  std::vector<volume_backup> backups;
-  constexpr std::size_t warnings_max = 20;
-  for (const auto& file : store.list(folder + "/")) {
-    if (auto backup = volume_backup::parse(file.first))
-      backups.push_back(std::move(*backup));
-    else if (warnings && warnings->size() < warnings_max && !file.first.ends_with('/'))
-      warnings->emplace_back(
-          fmt::format("ignored {:?}, which is not the name of a backup", store.location() + file.first));
-  }
-  std::ranges::stable_sort(backups, {}, &volume_backup::taken);
-  return backups;
+api::object_key requested_claims(const api::json::object& request) {
+  return {std::string(api::string_at(request, {"namespace"})), std::string(api::string_at(request, {"name"}))};
 }
 
-api::json::object describe_backup(const volume_backup& backup, const object_store& store) {
-  return {{"namespace", backup.claim.ns},
-          {"name", backup.claim.name},
-          {"uid", backup.uid},
-          {"id", backup.snapshot},
-          {"time", api::format_time(backup.taken)},
-          {"bytes", backup.bytes},
-          {"repository", store.location() + policies::cluster::repository_folder(backup.claim, backup.uid)}};
+destinations destinations_of(const volume_operation& operation) {
+  return {*operation.core,
+          *operation.env,
+          operation.host_directory,
+          operation.settings,
+          {operation.status, &operation.status->canceled}};
 }
 
-task<std::string> load_backup_key(const volume_operation& operation, bool may_create) {
-  const auto secrets = operation.api_client().secrets();
-  auto reply = co_await secrets.get("kube-system", backup_key_name);
-  if (reply->code == 404 && !may_create)
-    throw command_error(fmt::format("the Secret kube-system/{} is missing, but the existing volume backups need its "
-                                    "key; recreate it from your copy, or restore a cluster backup that has it",
-                                    backup_key_name));
-  if (reply->code == 404) reply = co_await secrets.create(new_backup_key());
-  if (reply->code == 409) reply = co_await secrets.get("kube-system", backup_key_name);
+task<volume_destination> open_volume_destination(const volume_operation& operation, destination_use use) {
+  const auto places = destinations_of(operation);
+  const auto root = co_await places.open_primary(use);
+  volume_destination destination;
+  destination.store = subfolder(root, fmt::format("troupe-{:.8}-volumes/", operation.settings.cluster_id));
+  destination.lineage = co_await places.lineage();
+  destination.key = co_await read_backup_key(operation);
+  destination.interval = operation.settings.interval;
+  destination.retention = operation.settings.retention;
+  destination.now = [env = operation.env] { return env->now(); };
+  co_return destination;
+}
+
+api::json::object describe_backup(const backup_entry& backup, const object_store& store) {
+  auto row = policies::cluster::backup_row(backup);
+  if (backup.claim.name.empty())
+    row["location"] = store.location() + backup.id;
+  else
+    row["repository"] = store.location() + policies::cluster::repository_folder(backup);
+  return row;
+}
+
+task<std::string> read_backup_key(const volume_operation& operation) {
+  const auto reply = co_await operation.api_client().secrets().get("kube-system", backup_key_name);
+  if (reply->code == 404) co_return std::string();
   if (!reply->ok()) throw command_error(fmt::format("load the key of volume backups: {}", reply->message()));
   auto key = text::decode_base64(api::string_at(reply->object->body(), {"data", "key"})).value_or("");
   if (key.empty()) throw command_error(fmt::format("the Secret kube-system/{} has no \"key\"", backup_key_name));
   co_return key;
 }
 
-api::json::object job_volume(const api::object& volume, const volume_backup& backup, std::string_view key) {
+task<std::string> create_backup_key(const volume_operation& operation) {
+  const auto reply = co_await operation.api_client().secrets().create(new_backup_key());
+  if (!reply->ok() && reply->code != 409)
+    throw command_error(fmt::format("create the key of volume backups: {}", reply->message()));
+  co_return co_await read_backup_key(operation);
+}
+
+api::json::object job_volume(const api::object& volume) {
   const auto claim = corev1::persistent_volume(volume).spec().claim_ref();
   return {{"namespace", claim.ns()},
           {"name", claim.name()},
           {"volume", volume.name()},
           {"handle", policies::volumes::handle_of(volume)},
-          {"capacity", policies::volumes::capacity_of(volume).value()},
-          {"repository", policies::cluster::repository_folder(backup.claim, backup.uid)},
-          {"password", net::certificates::sha256(fmt::format("{}:{}", backup.uid, key))},
-          {"snapshot", backup.snapshot},
-          {"bytes", backup.bytes}};
+          {"capacity", policies::volumes::capacity_of(volume).value()}};
+}
+
+task<job_placement> place_jobs(const volume_operation& operation, const volume_destination& destination,
+                               const std::vector<local_claim>& claims, const backup_entry& backup) {
+  const auto local = std::ranges::find(claims, backup.source, [](const auto& each) { return each.claim->uid(); });
+  job_placement placement;
+  placement.volume["handle"] = "verification";
+  std::vector<job_placement> candidates(2, placement);
+  candidates[1].node = operation.settings.node_name;
+  if (local == claims.end()) {
+    candidates[0].node = api::string_at(destination.saved_claim(backup), {"node"});
+  } else {
+    candidates[0].node = policies::volumes::node_of(*local->volume);
+    candidates[0].volume = job_volume(*local->volume);
+  }
+  const directory::client providers(*operation.core, operation.host_directory, std::chrono::minutes(1));
+  for (const auto& each : candidates) {
+    const auto agent = co_await providers.current(roles::volume_agent_of(each.node));
+    if (agent) co_return each;
+  }
+  co_return placement;
+}
+
+task<> measure_on_node(const volume_operation& operation, std::string node, api::json::object request,
+                       api::json::object& sizes) {
+  const auto handles = api::strings_at(request, {"handles"});
+  try {
+    auto reply = co_await operation.call(node, "backup/measure", request, "");
+    for (const auto& handle : handles)
+      sizes[handle] = reply.fields[handle];
+  } catch (const command_error& error) {
+    for (const auto& handle : handles)
+      sizes[handle] = error.what();
+  }
 }
 
 task<api::json::object> measure_volumes(const volume_operation& operation, std::vector<local_claim> claims,
@@ -157,13 +182,16 @@ task<api::json::object> measure_volumes(const volume_operation& operation, std::
 task<api::json::object> list_volumes(volume_operation& operation, api::json::object request) {
   const api::object_key scope{std::string(api::string_at(request, {"namespace"})), ""};
   api::json::array items, errors, warnings;
-  std::vector<volume_backup> backups;
+  backup_list backups;
+  volume_destination destination;
   try {
-    const auto store = operation.open_store();
-    backups = read_backup_index(*store, scope, &warnings);
+    destination = co_await open_volume_destination(operation, destination_use::read);
+    backups = destination.list(scope, &warnings);
+    // This list has no column for the lineage, so it leaves out the copies of this cluster.
+    std::erase_if(backups, [&](const backup_entry& each) { return !destination.lineage.includes(each.lineage); });
     if (api::bool_at(request, {"backups"}))
       for (const auto& backup : backups)
-        items.push_back(describe_backup(backup, *store));
+        items.push_back(describe_backup(backup, *destination.store));
   } catch (const std::runtime_error& error) {
     errors.emplace_back(fmt::format("cannot list the backups: {}", error.what()));
   }
@@ -172,7 +200,7 @@ task<api::json::object> list_volumes(volume_operation& operation, api::json::obj
     const auto sizes = co_await measure_volumes(operation, found.claims, 20);
     for (auto each : found.claims) {
       each.selected = each.selected && operation.settings.interval.count() > 0;
-      items.push_back(describe_volume(each, sizes, backups));
+      items.push_back(describe_volume(each, sizes, backups, destination.lineage));
     }
     errors.insert(errors.end(), found.errors.begin(), found.errors.end());
     warnings.insert(warnings.end(), found.warnings.begin(), found.warnings.end());

@@ -97,9 +97,13 @@ task<agent_reply> volume_operation::call(std::string node, std::string operation
   co_return agent_reply{std::move(fields), std::move(std::get<1>(*reply))};
 }
 
-std::shared_ptr<object_store> volume_operation::open_store() const {
-  if (!settings.open_store) throw command_error("this host has no destination for backups");
-  return settings.open_store({.given_up = std::shared_ptr<const std::atomic<bool>>(status, &status->canceled)});
+task<> operation_report::attempt(std::string subject, task<> step) {
+  try {
+    co_await step;
+  } catch (const std::runtime_error& error) {
+    const api::json::value message(subject.empty() ? error.what() : subject + ": " + error.what());
+    if (std::find(errors.begin(), errors.end(), message) == errors.end()) errors.push_back(message);
+  }
 }
 
 running_operation::running_operation(caf::local_actor& parent, volume_operation context, operation_body body,

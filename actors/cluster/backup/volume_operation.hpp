@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/cluster/backup/settings.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/directory/interface.hpp"
@@ -8,18 +9,9 @@
 
 namespace troupe::actors::backup {
 
-class object_store;
-
 inline const apiserver::resource_path claims_path{"", "v1", "persistentvolumeclaims"},
     volumes_path{"", "v1", "persistentvolumes"}, classes_path{"storage.k8s.io", "v1", "storageclasses"},
     namespaces_path{"", "v1", "namespaces"}, nodes_path{"", "v1", "nodes"}, pods_path{"", "v1", "pods"};
-
-struct volume_settings {
-  api::duration interval{};
-  std::size_t retention = 1;
-  /// Opens the destination of volume backups. It may block, and throws a `command_error`.
-  std::function<std::shared_ptr<object_store>(net::curl::session_limits)> open_store{};
-};
 
 /// The progress and the result of an operation. All threads may use it.
 class operation_status {
@@ -40,7 +32,7 @@ struct agent_reply {
   std::string data{};
 };
 
-/// The context of one `troupe volume` command or scheduled round. It has its own thread, so it may block. Its methods
+/// The context of one command or scheduled round. It has its own thread, so it may block. Its methods
 /// throw a `command_error`, which becomes the operation's error.
 struct volume_operation {
   [[nodiscard]] apiserver::client api_client() const;
@@ -50,14 +42,24 @@ struct volume_operation {
   /// Sends a request to a node's volume agent, which must respond within a minute.
   task<agent_reply> call(std::string node, std::string operation, api::json::object arguments, std::string data) const;
   void progress(std::string_view text) const { status->set("progress", api::json::string(text)); }
-  [[nodiscard]] std::shared_ptr<object_store> open_store() const;
 
   environment_ptr env{};
   directory::directory_actor host_directory{};
-  volume_settings settings{};
+  schedule_config settings{};
   actor_core* core = nullptr;
   apiserver::apiserver_actor server{};
   std::shared_ptr<operation_status> status{};
+};
+
+/// The result of most operations. A part that fails does not stop the others.
+struct operation_report {
+  [[nodiscard]] api::json::object result() const {
+    return {{"items", items}, {"errors", errors}, {"warnings", warnings}};
+  }
+  /// Runs `step`, and adds its error.
+  task<> attempt(std::string subject, task<> step);
+
+  api::json::array items{}, errors{}, warnings{};
 };
 
 using operation_body = task<api::json::object> (*)(volume_operation&, api::json::object request);

@@ -1,7 +1,7 @@
 #include "actors/cluster/backup/volume_routes.hpp"
 #include "actors/apiserver/interface/extension.hpp"
 #include "actors/apiserver/interface/render.hpp"
-#include "actors/cluster/backup/volume_catalog.hpp"
+#include "actors/cluster/backup/operations.hpp"
 #include "actors/cluster/backup/volume_move.hpp"
 #include <fmt/format.h>
 
@@ -13,8 +13,10 @@ constexpr std::size_t operations_max = 16;
 
 operation_body body_of_verb(std::string_view verb) {
   const std::map<std::string_view, operation_body> bodies{
-      {"list", list_volumes},       {"check", check_volumes}, {"backup", back_up_volumes},
-      {"restore", restore_volumes}, {"move", move_volumes},
+      {"volumes/list", list_volumes},        {"volumes/check", check_volumes},      {"volumes/backup", back_up_volumes},
+      {"volumes/restore", restore_volumes},  {"volumes/move", move_volumes},        {"backups/create", create_backups},
+      {"backups/list", list_backups},        {"backups/status", report_protection}, {"backups/verify", verify_backups},
+      {"backups/init", accept_destinations}, {"backups/retire", retire_lineage},
   };
   const auto found = bodies.find(verb);
   return found == bodies.end() ? nullptr : found->second;
@@ -22,9 +24,14 @@ operation_body body_of_verb(std::string_view verb) {
 
 } // namespace
 
+bool volume_routes::serves(std::string_view path) {
+  return path.starts_with("/troupe/v1/volumes/") || path.starts_with("/troupe/v1/backups/");
+}
+
 api::result<api::json::object> volume_routes::respond(caf::local_actor& self, const volume_operation& context,
                                                       const net::http::request& request) {
-  const auto path = std::string_view(request.path).substr(prefix.size());
+  const auto verb = std::string_view(request.path).substr(apiserver::extension_prefix.size());
+  const auto path = verb.substr(verb.find('/') + 1);
   for (const auto& [id, operation] : operations_)
     if (request.method == "GET" && path == "operations/" + id) return operation->status();
   if (path == "cancel" && request.method == "POST") {
@@ -37,7 +44,7 @@ api::result<api::json::object> volume_routes::respond(caf::local_actor& self, co
     }
     return api::json::object{{"items", std::move(canceled)}};
   }
-  const auto body = body_of_verb(path);
+  const auto body = body_of_verb(verb);
   if (!body) return api::failure(api::unknown_resource());
   if (request.method != "POST") return api::failure(apiserver::wrong_method());
   const auto arguments = api::parse_or_null(request.body);

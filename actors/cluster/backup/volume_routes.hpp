@@ -5,12 +5,12 @@
 
 namespace troupe::actors::backup {
 
-/// Serves `troupe volume`. The caller has authorized the request.
+/// Serves `troupe volume`, and `troupe backup` below backups/. The caller has authorized the request.
 ///   POST volumes/VERB            Starts an operation, and returns its "id"
 ///   GET  volumes/operations/ID   Returns its status. Only the host that runs it knows it.
 class volume_routes {
 public:
-  static constexpr std::string_view prefix = "/troupe/v1/volumes/";
+  [[nodiscard]] static bool serves(std::string_view path);
   void serve(caf::local_actor& self, const volume_operation& context, const apiserver::http_exchange& exchange);
 
 private:

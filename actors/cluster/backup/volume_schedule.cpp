@@ -1,10 +1,12 @@
 #include "actors/cluster/backup/volume_schedule.hpp"
+#include "actors/cluster/backup/operations.hpp"
 #include "actors/cluster/backup/volume_catalog.hpp"
 #include "policies/cluster/backup_schedule.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <set>
 
 namespace troupe::actors::backup {
 
@@ -22,8 +24,26 @@ public:
   scheduled_volume_backups(volume_schedule& owner, std::function<void()> changed)
       : owner_(owner), changed_(std::move(changed)) {}
 
+  void set_selection(const policies::cluster::volume_selection& found) {
+    std::set<std::string> selected;
+    for (const auto& each : found.claims)
+      if (each.selected) selected.emplace(each.claim->uid());
+    const auto series = [](const char* target) {
+      return metrics::instruments::instance().count(last_success_metric, {{"target", target}});
+    };
+    left_out_metric_ = found.left_out().empty() ? nullptr : series("unselected-volumes");
+    oldest_metric_ = selected.empty() ? nullptr : series("volumes");
+    if (oldest_metric_ && !std::ranges::includes(selected_, selected)) *oldest_metric_ = 0;
+    if (selected != selected_ || !found.errors.empty()) quiet_since_.reset();
+    selected_ = std::move(selected);
+  }
+
   void start_round() {
-    if (plan_) return;
+    // Listing a bucket costs money.
+    if (plan_ ||
+        (quiet_since_ && !policies::cluster::is_older_than(*quiet_since_, quiet_for_, owner_.context.env->now())))
+      return;
+    quiet_since_ = owner_.context.env->now();
     plan_ = launch(plan_volume_backups, api::json::object());
     plan_started_ = now();
   }
@@ -34,6 +54,8 @@ public:
     queue_.set_due(due);
     std::erase_if(node_errors_, [&](const auto& each) { return std::ranges::count(due, each.first) == 0; });
     plan_errors_ = volume_round_errors(status);
+    if (oldest_metric_) *oldest_metric_ = api::int_at(status, {"result", "oldestBackup"}, *oldest_metric_);
+    quiet_for_ = std::chrono::seconds(api::int_at(status, {"result", "quietSeconds"}));
     report(!plan_errors_.empty());
   }
 
@@ -66,7 +88,10 @@ private:
       operation.reset();
     }
     std::erase_if(running_, [](const auto& each) { return !each.second; });
-    if (const auto name = queue_.start_next(now())) {
+    // Each running backup needs a thread, and memory for one file of its repository.
+    constexpr auto each_bytes = object_store::object_bytes_max;
+    const auto running_max = owner_.context.env->memory()->share(8, 2 * each_bytes, 8 * each_bytes) / each_bytes;
+    if (const auto name = queue_.start_next(now(), running_max)) {
       api::json::object request;
       request["node"] = *name;
       running_[*name] = launch(back_up_node_volumes, std::move(request));
@@ -91,7 +116,7 @@ private:
     errors.insert(errors.end(), plan_errors_.begin(), plan_errors_.end());
     if (!errors.empty()) parts.push_back(errors.front());
     if (errors.size() > 1)
-      parts.back() += fmt::format(" (and {} more; 'troupe volume backup --all' shows them)", errors.size() - 1);
+      parts.back() += fmt::format(" (and {} more; 'troupe backup create' shows them)", errors.size() - 1);
     if (parts.empty()) return {};
     return {reason, troupe::text::join(parts, "; ")};
   }
@@ -105,7 +130,10 @@ private:
   volume_schedule& owner_;
   std::function<void()> changed_;
   std::unique_ptr<running_operation> plan_;
-  api::duration plan_started_{};
+  api::duration plan_started_{}, quiet_for_{};
+  std::optional<api::time_point> quiet_since_;
+  std::set<std::string> selected_; ///< The UIDs of the PVCs
+  std::shared_ptr<metrics::cell> oldest_metric_, left_out_metric_;
   std::vector<std::string> plan_errors_;
   policies::cluster::volume_backup_queue queue_;
   std::map<std::string, std::unique_ptr<running_operation>> running_;
@@ -122,7 +150,10 @@ task<> volume_schedule::run(std::function<void()> changed) {
     co_await backups.run_for(policies::cluster::backup_retry_delay(context.settings.interval));
     try {
       const auto found = co_await find_local_claims(context.api_client(), "");
-      is_used = !found.errors.empty() || std::ranges::any_of(found.claims, &local_claim::selected);
+      backups.set_selection(found);
+      // Manual backups and those of deleted PVCs are verified too.
+      const auto key = co_await read_backup_key(context);
+      is_used = !key.empty() || !found.errors.empty() || std::ranges::any_of(found.claims, &local_claim::selected);
       failed_listings = 0;
     } catch (const std::runtime_error&) {
       // The round tries again, and reports the error. A short outage does not concern a cluster without such backups.

@@ -1,10 +1,15 @@
 #pragma once
 #include "actors/cluster/backup/volume_operation.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "policies/framework/events/component_conditions.hpp"
 
 namespace troupe::actors::backup {
 
-/// The part of the backup schedule's state that backs up volumes. It starts an actor only if a volume is selected.
+inline constexpr metrics::family last_success_metric{
+    "troupe_backup_last_success_timestamp_seconds", "gauge",
+    "When the newest usable backup of each target was taken, or 0. For volumes, this is the oldest such time."};
+
+/// The part of the backup schedule's state that backs up volumes. It starts no actor if that is not in use.
 struct volume_schedule {
   /// Runs until the actor stops. `changed` is called after `failure` has been set.
   task<> run(std::function<void()> changed);

@@ -136,7 +136,8 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
         if (s.inspector && (path.starts_with("/troupe/v1/inspect/") || path.starts_with("/troupe/v1/chaos/") ||
                             path.starts_with("/troupe/v1/upgrade/")))
           return self->send(s.inspector, http_atom::value, exchange, user);
-        if (s.backup && (path == "/troupe/v1/store/snapshot" || path.starts_with("/troupe/v1/volumes/")))
+        if (s.backup && (path == "/troupe/v1/store/snapshot" || path.starts_with("/troupe/v1/volumes/") ||
+                         path.starts_with("/troupe/v1/backups/")))
           return self->send(s.backup, http_atom::value, exchange, user);
         start_task(serve_http(s, exchange));
       },

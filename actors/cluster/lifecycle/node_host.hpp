@@ -28,6 +28,7 @@ public:
   /// Does the same for the additional shards of a stopped node.
   [[nodiscard]] virtual std::string missing_shard(const cluster_config& config) = 0;
   /// Returns the path of the node's newest scheduled backup that passes verification, or an empty string.
+  /// If the backups are from several lineages, it returns their directory with a trailing slash.
   [[nodiscard]] virtual std::string newest_backup(const cluster_config&) { return {}; }
   /// Records that a new store has no additional shards yet.
   virtual void mark_initialized(const std::string& data_dir) = 0;

@@ -117,14 +117,17 @@ cluster_config remains_of_node(const std::string& data_dir, node_disk& disk) {
 std::string lost_state_text(const cluster_config& config, const std::string& problem, node_host& host) {
   const auto directory = text::shell_word(config.data_dir);
   const auto backup = config.control_plane ? host.stores().newest_backup(config) : "";
-  const auto restore = fmt::format("troupe store snapshot restore {} --replace --data-dir {}",
-                                   backup.empty() ? "FILE" : text::shell_word(backup), directory);
+  const bool has_lineages = backup.ends_with('/');
+  const auto from = backup.empty() ? "FILE" : text::shell_word(backup);
+  const auto* command = has_lineages ? "backup restore --from" : "store snapshot restore";
+  const auto restore = fmt::format("troupe {} {} --replace --data-dir {}", command, from, directory);
+  const auto* purpose = has_lineages ? "list the backup lineages and choose one" : "return to the newest intact backup";
   auto out = fmt::format("this node cannot start, because it has lost part of its state: {}\n"
                          "- If the current data was moved or its disk is not mounted, put it back and start again.",
                          problem);
   if (!backup.empty() && !saved_roster(config.data_dir, host.disk()).empty() &&
       store_peers(config, host.disk()).empty())
-    return out + fmt::format("\n- Otherwise, run '{}' to return to the newest intact backup.", restore);
+    return out + fmt::format("\n- Otherwise, run '{}' to {}.", restore, purpose);
   out += fmt::format("\n- If the cluster is running on other nodes, run 'troupe node remove {}' there. Then run "
                      "'troupe node reset --data-dir {}' here, and join again.",
                      config.node_name.empty() ? "NAME" : config.node_name, directory);

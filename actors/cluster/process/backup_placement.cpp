@@ -19,7 +19,6 @@ using policies::cluster::survived_loss;
 namespace {
 
 namespace fs = std::filesystem;
-namespace services = policies::services;
 using placement_addresses = std::vector<text::ip_address>;
 
 placement_addresses look_up_storage_server(const std::string& name) {
@@ -41,7 +40,7 @@ placement_addresses storage_server_addresses(std::string_view name, const placem
   const auto literal = text::parse_strict_ip(name);
   auto out = literal ? placement_addresses(1, *literal) : host.resolve(std::string(name));
   for (auto& address : out)
-    address = services::narrowed(services::widened(address));
+    address = policies::services::narrowed(policies::services::widened(address));
   return out;
 }
 
@@ -238,12 +237,12 @@ survived_loss bucket_survives(const std::string& endpoint_url, const std::string
   const auto server = storage_server_addresses(url->host, host);
   if (server.empty() || (!data.empty() && may_be_this_host(server, host))) return survived_loss::unknown;
   // A server in the cluster may run on the data's host, or store the bucket there.
-  auto nearby = services::comma_separated(cluster_cidrs);
+  auto nearby = policies::services::comma_separated(cluster_cidrs);
   nearby.insert(nearby.end(), data_host_addresses.begin(), data_host_addresses.end());
   for (const auto each : nearby) {
-    const auto span = services::parse_span(each);
+    const auto span = policies::services::parse_span(each);
     for (const auto& address : server)
-      if (span && span->contains(services::widened(address))) return survived_loss::unknown;
+      if (span && span->contains(policies::services::widened(address))) return survived_loss::unknown;
   }
   return survived_loss::host;
 } catch (const std::exception&) {

@@ -10,7 +10,6 @@
 #include "policies/cluster/backup_schedule.hpp"
 #include "policies/store/interface/saved_state.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
-#include "policies/text/shell_word.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -71,12 +70,7 @@ std::string newest_intact_backup(const cluster_config& config) {
     return {};
   }
   // A restored copy can have this node's name, and only the lost store knew which lineage is this node's.
-  if (lineages.size() > 1) {
-    spdlog::warn("troupe: several_backup_lineages advice=\"to list them, run 'troupe backup restore --from {} "
-                 "--data-dir {} --replace'\"",
-                 text::shell_word(directory), text::shell_word(config.data_dir));
-    return {};
-  }
+  if (lineages.size() > 1) return fs::path(directory) / "";
   policies::cluster::sort_backups(backups);
   std::ranges::reverse(backups);
   for (const auto& each : backups) {

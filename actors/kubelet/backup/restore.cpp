@@ -109,7 +109,14 @@ task<> restore_volume(backup_job& job, api::json::array volumes) {
 api::json::object check_repository(backup_job& job, const api::json::value& volume) {
   job.channel->report("progress", "checking the repository");
   const restic_runner restic(job, 0, volume, create_scratch_beside(job, volume));
-  return restic_verification_result([&] { restic.run({"check", "--no-lock", "--quiet"}); });
+  return restic_verification_result([&] {
+    try {
+      restic.run({"check", "--no-lock", "--quiet"});
+    } catch (const disk_space_error&) {
+      // Expired backups may be what fills this disk, and they are deleted only after a check.
+      restic.run({"check", "--no-lock", "--quiet", "--no-cache"}, restic_reserve::none);
+    }
+  });
 }
 
 api::json::object drill_restore(backup_job& job, const api::json::value& volume) {

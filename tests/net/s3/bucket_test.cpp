@@ -30,8 +30,8 @@ struct bucket_test : testing::Test {
 };
 
 TEST_F(bucket_test, lists_names_relative_to_the_folder) {
-  EXPECT_THAT(client.list("a").value(), testing::ElementsAre("a1", "a2"));
-  EXPECT_THAT(client.list("b").error(), HasSubstr("did not return an S3 object list"));
+  EXPECT_THAT(client.list_objects("a").value(), testing::ElementsAre(testing::Key("a1"), testing::Key("a2")));
+  EXPECT_THAT(client.list_objects("b").error(), HasSubstr("did not return an S3 object list"));
 }
 
 TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {

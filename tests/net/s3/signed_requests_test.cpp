@@ -91,7 +91,11 @@ TEST_F(signed_requests_test, any_name_can_be_written_read_and_removed) {
 TEST_F(signed_requests_test, a_listing_follows_continuation_tokens) {
   for (const auto& name : names)
     ASSERT_TRUE(put(name)) << name;
-  EXPECT_EQ(client.list("").value(), names);
+  const auto objects = client.list_objects("").value();
+  std::vector<std::string> listed;
+  for (const auto& each : objects)
+    listed.push_back(each.first);
+  EXPECT_EQ(listed, names);
   for (const auto& name : names)
     EXPECT_THAT(client.list_objects(name).value(), testing::ElementsAre(testing::Pair(name, name.size())));
 }

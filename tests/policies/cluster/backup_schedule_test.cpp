@@ -7,39 +7,33 @@ namespace {
 using namespace std::chrono_literals;
 
 struct backup_schedule_test : testing::Test {
-  const backup_names names{"1a2b3c4d-0000", "host"};
+  const backup_names names{"1a2b3c4d-0000"};
   const api::time_point noon = api::parse_time("2026-01-01T12:00:00Z").value_or(api::time_point{});
 };
 
-TEST_F(backup_schedule_test, a_name_contains_its_time) {
-  EXPECT_EQ(names.at(noon), "troupe-1a2b3c4d-host-20260101T120000Z.backup");
-  EXPECT_EQ(names.time_of(names.at(noon)), noon);
-  EXPECT_TRUE(names.is_partial(names.at(noon) + ".part"));
-  EXPECT_FALSE(names.is_partial("download.part"));
+TEST_F(backup_schedule_test, a_name_has_the_released_form_unless_it_needs_a_suffix) {
+  backup_entry backup{.taken = noon, .source = "host-2.lan", .sequence = next_sequence({}, noon)};
+  EXPECT_EQ(names.name_of(backup), "troupe-1a2b3c4d-host-2.lan-20260101T120000Z.backup");
+  backup = names.parse("troupe-1a2b3c4d-host-2.lan-20260101T120000Z_s7_0123abcd.backup").value();
+  EXPECT_EQ(backup.taken, noon);
+  EXPECT_EQ(backup.source, "host-2.lan");
+  EXPECT_EQ(backup.sequence, 7);
+  EXPECT_EQ(backup.lineage, "0123abcd");
 }
 
-TEST_F(backup_schedule_test, only_the_hosts_own_oldest_backups_expire) {
-  const std::vector<std::string> present{names.at(noon),
-                                         names.at(noon - 3h),
-                                         names.at(noon - 1h),
-                                         names.at(noon - 2h),
-                                         names.at(noon - 9h) + ".keep",
-                                         backup_names("1a2b3c4d", "host-2").at(noon - 9h),
-                                         backup_names("1a2b3c4d", "most").at(noon - 9h),
-                                         backup_names("ffffffff", "host").at(noon - 9h),
-                                         "troupe-1a2b3c4d-host-before_upgrade_1.backup"};
-  EXPECT_THAT(names.expired(present, 2, noon), testing::ElementsAre(names.at(noon - 3h), names.at(noon - 2h)));
-  EXPECT_THAT(names.expired(present, 5, noon), testing::IsEmpty());
-}
-
-TEST_F(backup_schedule_test, a_backup_from_the_future_neither_delays_nor_displaces_others) {
-  const std::vector<std::string> present{names.at(noon + 9000h), names.at(noon - 13h)};
-  EXPECT_TRUE(is_backup_due(names.newest(present, noon), 12h, noon));
-  EXPECT_THAT(names.expired(present, 1, noon), testing::IsEmpty());
+TEST_F(backup_schedule_test, other_files_are_not_backups) {
+  for (const auto* name :
+       {"troupe-1a2b3c4d-host-20260101T120000Z.backup.keep", "troupe-1a2b3c4d-", "",
+        "troupe-ffffffff-host-20260101T120000Z.backup", "troupe-1a2b3c4d-20260101T120000Z.backup",
+        "troupe-1a2b3c4d-host-before_upgrade_1.backup", "troupe-1a2b3c4d-host-20260101T120000Z_keep.backup",
+        "troupe-1a2b3c4d-host-20260101T120000Z_s9223372036854775807.backup"}) {
+    EXPECT_FALSE(names.parse(name)) << name;
+  }
 }
 
 TEST_F(backup_schedule_test, a_failure_is_retried_before_the_next_interval) {
-  EXPECT_EQ(next_backup_round({noon, {}, {}}, 12h, noon + 1min), noon + 12h);
+  EXPECT_EQ(next_backup_round({noon, {}, {}}, 12h, noon + 1min), noon + 61min);
+  EXPECT_EQ(next_backup_round({noon, {}, {}}, 12h, noon + 700min), noon + 12h);
   EXPECT_EQ(next_backup_round({noon, {}, {"UploadFailed", ""}}, 12h, noon + 1min), noon + 6min);
   EXPECT_EQ(next_backup_round({}, 10s, noon), noon + 10s);
 }

@@ -78,20 +78,12 @@ TEST_F(volume_selection_test, a_volume_outside_the_directory_of_its_class_is_rep
   EXPECT_TRUE(select_volumes(objects).warnings.empty());
 }
 
-TEST(volume_backup_index, a_restore_names_the_backups_that_it_leaves_out) {
-  const auto former = volume_backup::parse("index/shop/data/1_old_aaaaaaaa_9.json").value(),
-             data = volume_backup::parse("index/shop/data/2_new_bbbbbbbb_0.json").value(),
-             wal = volume_backup::parse("index/shop/wal/2_wal_cccccccc_0.json").value();
-  const std::vector index{former, data, wal};
-  EXPECT_TRUE(restore_warnings(index, {data, wal}, true).empty());
-  EXPECT_TRUE(restore_warnings(index, {data, wal}, false).at(0).ends_with("--backup aaaaaaaa"));
-  EXPECT_TRUE(restore_warnings(index, {data}, true).at(0).ends_with("--backup cccccccc"));
-}
-
 TEST(volume_backup_access, depends_on_the_kind_of_job) {
   using action = repository_access::action;
   EXPECT_TRUE(job_may_access("restore", {action::read, 0, "data/a"}));
   EXPECT_FALSE(job_may_access("restore", {action::remove, 0, "locks/a"}));
+  EXPECT_FALSE(job_may_access("check", {action::write, 0, "index/a"}));
+  EXPECT_FALSE(job_may_access("drill", {action::write, 0, "locks/a"}));
   EXPECT_TRUE(job_may_access("backup", {action::remove, 0, "locks/a"}));
   EXPECT_FALSE(job_may_access("backup", {action::remove, 0, "data/a"}));
   EXPECT_TRUE(job_may_access("prune", {action::remove, 0, "data/a"}));
@@ -99,33 +91,28 @@ TEST(volume_backup_access, depends_on_the_kind_of_job) {
 
 TEST(volume_backup_index, accepts_only_its_own_names) {
   const std::string file = "index/shop/data/1700000000000000_u-1_0123abcd_42.json";
-  const auto backup = volume_backup::parse(file).value();
+  const auto backup = parse_index_file(file).value();
   EXPECT_EQ(api::format_time(backup.taken), "2023-11-14T22:13:20Z");
   EXPECT_EQ(backup.bytes, 42);
-  EXPECT_FALSE(volume_backup::parse(file + ".new"));
-  EXPECT_FALSE(volume_backup::parse("index/shop/data/1_u__42.json"));
-}
-
-TEST(volume_backup_index, retention_ignores_other_pvcs_and_future_dates) {
-  const auto at = [](int seconds) { return api::time_point(std::chrono::seconds(seconds)); };
-  const auto found =
-      backups_of({{{}, at(3), "new"}, {{}, at(1), "old"}, {{}, at(9), "new"}, {{}, at(2), "new"}}, "new", at(5));
-  ASSERT_EQ(found.size(), 2U);
-  EXPECT_EQ(found.back().taken, at(3));
+  EXPECT_FALSE(parse_index_file(file + ".new"));
+  EXPECT_FALSE(parse_index_file("index/shop/data/1_u__42.json"));
+  EXPECT_FALSE(parse_index_file("index/shop/data/1_.._0123abcd_42.json"));
+  EXPECT_EQ(repository_folder(parse_index_file("index/shop/data/1_u_0123abcd_42_s2_ffffffff.json").value()),
+            "repositories/shop/data/u_ffffffff/");
 }
 
 TEST(volume_backup_queue_test, a_stuck_node_delays_the_others_once_by_a_minute) {
   volume_backup_queue queue;
   queue.set_due({"a", "b", "c"});
-  EXPECT_EQ(queue.start_next(std::chrono::seconds(0)).value_or(""), "a");
-  EXPECT_FALSE(queue.start_next(std::chrono::seconds(59)).has_value());
+  EXPECT_EQ(queue.start_next(std::chrono::seconds(0), 8).value_or(""), "a");
+  EXPECT_FALSE(queue.start_next(std::chrono::seconds(59), 8).has_value());
   for (const int minute : {1, 60, 120}) {
     queue.set_due({"a", "b", "c"});
     for (const auto* name : {"b", "c"}) {
-      EXPECT_EQ(queue.start_next(std::chrono::minutes(minute)).value_or(""), name);
+      EXPECT_EQ(queue.start_next(std::chrono::minutes(minute), 8).value_or(""), name);
       queue.finish(name);
     }
-    EXPECT_FALSE(queue.start_next(std::chrono::minutes(minute)).has_value());
+    EXPECT_FALSE(queue.start_next(std::chrono::minutes(minute), 8).has_value());
   }
   EXPECT_TRUE(queue.started_at("a") == api::duration::zero());
 }
@@ -133,19 +120,19 @@ TEST(volume_backup_queue_test, a_stuck_node_delays_the_others_once_by_a_minute) 
 TEST(volume_backup_queue_test, a_failed_node_waits_behind_the_others) {
   volume_backup_queue queue;
   queue.set_due({"a", "b", "c"});
-  queue.finish(queue.start_next(api::duration::zero()).value_or(""));
+  queue.finish(queue.start_next(api::duration::zero(), 8).value_or(""));
   queue.set_due({"a", "c", "d"});
-  EXPECT_EQ(queue.start_next(api::duration::zero()).value_or(""), "c");
+  EXPECT_EQ(queue.start_next(api::duration::zero(), 8).value_or(""), "c");
 }
 
 TEST(volume_backup_queue_test, at_most_eight_nodes_run_at_once) {
   volume_backup_queue queue;
   queue.set_due({"a", "b", "c", "d", "e", "f", "g", "h", "i"});
   for (int hour = 0; hour < 9; ++hour) {
-    EXPECT_EQ(queue.start_next(std::chrono::hours(hour)).has_value(), hour < 8);
+    EXPECT_EQ(queue.start_next(std::chrono::hours(hour), 8).has_value(), hour < 8);
   }
   queue.finish("c");
-  EXPECT_EQ(queue.start_next(std::chrono::hours(9)).value_or(""), "i");
+  EXPECT_EQ(queue.start_next(std::chrono::hours(9), 8).value_or(""), "i");
 }
 
 TEST(volume_transfer_timeout_test, allows_a_slow_link_but_not_an_endless_transfer) {

@@ -4,50 +4,98 @@
 
 namespace troupe::actors::backup {
 
-/// Keeps backups in memory, and verifies them as the real archives do.
-struct memory_archive final : local_archive {
+/// A directory or bucket in memory.
+struct memory_files {
+  /// The names of the cluster backups, and of other files beside them.
+  [[nodiscard]] std::vector<std::string> names() const {
+    std::vector<std::string> out;
+    for (const auto& file : files)
+      if (file.first.find('/') == std::string::npos) out.push_back(file.first);
+    return out;
+  }
+
+  std::map<std::string, std::string> files;
+  outcome<void> status; ///< The result of writing a cluster backup
+  /// Can throw before a file changes. A deletion has the size 0.
+  std::function<void(const std::string& name, std::size_t bytes)> before_change = [](const auto&, auto) {};
+};
+
+inline storage::backup::reader::source memory_source(std::string_view bytes) {
+  return [bytes](char* to, std::size_t max) mutable {
+    const auto count = bytes.copy(to, max);
+    bytes.remove_prefix(count);
+    return outcome<std::size_t>(count);
+  };
+}
+
+template <class Archive> struct memory_objects : Archive {
+  explicit memory_objects(memory_files& to) : content(to) {}
+
+  [[nodiscard]] std::string location() const override { return "memory/"; }
+  std::map<std::string, std::uint64_t> list(const std::string& prefix) override {
+    std::map<std::string, std::uint64_t> sizes;
+    for (auto it = content.files.lower_bound(prefix); it != content.files.end() && it->first.starts_with(prefix); ++it)
+      sizes.emplace_hint(sizes.end(), it->first, it->second.size());
+    return sizes;
+  }
+  std::map<std::string, std::uint64_t> list_top_level(const std::string&) override {
+    std::map<std::string, std::uint64_t> sizes;
+    for (const auto& name : content.names())
+      sizes[name] = content.files[name].size();
+    return sizes;
+  }
+  std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
+    const auto found = content.files.find(name);
+    if (found == content.files.end()) return std::nullopt;
+    return found->second.substr(offset, length == 0 ? std::string::npos : length);
+  }
+  void write(const std::string& name, std::string_view bytes) override {
+    content.before_change(name, bytes.size());
+    content.files[name] = bytes;
+  }
+  void remove(const std::string& name) override {
+    content.before_change(name, 0);
+    content.files.erase(name);
+  }
+  outcome<void> stream(const std::string& name, const archive::consumer& consume) override {
+    return consume(memory_source(content.files.at(name)));
+  }
+
+  memory_files& content;
+};
+
+/// Verifies new backups as the real directory does.
+struct memory_archive final : memory_files, memory_objects<local_archive> {
   struct memory_draft final : draft {
-    memory_draft(memory_archive& to, std::string file) : archive(to), name(std::move(file)) {}
+    memory_draft(memory_archive& to, std::string file) : place(to), name(std::move(file)) {}
     outcome<void> write(std::string_view piece) override {
       bytes += piece;
-      return archive.status;
+      return place.status;
     }
     outcome<void> commit() override {
-      if (const auto verified = storage::backup::verify(source_of(bytes)); !verified)
+      if (const auto verified = storage::backup::verify(memory_source(bytes)); !verified)
         return tl::unexpected(verified.error().text());
-      archive.files[name] = bytes;
+      place.write(name, bytes);
       return {};
     }
-    memory_archive& archive;
+    memory_archive& place;
     std::string name, bytes;
   };
 
-  static storage::backup::reader::source source_of(std::string_view bytes) {
-    return [bytes](char* to, std::size_t max) mutable {
-      const auto count = bytes.copy(to, max);
-      bytes.remove_prefix(count);
-      return outcome<std::size_t>(count);
-    };
-  }
-
-  outcome<std::vector<std::string>> list(const std::string&) override {
-    std::vector<std::string> out;
-    out.reserve(files.size());
-    for (const auto& [name, bytes] : files)
-      out.push_back(name);
-    return out;
-  }
-  outcome<void> remove(const std::string& name) override {
-    files.erase(name);
-    return {};
-  }
+  memory_archive() : memory_objects(static_cast<memory_files&>(*this)) {}
   outcome<std::unique_ptr<draft>> create(const std::string& name) override {
     return std::make_unique<memory_draft>(*this, name);
   }
-  outcome<storage::backup::reader::source> read(const std::string& name) override { return source_of(files.at(name)); }
+  outcome<storage::backup::reader::source> open(const std::string& name) override {
+    return memory_source(files.at(name));
+  }
+};
 
-  std::map<std::string, std::string> files;
-  outcome<void> status; ///< The result of each write
+struct memory_bucket final : memory_objects<remote_archive> {
+  using memory_objects::memory_objects;
+  outcome<void> copy(local_archive& from, const std::string& file, const std::string& name) override {
+    return content.status.map([&] { write(name, from.read(file, 0, 0).value()); });
+  }
 };
 
 } // namespace troupe::actors::backup

@@ -1,38 +1,27 @@
 #include "actors/cluster/backup/node_session.hpp"
-#include "actors/cluster/backup/volume_catalog.hpp"
 #include "net/certificates/digest.hpp"
+#include "tests/actors/cluster/backup/memory_archive.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::backup {
 namespace {
 
-struct repository_access_test : testing::Test, object_store {
-  [[nodiscard]] std::string location() const override { return "memory/"; }
-  std::map<std::string, std::uint64_t> list(const std::string& folder) override {
-    std::map<std::string, std::uint64_t> sizes;
-    for (const auto& [name, content] : files)
-      if (name.starts_with(folder)) sizes[name] = content.size();
-    return sizes;
-  }
-  std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
-    if (!files.contains(name)) return std::nullopt;
-    return files[name].substr(offset, length == 0 ? std::string::npos : length);
-  }
-  void write(const std::string& name, std::string_view content) override { files[name] = content; }
-  void remove(const std::string& name) override { files.erase(name); }
+struct repository_access_test : testing::Test {
+  repository_access_test() { files["other/config"] = "secret"; }
 
   std::string request(const char* kind, const char* method, const std::string& path, const char* body = "",
                       const char* range = "") {
     const auto volumes = api::json::parse(R"([{"repository":"own/"}])");
     const api::json::object head{{"method", method}, {"path", path}, {"range", range}};
     try {
-      return access_repository(*this, kind, volumes.as_array(), head, body).value_or("missing");
+      return access_repository(*disk, kind, volumes.as_array(), head, body).value_or("missing");
     } catch (const command_error&) {
       return "denied";
     }
   }
 
-  std::map<std::string, std::string> files{{"other/config", "secret"}};
+  std::shared_ptr<memory_archive> disk = std::make_shared<memory_archive>();
+  std::map<std::string, std::string>& files = disk->files;
   const std::string id = net::certificates::sha256("content");
 };
 
@@ -64,7 +53,7 @@ TEST_F(repository_access_test, only_a_prune_can_destroy_data) {
 TEST_F(repository_access_test, an_unknown_file_in_the_index_is_reported) {
   files = {{"index/shop/", ""}, {"index/shop/a/1_u_0123abcd_4.json", ""}, {"index/shop/a/renamed.json", ""}};
   api::json::array warnings;
-  EXPECT_EQ(read_backup_index(*this, {}, &warnings).size(), 1U);
+  EXPECT_EQ(volume_destination{disk}.index({}, &warnings).size(), 1U);
   ASSERT_EQ(warnings.size(), 1U);
   EXPECT_NE(api::json::serialize(warnings).find("renamed.json"), std::string::npos);
 }

@@ -12,16 +12,6 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 
-struct memory_bucket final : remote_archive {
-  explicit memory_bucket(memory_archive& to) : content(to) {}
-  outcome<std::vector<std::string>> list(const std::string& prefix) override { return content.list(prefix); }
-  outcome<void> remove(const std::string& name) override { return content.remove(name); }
-  outcome<void> copy(local_archive&, const std::string& name) override {
-    return content.status.map([&] { content.files[name] = "copy"; });
-  }
-  memory_archive& content;
-};
-
 struct backup_rounds_test : scene {
   backup_rounds_test() { start(); }
   ~backup_rounds_test() override { schedule = nullptr; }
@@ -50,31 +40,31 @@ TEST_F(backup_rounds_test, keeps_the_newest_backups_and_its_schedule_across_a_re
   local->files["troupe-cluster-host-20250101T000000Z.backup.part"] = local->files["other"] = "";
   restart();
   skip(6min);
-  const auto first = local->list("").value();
+  const auto first = local->names();
   ASSERT_THAT(first, testing::ElementsAre("other", "troupe-cluster-host-20260101T000500Z.backup"));
   restart();
   skip(50min);
-  EXPECT_EQ(local->list("").value(), first);
+  EXPECT_EQ(local->names(), first);
   skip(200min);
-  EXPECT_EQ(local->files.size(), 3U);
+  EXPECT_EQ(local->names().size(), 3U);
   EXPECT_FALSE(local->files.contains(first[1]));
   local->files.erase("other");
-  EXPECT_EQ(bucket.list("").value(), local->list("").value());
+  EXPECT_EQ(bucket.names(), local->names());
 }
 
 TEST_F(backup_rounds_test, a_failed_backup_deletes_nothing) {
   restart();
   skip(70min);
-  const auto before = local->files;
+  const auto before = local->names();
   local->status = tl::unexpected<std::string>("the disk is full");
   skip(180min);
-  EXPECT_EQ(local->files, before);
+  EXPECT_EQ(local->names(), before);
   EXPECT_THAT(state(), HasSubstr("the disk is full"));
   EXPECT_EQ(health::problems_of(sys).at(0).reason, "BackupDegraded");
   local->status = {};
   skip(6min);
   EXPECT_TRUE(health::problems_of(sys).empty());
-  EXPECT_NE(local->files, before);
+  EXPECT_NE(local->names(), before);
   EXPECT_THAT(state(), HasSubstr(R"("error":"")"));
 }
 
@@ -86,8 +76,37 @@ TEST_F(backup_rounds_test, a_failed_upload_is_repeated_without_a_new_backup) {
   bucket.status = {};
   restart();
   skip(6min);
-  EXPECT_EQ(local->files.size(), 1U);
-  EXPECT_EQ(bucket.list("").value(), local->list("").value());
+  EXPECT_EQ(local->names().size(), 1U);
+  EXPECT_EQ(bucket.names(), local->names());
+}
+
+TEST_F(backup_rounds_test, an_unmounted_destination_is_reported_and_stays_empty) {
+  restart();
+  skip(6min);
+  const auto share = std::exchange(local->files, {});
+  restart();
+  skip(70min);
+  EXPECT_TRUE(local->files.empty());
+  EXPECT_THAT(state(), HasSubstr("mount its disk"));
+  local->files = share;
+  skip(6min);
+  EXPECT_EQ(local->names().size(), 2U);
+}
+
+TEST_F(backup_rounds_test, backups_from_the_future_and_corrupt_ones_do_not_displace_good_ones) {
+  restart();
+  skip(6min);
+  const auto first = local->names().at(0);
+  bucket.files["troupe-cluster-host-20300101T000000Z.backup"] = local->files[first];
+  skip(60min);
+  const auto second = local->names().at(1);
+  ++local->files[second].back();
+  local->status = tl::unexpected<std::string>("the disk is full");
+  skip(70min);
+  local->status = {};
+  skip(6min);
+  EXPECT_TRUE(local->files.contains(first));
+  EXPECT_THAT(bucket.names(), testing::ElementsAre(HasSubstr("-2026"), HasSubstr("-2026")));
 }
 
 } // namespace

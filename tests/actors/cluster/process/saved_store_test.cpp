@@ -37,7 +37,7 @@ TEST(saved_store, recommends_the_highest_intact_sequence_of_a_single_lineage) {
   }
   save(4, "0123abcd", true);
   const auto advice = lost_state_text(config, "", local_host());
-  EXPECT_EQ(advice.find(".backup"), std::string::npos) << advice;
+  EXPECT_NE(advice.find("troupe backup restore --from " + dir.path), std::string::npos) << advice;
 }
 
 } // namespace

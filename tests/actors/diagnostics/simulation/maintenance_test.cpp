@@ -82,14 +82,14 @@ TEST_F(host_maintenance_test, backups_continue_after_a_host_fails_and_report_the
   auto& host = *w.at(3);
   std::ignore = backup::spawn_schedule(*caf::scoped_actor(host.system()).ptr(), host.env(), host.directory(),
                                        {"cluster", host.name(), 5s, 100, {}, archive});
-  ASSERT_TRUE(w.pass_until([&] { return archive->files.size() == 1; }, 10s));
+  ASSERT_TRUE(w.pass_until([&] { return archive->names().size() == 1; }, 10s));
   w.crash(1, true);
-  ASSERT_TRUE(w.pass_until([&] { return archive->files.size() == 3; }, 40s));
+  ASSERT_TRUE(w.pass_until([&] { return archive->names().size() == 3; }, 40s));
   w.crash(2, true);
   w.pass(30s);
-  EXPECT_EQ(archive->files.size(), 3U);
+  EXPECT_EQ(archive->names().size(), 3U);
   w.start(2);
-  ASSERT_TRUE(w.pass_until([&] { return archive->files.size() == 4; }, 60s));
+  ASSERT_TRUE(w.pass_until([&] { return archive->names().size() == 4; }, 60s));
   w.pass(15s);
   EXPECT_THAT(list("events"), testing::HasSubstr("the store has no quorum"));
 }

@@ -1,0 +1,160 @@
+#include "actors/cluster/backup/cluster_backups.hpp"
+#include "actors/cluster/backup/destination.hpp"
+#include "policies/cluster/backup_schedule.hpp"
+#include "policies/text/encoding.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::backup {
+
+using policies::cluster::backup_health;
+using policies::cluster::backup_names;
+
+std::string cluster_backups::record_file(const backup_entry& backup) const {
+  return fmt::format("{}checks/{}.json", metadata_folder(cluster_id_), backup.id);
+}
+
+backup_list cluster_backups::list(std::string_view node) const {
+  const backup_names names(cluster_id_);
+  backup_list backups;
+  for (const auto& [name, size] : place_.list_top_level(names.prefix() + std::string(node))) {
+    const auto parsed = names.parse(name);
+    if (!parsed || (!node.empty() && parsed->source != node)) continue;
+    auto& backup = backups.emplace_back(*parsed);
+    backup.bytes = static_cast<std::int64_t>(size);
+    const auto check = api::parse_or_empty(place_.read(record_file(backup), 0, 0).value_or(""));
+    backup.verified = api::parse_time(api::string_at(check, {"time"}));
+    if (!backup.verified) continue;
+    backup.health = backup_health::verified;
+    if (api::int_at(check, {"bytes"}) != backup.bytes) backup.set_damaged("its size has changed");
+    backup.failed_drill = api::bool_at(check, {"failedDrill"});
+    if (check.contains("problem")) backup.set_damaged(std::string(api::string_at(check, {"problem"})));
+  }
+  policies::cluster::sort_backups(backups);
+  return backups;
+}
+
+void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
+  if (backup.failed_drill) {
+    backup.verified = now;
+    return;
+  }
+  const auto read_all = [](const storage::backup::reader::source& from) -> outcome<void> {
+    if (const auto summary = storage::backup::verify(from); !summary) return tl::unexpected(summary.error().text());
+    return {};
+  };
+  auto verified = place_.stream(backup.id, read_all);
+  // An outage of the destination is no damage. It makes the listing throw.
+  if (!verified && place_.list_top_level(backup.id).contains(backup.id)) verified = place_.stream(backup.id, read_all);
+  backup.verified = now;
+  backup.health = backup_health::verified;
+  if (verified) return;
+  backup.set_damaged(text::valid_utf8(verified.error()));
+  spdlog::warn("backup: damaged name={} error={:?}", backup.id, backup.problem);
+}
+
+void cluster_backups::record(const backup_entry& backup) const {
+  api::json::object check{{"time", api::format_micro_time(backup.verified.value())}, {"bytes", backup.bytes}};
+  if (backup.is_damaged()) {
+    check["problem"] = backup.problem;
+    check["failedDrill"] = backup.failed_drill;
+    place_.remove(record_file(backup)); // The earlier result must not remain if the destination is full.
+  }
+  place_.write(record_file(backup), api::json::serialize(check));
+}
+
+void cluster_backups::remove(const backup_entry& backup) const {
+  place_.remove(record_file(backup));
+  place_.remove(backup.id);
+}
+
+backup_series::backup_series(archive& place, const schedule_config& config, std::string lineage)
+    : place_(place), config_(config), lineage_(std::move(lineage)), all_(place, config.cluster_id),
+      history_(policies::cluster::backups_of(all_.list(config.node_name), lineage_)) {}
+
+void backup_series::expire(api::time_point now) {
+  // Nothing is deleted until a backup that stays has been read again.
+  for (auto each = history_.rbegin(); each != history_.rend(); ++each) {
+    if (policies::cluster::expired_backups(history_, config_.retention).empty()) return;
+    if (each->is_damaged()) continue;
+    if (each->verified != now) all_.verify(*each, now);
+    if (each->is_verified()) break;
+    all_.record(*each);
+  }
+  for (const auto& backup : policies::cluster::expired_backups(history_, config_.retention)) {
+    all_.remove(backup);
+    std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
+  }
+}
+
+void backup_series::maintain(api::time_point now) {
+  const backup_names names(config_.cluster_id);
+  for (const auto& [name, size] : place_.list_top_level(names.prefix() + config_.node_name)) {
+    const auto partial = name.ends_with(".part") ? names.parse(name.substr(0, name.rfind('.'))) : std::nullopt;
+    if (partial && partial->source == config_.node_name && partial->lineage == lineage_) place_.remove(name);
+  }
+  // The backup that has waited longest is next, and among equals the newest.
+  const auto waits_since = [&](const backup_entry& each) {
+    return each.verified <= now ? each.verified.value_or(api::time_point()) : api::time_point();
+  };
+  const auto due = std::ranges::min_element(history_.rbegin(), history_.rend(), {}, waits_since);
+  const bool verifies = due != history_.rend() && now - waits_since(*due) >= config_.interval;
+  if (verifies) all_.verify(*due, now);
+  expire(now);
+  for (const auto& each : history_)
+    if (each.verified == now) all_.record(each);
+}
+
+backup_entry backup_series::next(api::time_point taken) const {
+  backup_entry backup{.taken = std::chrono::floor<std::chrono::seconds>(taken), .source = config_.node_name};
+  backup.lineage = lineage_;
+  backup.sequence = backup.taken.time_since_epoch().count();
+  const backup_names names(config_.cluster_id);
+  for (const auto& file : place_.list_top_level(names.prefix())) {
+    const auto other = names.parse(file.first);
+    if (!other || other->lineage != lineage_) continue;
+    // Hosts take their backups at about the same time, and the order of those does not matter.
+    const api::time_point position{api::duration(other->sequence)};
+    if (other->source == backup.source || policies::cluster::is_from_the_future(position, taken))
+      backup.sequence = std::max(backup.sequence, other->sequence + 1);
+  }
+  backup.id = names.name_of(backup);
+  return backup;
+}
+
+void backup_series::add(backup_entry backup, api::time_point now) {
+  const auto files = place_.list_top_level(backup.id);
+  if (!files.contains(backup.id)) throw command_error(place_.location() + backup.id + " has disappeared");
+  backup.bytes = static_cast<std::int64_t>(files.at(backup.id));
+  backup.health = backup_health::verified;
+  backup.verified = now;
+  std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
+  history_.push_back(backup);
+  policies::cluster::sort_backups(history_);
+  all_.record(backup);
+  expire(now);
+}
+
+void backup_series::upload(remote_archive& bucket, const backup_series& local, bool is_new, api::time_point now) {
+  std::exception_ptr failure;
+  try {
+    maintain(now);
+  } catch (const std::runtime_error&) {
+    failure = std::current_exception(); // Credentials that cannot delete can still upload.
+  }
+  const auto newest = policies::cluster::newest_usable(local.history());
+  const auto uploaded = policies::cluster::newest_usable(history_);
+  if (newest && (is_new || !uploaded || uploaded->sequence < newest->sequence)) {
+    // The bucket has higher numbers if the directory was replaced after the clock had been ahead.
+    auto copy = next(newest->taken);
+    if (!is_new || copy.sequence < newest->sequence) copy = *newest;
+    unwrap(bucket.copy(*config_.local, newest->id, copy.id));
+    spdlog::info("backup: uploaded name={}", copy.id);
+    renew_markers(bucket, config_.cluster_id);
+    add(copy, now);
+  }
+  if (failure) std::rethrow_exception(failure);
+}
+
+} // namespace troupe::actors::backup
