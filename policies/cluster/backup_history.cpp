@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <limits>
+#include <set>
+#include <utility>
 
 namespace troupe::policies::cluster {
 
@@ -90,11 +92,17 @@ bool is_backup_due(const backup_list& history, api::duration interval, api::time
 backup_list expired_backups(const backup_list& history, std::size_t retention) {
   backup_list expired;
   std::size_t usable = 0;
-  bool has_verified = false;
+  bool has_verified = false, has_data = false;
+  std::set<std::int64_t> keys{0};
   for (auto each = history.rbegin(); each != history.rend(); ++each) {
-    if (usable >= retention && (has_verified || !each->is_verified())) expired.push_back(*each);
-    usable += each->is_damaged() ? 0 : 1;
-    has_verified = has_verified || each->is_verified();
+    bool stays = usable < retention;
+    if (!each->is_damaged()) {
+      ++usable;
+      if (each->is_verified() && !std::exchange(has_verified, true)) stays = true;
+      if (each->bytes > 0 && !std::exchange(has_data, true)) stays = true;
+      if (keys.insert(each->key_revision).second) stays = true;
+    }
+    if (!stays) expired.push_back(*each);
   }
   std::ranges::reverse(expired);
   return expired;
@@ -112,10 +120,20 @@ std::optional<backup_entry> default_backup(const backup_list& candidates, const 
   return damaged;
 }
 
+std::optional<backup_entry> default_backup_by_name(backup_list candidates, const backup_lineage& own) {
+  auto all = candidates;
+  for (auto& each : all)
+    each.health = backup_health::unverified;
+  const auto uid = default_backup(all, own).value_or(backup_entry()).source;
+  std::erase_if(candidates, [&](const backup_entry& each) { return each.source != uid; });
+  return default_backup(candidates, own);
+}
+
 bool is_superseded(const backup_entry& backup, const backup_list& all, std::string_view own) {
   const auto last = backup.claim.name.empty() ? backup : backups_of(all, backup.lineage, backup.source).back();
   return std::ranges::any_of(all, [&](const backup_entry& each) {
-    return each.lineage == own && each.sequence >= last.sequence && each.is_verified() && each.claim == backup.claim &&
+    return each.lineage == own && each.sequence >= last.sequence && (each.bytes > 0 || last.bytes == 0) &&
+           each.is_verified() && each.claim == backup.claim &&
            (backup.claim.name.empty() || each.source == backup.source);
   });
 }

@@ -12,6 +12,8 @@ namespace troupe::policies::cluster {
 
 /// The key in shard 0 that has the encoded lineage. Only a restore writes it.
 inline constexpr std::string_view backup_lineage_key = "/troupe/backup/lineage";
+/// Where a cluster backup has the key for volume backups.
+inline constexpr std::string_view volume_key_record = "/registry/secrets/kube-system/troupe-volume-backup-key";
 inline constexpr std::string_view initial_lineage = "initial";
 
 /// The history of a cluster since it was created or restored. A cluster changes only the backups of its own lineage.
@@ -45,6 +47,8 @@ struct backup_entry {
   bool failed_drill{}; ///< Of a cluster backup, whose checksums may still be right
   std::optional<api::time_point> verified{};
   std::string problem{}; ///< Why it is damaged
+  /// Of a verified cluster backup: the revision that created its key for volume backups, or 0 if it has none.
+  std::int64_t key_revision{};
 
   [[nodiscard]] bool is_damaged() const { return health == backup_health::damaged; }
   [[nodiscard]] bool is_verified() const { return health == backup_health::verified; }
@@ -76,12 +80,16 @@ void sort_backups(backup_list& backups);
 [[nodiscard]] bool is_older_than(api::time_point time, api::duration age, api::time_point now);
 [[nodiscard]] bool is_backup_due(const backup_list& history, api::duration interval, api::time_point now);
 
-/// Returns the backups of one source that are older than `retention` usable ones. It keeps the newest verified one.
+/// Returns the backups of one source that are older than `retention` usable ones. It keeps the newest verified one, the
+/// newest that is not empty, and the newest with each key for volume backups.
 [[nodiscard]] backup_list expired_backups(const backup_list& history, std::size_t retention);
 
 /// Returns the default for a restore: the newest usable backup of the nearest lineage that has one. If all are damaged,
 /// it returns a damaged one, because the damage may not affect it.
 [[nodiscard]] std::optional<backup_entry> default_backup(const backup_list& candidates, const backup_lineage& own);
+
+/// The same for all PVCs that had one name. It considers only the last of them, even if its backups are damaged.
+[[nodiscard]] std::optional<backup_entry> default_backup_by_name(backup_list candidates, const backup_lineage& own);
 
 /// Whether lineage `own` has a verified backup that is newer than this cluster backup, or than all in this volume
 /// backup's repository, so that it may be retired.

@@ -33,6 +33,8 @@ protection assess_history(const protection_facts& facts, bool is_restorable, api
                                    history.back().problem)};
   if (is_from_the_future(history.back().taken, now))
     return {"Stale", "The newest backup is dated in the future. Check the clock, and run 'troupe backup create'."};
+  if (facts.needs_key && history.back().is_verified() && history.back().key_revision == 0)
+    return {"Stale", "The newest backup lacks the key of the volume backups. Run 'troupe backup create'."};
   // The next backup needs time to start and to finish.
   const auto age_max = facts.interval * 5 / 4 + backup_retry_delay(facts.interval) + std::chrono::seconds(30);
   if (is_older_than(history.back().taken, age_max, now))

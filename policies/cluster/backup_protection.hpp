@@ -14,7 +14,8 @@ struct protection_facts {
   api::duration interval{};
   bool selected = true, excluded = false, supported = true;
   survived_loss survives{};
-  std::string error{}; ///< Why the backups could not be listed
+  std::string error{};    ///< Why the backups could not be listed
+  bool needs_key = false; ///< The cluster has a key for volume backups, so its own backup must contain it.
 };
 
 struct protection {

@@ -20,13 +20,15 @@ void add_alternatives(std::vector<std::string>& warnings, const backup_list& ind
     if (other.claim != backup.claim) continue;
     if (other.source != backup.source)
       alternatives["another PVC was also named"] = &other;
+    else if (backup.bytes == 0 && other.bytes > 0)
+      alternatives["this backup is empty, but another one has data of"] = &other;
     else if (other.sequence > backup.sequence && other.is_damaged())
       alternatives["there is a newer but damaged backup of"] = &other;
     else if (other.sequence > backup.sequence)
       alternatives[fmt::format("lineage {} has a newer backup of", other.lineage)] = &other;
   }
   for (const auto& [reason, other] : alternatives)
-    warnings.push_back(fmt::format("{} {}; to get its last backup, of {}, restore with --backup {}", reason,
+    warnings.push_back(fmt::format("{} {}; to get that backup, of {}, restore with --backup {}", reason,
                                    backup.claim.text(), api::format_time(other->taken), other->id));
 }
 

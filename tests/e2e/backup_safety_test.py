@@ -218,3 +218,47 @@ def test_verify_finds_a_corrupt_pack_and_the_next_backup_replaces_it(c):
         site.backup("create", "files")
         expect_in(site.states()["files"], FRESH)
         expect(site.restored_copy("files") == content, "the content differs")
+
+
+@long_variant
+def test_the_last_cluster_backup_with_the_key_does_not_expire(c):
+    with site_with_share(c) as (site, _):
+        site.retention = 1
+        site.restart()
+        site.add_claim("files")
+        _, with_key = site.backup("create")
+        secrets, name = "/api/v1/namespaces/kube-system/secrets", "troupe-volume-backup-key"
+        data = site.request("GET", f"{secrets}/{name}")["data"]
+        site.request("DELETE", f"{secrets}/{name}")
+        site.fails(name, "create")
+        expect_in(with_key["id"], ids(site.backup("list")))
+        site.request("POST", secrets, {"metadata": {"name": name}, "data": data})
+        expect_in("lacks the key", site.status()["cluster"]["message"])
+
+
+@long_variant
+def test_a_retirement_and_a_failed_restore_find_unread_damage(c):
+    with site_with_share(c) as (site, share):
+
+        def corrupt(row):
+            pack = max(pathlib.Path(row["repository"]).glob("data/*/*"), key=os.path.getsize)
+            pack.write_bytes(with_flipped_bit(pack.read_bytes()))
+
+        site.add_claim("files").file.write_bytes(os.urandom(1 << 20))
+        old, _ = site.backup("create")
+        corrupt(site.restore_cluster(share.path).backup("create")[0])
+        site.backup("retire", "initial", "--yes", "--force")
+        expect_equal(site.status()["files"]["id"], old["id"])
+        corrupt(old)
+        site.fails(old["id"], "restore", "files", "--overwrite")
+        expect_equal({row["state"] for row in site.backup("list", "files")}, {"Damaged"})
+
+
+@long_variant
+def test_a_restore_names_another_host_with_its_own_directory(c):
+    with Hosts(2) as hosts:
+        site = Site(c, hosts[0]).start()
+        site.fleet.join(hosts[1], roles="control-plane,worker")
+        site.add_claim("files")
+        site.backup("create")
+        expect_in(f"node {hosts[1].name} has not used", site.run("backup", "restore", "files", "--to", "copy")["stderr"])

@@ -63,6 +63,7 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
     const auto destination = co_await open_volume_destination(operation, destination_use::read);
     for (const auto& each : destination.list({}, &report.warnings))
       by_uid[each.source].push_back(each);
+    if (!destination.key.empty()) co_await warn_of_separate_hosts(operation, report);
   } catch (const std::runtime_error& error) {
     facts.error = error.what();
   }
@@ -149,6 +150,8 @@ task<api::json::object> report_protection(volume_operation& operation, api::json
     location = place->location();
     facts.backups = cluster_backups(*place, settings.cluster_id).list();
     facts.survives = settings.host->survives("store", {});
+    const auto key = co_await read_backup_key(operation);
+    facts.needs_key = !key.empty();
   } catch (const std::runtime_error& error) {
     facts.error = error.what();
   }
@@ -188,9 +191,17 @@ task<api::json::object> retire_lineage(volume_operation& operation, api::json::o
   if (retired == own.id) throw command_error("this is the lineage of this cluster, so it cannot be retired");
   operation_report report;
   const api::object_key everything;
-  const auto places = co_await list_places(operation, everything, report);
+  auto places = co_await list_places(operation, everything, report);
   if (!report.errors.empty()) co_return report.result();
   check_retirement(operation, places, retired, api::bool_at(request, {"force"}));
+  // Only backups that have just been read completely can replace others.
+  const auto started = operation.env->now();
+  const auto verified = co_await verify_backups(operation, api::json::object());
+  std::ranges::copy(api::list_at(verified, {"errors"}), std::back_inserter(report.warnings));
+  places = co_await list_places(operation, everything, report);
+  if (!report.errors.empty()) co_return report.result();
+  for (auto& place : places)
+    std::erase_if(place.backups, [&](const auto& each) { return each.lineage == own.id && each.verified < started; });
   // The volumes are first, because those that stay need a cluster backup with their key.
   const bool keeps_volumes = retire_backups(operation, places.back(), retired, own.id, false, report);
   for (const auto& place : std::span(places).first(places.size() - 1))

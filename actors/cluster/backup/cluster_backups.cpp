@@ -28,6 +28,7 @@ backup_list cluster_backups::list(std::string_view node) const {
     if (!backup.verified) continue;
     backup.health = backup_health::verified;
     if (api::int_at(check, {"bytes"}) != backup.bytes) backup.set_damaged("its size has changed");
+    backup.key_revision = api::int_at(check, {"keyRevision"});
     backup.failed_drill = api::bool_at(check, {"failedDrill"});
     if (check.contains("problem")) backup.set_damaged(std::string(api::string_at(check, {"problem"})));
   }
@@ -40,9 +41,17 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
     backup.verified = now;
     return;
   }
-  const auto read_all = [](const storage::backup::reader::source& from) -> outcome<void> {
-    if (const auto summary = storage::backup::verify(from); !summary) return tl::unexpected(summary.error().text());
-    return {};
+  const auto read_all = [&](const storage::backup::reader::source& from) -> outcome<void> {
+    storage::backup::reader file(from);
+    if (const auto head = file.open(); !head) return tl::unexpected(head.error().text());
+    for (;;) {
+      const auto next = file.next();
+      if (!next) return tl::unexpected(next.error().text());
+      const auto& record = *next;
+      if (!record) return {};
+      const auto* kv = std::get_if<storage::mvcc::key_value>(&*record);
+      if (kv && kv->key == policies::cluster::volume_key_record) backup.key_revision = kv->create_revision;
+    }
   };
   auto verified = place_.stream(backup.id, read_all);
   // An outage of the destination is no damage. It makes the listing throw.
@@ -55,7 +64,9 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
 }
 
 void cluster_backups::record(const backup_entry& backup) const {
-  api::json::object check{{"time", api::format_micro_time(backup.verified.value())}, {"bytes", backup.bytes}};
+  api::json::object check{{"time", api::format_micro_time(backup.verified.value())},
+                          {"bytes", backup.bytes},
+                          {"keyRevision", backup.key_revision}};
   if (backup.is_damaged()) {
     check["problem"] = backup.problem;
     check["failedDrill"] = backup.failed_drill;
@@ -82,6 +93,9 @@ void backup_series::expire(api::time_point now) {
     if (each->is_verified()) break;
     all_.record(*each);
   }
+  // A backup that was never read may have the last copy of a key.
+  for (auto& each : history_)
+    if (!each.verified) all_.verify(each, now);
   for (const auto& backup : policies::cluster::expired_backups(history_, config_.retention)) {
     all_.remove(backup);
     std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
@@ -127,8 +141,11 @@ void backup_series::add(backup_entry backup, api::time_point now) {
   const auto files = place_.list_top_level(backup.id);
   if (!files.contains(backup.id)) throw command_error(place_.location() + backup.id + " has disappeared");
   backup.bytes = static_cast<std::int64_t>(files.at(backup.id));
-  backup.health = backup_health::verified;
-  backup.verified = now;
+  if (backup.is_verified())
+    backup.verified = now;
+  else
+    all_.verify(backup, now);
+  if (backup.is_damaged()) throw command_error(fmt::format("verify {}: {}", backup.id, backup.problem));
   std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
   history_.push_back(backup);
   policies::cluster::sort_backups(history_);
@@ -147,8 +164,9 @@ void backup_series::upload(remote_archive& bucket, const backup_series& local, b
   const auto uploaded = policies::cluster::newest_usable(history_);
   if (newest && (is_new || !uploaded || uploaded->sequence < newest->sequence)) {
     // The bucket has higher numbers if the directory was replaced after the clock had been ahead.
-    auto copy = next(newest->taken);
-    if (!is_new || copy.sequence < newest->sequence) copy = *newest;
+    auto copy = *newest;
+    if (is_new) copy.sequence = std::max(copy.sequence, next(copy.taken).sequence);
+    copy.id = backup_names(config_.cluster_id).name_of(copy);
     unwrap(bucket.copy(*config_.local, newest->id, copy.id));
     spdlog::info("backup: uploaded name={}", copy.id);
     renew_markers(bucket, config_.cluster_id);

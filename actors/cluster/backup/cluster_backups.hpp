@@ -37,7 +37,7 @@ public:
   void maintain(api::time_point now);
   /// Names the next backup.
   [[nodiscard]] backup_entry next(api::time_point taken) const;
-  /// Records a backup that was just written and verified, and deletes expired ones.
+  /// Records a backup that was just written, and deletes expired ones.
   void add(backup_entry backup, api::time_point now);
   /// Maintains the series in `bucket`, and copies the newest local backup if it is missing. `is_new` means that it was
   /// just taken.

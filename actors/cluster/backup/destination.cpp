@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/store/interface/client.hpp"
+#include "policies/framework/node_record.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -11,6 +12,10 @@ namespace troupe::actors::backup {
 namespace {
 
 constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
+
+std::string destination_key(const std::string& owner, const object_store& place) {
+  return "/troupe/backup/destinations/" + owner + place.location();
+}
 
 task<store::client> connect_to_store(const destinations& places) {
   const auto timeout = places.config.session.timeout;
@@ -46,8 +51,7 @@ task<> write_backup_record(const destinations& places, std::string key, std::str
 task<> check_identity(const destinations& places, object_store& place, std::string owner, destination_use use,
                       directory_kind kind) {
   if (use == destination_use::unchecked) co_return;
-  const std::string prefix = "/troupe/backup/destinations/";
-  const auto key = prefix + owner + place.location(), mounted_key = prefix + "*:" + place.location();
+  const auto key = destination_key(owner, place), mounted_key = destination_key("*:", place);
   const auto remembered = co_await read_backup_record(places, key);
   auto expected = remembered;
   // Another host has a file system mounted here, so this one has probably not mounted it yet.
@@ -129,6 +133,24 @@ task<std::vector<std::shared_ptr<archive>>> destinations::open_all(destination_u
     }
   }
   co_return opened;
+}
+
+task<std::vector<std::string>> destinations::separate_hosts() const {
+  std::vector<std::string> names;
+  if (config.open_remote) co_return names;
+  storage::mvcc::range_request query;
+  query.keys = storage::mvcc::key_range::prefix(policies::cluster::node_records_prefix);
+  const auto client = co_await connect_to_store(*this);
+  const auto records = co_await client.range(query);
+  const auto folder = metadata_folder(config.cluster_id) + "markers/";
+  const auto markers = config.local->list(folder);
+  for (const auto& each : records->kvs) {
+    const auto host = unwrap(policies::cluster::decode_node_record(*each->value));
+    if (host.removed || host.name == config.node_name || !host.has(policies::cluster::component::apiserver)) continue;
+    const auto id = co_await read_backup_record(*this, destination_key(host.name + ":", *config.local));
+    if (!markers.contains(folder + id)) names.push_back(host.name);
+  }
+  co_return names;
 }
 
 } // namespace troupe::actors::backup

@@ -38,6 +38,9 @@ struct destinations {
   /// Adds the error of each one that cannot be opened to `errors`.
   task<std::vector<std::shared_ptr<archive>>> open_all(destination_use use, api::json::array& errors) const;
 
+  /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
+  task<std::vector<std::string>> separate_hosts() const;
+
   actor_core& core;
   environment& env;
   directory::directory_actor host_directory;

@@ -138,7 +138,9 @@ task<api::json::array> node_session::run(std::string kind, api::json::array volu
       has_unfinished_job_ = false;
       if (const auto* results = api::array_at(status, {"results"})) co_return *results;
       const auto error = api::string_at(status, {"error"}, "the job was interrupted");
-      throw command_error(fmt::format("node {}: {:.1500}", node_, error));
+      const auto message = fmt::format("node {}: {:.1500}", node_, error);
+      if (api::string_at(status, {"cause"}) == "repository") throw repository_failure(message);
+      throw command_error(message);
     }
     check_deadline(job_started_);
     const auto mebibytes = transferred_bytes_ >> 20;

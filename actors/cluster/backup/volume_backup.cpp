@@ -130,6 +130,8 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     if (!each.error.empty()) report_.errors.emplace_back(fmt::format("{}: {}", backup.claim.text(), each.error));
     if (const auto warning = api::string_at(each.result, {"warning"}); !warning.empty())
       report_.warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
+    if (backup.bytes == 0 && std::ranges::any_of(each.repository.backups(), &backup_entry::bytes))
+      report_.warnings.emplace_back(backup.claim.text() + " is now empty, so its last backup with data is kept");
     auto item = describe_backup(backup, *destination.store);
     item["addedBytes"] = api::int_at(each.result, {"addedBytes"});
     if (!backup.is_damaged()) report_.items.push_back(std::move(item));
@@ -279,7 +281,9 @@ task<api::json::object> create_backups(volume_operation& operation, api::json::o
   if (!requested_claims(request).name.empty()) co_return co_await back_up_volumes(operation, request);
   operation_report report;
   try {
-    co_await back_up_requested(operation, request, report);
+    const bool has_volumes = co_await back_up_requested(operation, request, report);
+    if (const auto ns = requested_claims(request).ns; !has_volumes && !ns.empty())
+      throw command_error(fmt::format("namespace {} has no selected volume", ns));
   } catch (const std::runtime_error& error) {
     report.errors.emplace_back(fmt::format("the volume backups failed: {}", error.what()));
   }

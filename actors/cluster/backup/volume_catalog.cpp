@@ -94,6 +94,15 @@ task<volume_destination> open_volume_destination(const volume_operation& operati
   co_return destination;
 }
 
+task<> warn_of_separate_hosts(const volume_operation& operation, operation_report& report) {
+  const auto places = destinations_of(operation);
+  const auto hosts = co_await places.separate_hosts();
+  for (const auto& name : hosts)
+    report.warnings.emplace_back(fmt::format("node {0} has not used this backup directory, so it may have newer "
+                                             "backups in its own; run 'troupe backup list' on {0}",
+                                             name));
+}
+
 api::json::object describe_backup(const backup_entry& backup, const object_store& store) {
   auto row = policies::cluster::backup_row(backup);
   if (backup.claim.name.empty())

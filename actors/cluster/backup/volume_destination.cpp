@@ -62,7 +62,7 @@ std::string volume_destination::key_hash() const {
 void volume_destination::require_key() const {
   if (key.empty())
     throw command_error("the Secret kube-system/troupe-volume-backup-key is missing, but the existing volume backups "
-                        "need its key; recreate it from your copy, or restore a cluster backup that has it");
+                        "need its key; recreate it from your copy, or restore the last cluster backup that has it");
 }
 
 void volume_destination::remove_repository(const backup_entry& backup) const {

@@ -63,6 +63,8 @@ void volume_repository::list_files() {
   backups_ = backups_of(destination_.index(owner_.claim), owner_.lineage, owner_.source);
   files_ = folder_->list("");
   check_.apply(backups_, files_, destination_.key_hash());
+  if (!backups_.empty() && destination_.saved_claim(backups_.back()).empty())
+    backups_.back().set_damaged("its file in the index is corrupt");
 }
 
 bool volume_repository::has_changed() const {
@@ -186,8 +188,11 @@ void volume_repository::save_check() const {
   try {
     destination_.store->write(check_file(owner_, destination_.lineage.id), check_.encode());
   } catch (const destination_full&) {
-    destination_.store->remove(
-        check_file(owner_, destination_.lineage.id)); // The earlier result may no longer be true.
+    // The earlier result must not remain if it passes a backup that is damaged.
+    const auto earlier = newest_check(destination_, owner_).value_or(repository_check()).problems;
+    for (const auto& each : backups_)
+      if (each.is_damaged() && earlier.contains(each.id) && earlier.at(each.id).empty())
+        destination_.store->remove(check_file(owner_, destination_.lineage.id));
     throw;
   }
 }
@@ -254,10 +259,9 @@ task<> volume_repository::collect_garbage(repository_jobs& jobs) {
 
 task<> volume_repository::maintain(repository_jobs& jobs, bool has_claim) {
   // After a failure, this runs every few minutes. It must not read gigabytes each time.
-  auto scope = has_new_backup_ ? scrub_scope::rotating : scrub_scope::metadata;
-  if (!has_new_backup_ &&
-      policies::cluster::is_older_than(check_.time, destination_.interval / 2, destination_.now()) && !has_garbage()) {
-    save_check(); // This fails if the result could not be saved.
+  auto scope = scrub_scope::metadata;
+  if (has_new_backup_ || policies::cluster::is_older_than(check_.time, destination_.interval / 2, destination_.now())) {
+    if (!has_new_backup_ && !(has_claim && has_garbage())) save_check(); // This fails if the result could not be saved.
     scope = scrub_scope::rotating;
   }
   co_await inspect(jobs, scope);
@@ -277,9 +281,10 @@ task<api::json::object> volume_repository::prepare_backup(repository_jobs& jobs)
     list_files();
   }
   auto volume = job();
-  if (!files_.contains("config")) {
+  if (!files_.contains("config") || std::ranges::includes(check_.corrupt, files_in(files_, "keys/"))) {
     if (!files_in(files_, "data/").empty())
-      throw command_error(folder_->location() + "config is missing; put it back, or move this repository away");
+      throw command_error(folder_->location() +
+                          " has lost its config or its keys; put them back, or move this repository away");
     // These files would not fit the key of the new repository.
     for (const auto& file : files_)
       folder_->remove(file.first);

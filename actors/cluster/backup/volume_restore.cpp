@@ -15,6 +15,7 @@ namespace {
 struct volume_restorer {
   task<> run();
   task<> extract(api::object_ptr volume) const;
+  task<> run_job(node_session& session, api::object_ptr volume) const;
   task<> look_for_data(std::string handle, std::string expected_node);
   task<std::string> look_for_former_volume(const api::json::object& saved);
   task<> into_bound_claim(api::object_ptr claim, api::object_ptr volume);
@@ -34,30 +35,33 @@ struct volume_restorer {
   bool reuses_data{}; ///< `node` still has the volume's directory.
 };
 
-task<> run_restore_job(node_session& session, api::json::array volumes) {
-  co_await session.run("restore", std::move(volumes));
-}
-
 void volume_restorer::require_backup() const {
   if (backup.id.empty())
     throw command_error(fmt::format("{} has no backup of {} in this cluster's lineage; see 'troupe backup list'",
                                     source.store->location(), backup.claim.text()));
 }
 
+task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) const {
+  volume_repository repository(source, backup, job_volume(*volume));
+  api::json::array volumes;
+  volumes.emplace_back(repository.restore_job(backup)).as_object()["overwrite"] = overwrite;
+  std::string failure;
+  try {
+    co_await session.run("restore", volumes);
+    co_return;
+  } catch (const repository_failure& error) {
+    failure = error.what();
+  }
+  if (!backup.is_damaged()) co_await report.attempt(backup.claim.text(), repository.verify(session, scrub_scope::all));
+  throw command_error(
+      fmt::format("{}; if backup {} is damaged, an older one may work with --backup", failure, backup.id));
+}
+
 task<> volume_restorer::extract(api::object_ptr volume) const {
   if (reuses_data) co_return;
   require_backup();
-  api::json::array volumes;
-  volumes.push_back(volume_repository(source, backup, job_volume(*volume)).restore_job(backup));
-  volumes[0].as_object()["overwrite"] = overwrite;
   node_session session(operation, *source.store, node, fmt::format("{}/{}", backup.claim.ns, target));
-  try {
-    co_await session.hold(run_restore_job(session, volumes));
-  } catch (const command_error& error) {
-    if (!backup.is_damaged()) throw;
-    throw command_error(
-        fmt::format("{}; backup {} is damaged, but an older one may work with --backup", error.what(), backup.id));
-  }
+  co_await session.hold(run_job(session, volume));
 }
 
 /// A restored cluster does not know of later moves and PVCs, so a node may have newer data than any backup.
@@ -254,7 +258,7 @@ backup_entry choose_volume_backup(const volume_destination& source, backup_list 
   std::erase_if(backups, [&](const backup_entry& each) {
     return each.claim != claim || (!wanted.empty() && wanted != each.id && wanted != api::format_time(each.taken));
   });
-  if (wanted.empty()) return default_backup(backups, source.lineage).value_or(backup_entry{claim});
+  if (wanted.empty()) return default_backup_by_name(backups, source.lineage).value_or(backup_entry{claim});
   if (backups.empty())
     throw command_error(
         fmt::format("{} has no such backup of {}; see 'troupe backup list'", source.store->location(), claim.text()));
@@ -268,6 +272,7 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
   operation_report report;
   const auto source = co_await open_restore_source(operation, report);
   const auto index = source.list({claim.ns, ""}, &report.warnings);
+  if (api::string_at(request, {"backup"}).empty()) co_await warn_of_separate_hosts(operation, report);
   backup_list restored;
   volume_restorer restorer{operation, source, report, restored};
   restorer.node = api::string_at(request, {"node"});

@@ -50,7 +50,7 @@ public:
     if (key == policies::cluster::shard_map_key) unwrap(policies::cluster::decode_shard_map(stored));
     if (key == policies::cluster::backup_lineage_key) unwrap(policies::cluster::backup_lineage::decode(stored));
     const auto plain = storage::encryption::key_of(stored).empty() ? stored : unwrap(cipher_->open(key, stored));
-    if (key != "/registry/secrets/kube-system/troupe-volume-backup-key") return;
+    if (key != policies::cluster::volume_key_record) return;
     const auto secret = api::parse_or_empty(plain);
     found_.volume_key = text::decode_base64(api::string_at(secret, {"data", "key"})).value_or("");
   } catch (const command_error& error) {

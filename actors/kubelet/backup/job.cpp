@@ -1,6 +1,7 @@
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
+#include "actors/kubelet/backup/restic.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
@@ -69,6 +70,7 @@ task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::jso
     const std::lock_guard guard(job.channel->mutex);
     job.channel->status["results"] = std::move(results);
   } catch (const std::runtime_error& error) {
+    if (dynamic_cast<const restic_failure*>(&error)) job.channel->report("cause", "repository");
     job.channel->report("error", text::valid_utf8(error.what()));
     if (!is_loaded) job.problems().record({"VolumeCleanupFailed", "", error.what(), "Check the node's disk."});
   }

@@ -129,7 +129,7 @@ struct backup_world {
   }
 
   void retire(model_cluster& c, const std::string& lineage) {
-    open(c, destination_use::read);
+    verify(c);
     const auto all = list(c);
     for (const auto& backup : backups_of(all, lineage)) {
       if (!is_superseded(backup, all, c.lineage.id)) continue;

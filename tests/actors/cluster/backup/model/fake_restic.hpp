@@ -21,7 +21,10 @@ public:
   fake_restic(object_store& store, std::string kind, const api::json::value& volume, std::uint64_t& nonce)
       : store_(store), kind_(std::move(kind)), volumes_(1, volume), nonce_(nonce) {
     const std::string password(api::string_at(volume, {"password"}));
-    if (api::bool_at(volume, {"create"})) send("POST", "config", password);
+    if (api::bool_at(volume, {"create"})) {
+      save("keys", "");
+      send("POST", "config", password);
+    }
     if (send("GET", "config") != password) throw failure("wrong password or no key found");
   }
 

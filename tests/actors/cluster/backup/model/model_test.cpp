@@ -124,8 +124,8 @@ private:
   void damage(const std::function<void(const std::string&)>& change) {
     const auto name = std::next(disk->files.begin(), static_cast<int>(below(disk->files.size())))->first;
     trace += " " + name;
-    // Only the user can replace a repository's config.
-    needs_user_ = needs_user_ || name.ends_with("/config");
+    // Only the user can replace a repository's config and key.
+    needs_user_ = needs_user_ || name.ends_with("/config") || name.find("/keys/") != std::string::npos;
     change(name);
   }
   void clear_faults() {
