@@ -43,6 +43,8 @@ public:
   [[nodiscard]] outcome<void> remove(const std::string& name);
   /// Whether the last request failed because of a quota or a full disk.
   [[nodiscard]] bool was_full() const { return full_; }
+  /// Whether the last request was denied, as a read of an archived object also is.
+  [[nodiscard]] bool was_denied() const { return status_ == 403; }
 
 private:
   struct operation;

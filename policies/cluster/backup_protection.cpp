@@ -25,7 +25,7 @@ protection assess_history(const protection_facts& facts, bool is_restorable, api
   const auto history = backups_of(facts.backups, facts.lineage.id);
   if (history.empty() && is_restorable)
     return {"Inherited", "All backups belong to the cluster from which this one was restored. Run 'troupe backup "
-                         "create'."};
+                         "restore --all' if data is missing, and then 'troupe backup create'."};
   if (history.empty()) return {"NoBackup", "There is no backup. Run 'troupe backup create'."};
   if (history.back().is_damaged())
     return {"Damaged", fmt::format("The newest backup is damaged: {}. Check the destination, and run 'troupe backup "

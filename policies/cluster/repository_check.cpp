@@ -44,6 +44,7 @@ std::string repository_check::encode() const {
                         {"corrupt", api::json::array(corrupt.begin(), corrupt.end())},
                         {"failedDrills", api::json::array(failed_drills.begin(), failed_drills.end())},
                         {"cursor", cursor},
+                        {"scrubbed", scrubbed},
                         {"partial", is_partial},
                         {"leftovers", has_leftovers},
                         {"prune", needs_prune},
@@ -65,6 +66,7 @@ std::optional<repository_check> repository_check::decode(std::string_view encode
   for (auto& each : api::strings_at(record, {"failedDrills"}))
     check.failed_drills.insert(std::move(each));
   check.cursor = api::string_at(record, {"cursor"});
+  check.scrubbed = api::string_at(record, {"scrubbed"});
   check.is_partial = api::bool_at(record, {"partial"});
   check.has_leftovers = api::bool_at(record, {"leftovers"});
   check.needs_prune = api::bool_at(record, {"prune"});

@@ -22,6 +22,7 @@ struct repository_check {
   std::vector<std::int64_t> inventory{};         ///< Sorted fingerprints of the files' names and sizes
   std::set<std::string> corrupt{};               ///< Files whose hash differs from their name
   std::string cursor{};                          ///< The last data file that was read
+  std::string scrubbed{};                        ///< The newest backup at that time
   bool is_partial = false;                       ///< The node's release cannot run `restic check`.
   bool has_leftovers = false;                    ///< A failed backup has uploaded data that the next one can reuse.
   bool needs_prune = false;

@@ -7,7 +7,7 @@ import re
 import shutil
 import time
 
-from backup_destinations import Directory, with_flipped_bit
+from backup_destinations import Bucket, Directory, with_flipped_bit
 from backup_sites import EXCLUDED, FRESH, Site
 from harness import expect, expect_equal, expect_in, expect_not_in, wait_for
 from hosts import Hosts
@@ -262,3 +262,20 @@ def test_a_restore_names_another_host_with_its_own_directory(c):
         site.add_claim("files")
         site.backup("create")
         expect_in(f"node {hosts[1].name} has not used", site.run("backup", "restore", "files", "--to", "copy")["stderr"])
+
+
+@long_variant
+def test_an_archived_object_and_a_rolled_back_bucket_are_reported(c):
+    with Hosts(1) as hosts, contextlib.ExitStack() as servers:
+        bucket, content = Bucket(hosts[0], servers), os.urandom(1 << 20)
+        site = Site(c, hosts[0], *bucket.flags(hosts[0])).start()
+        site.add_claim("files").file.write_bytes(content)
+        site.backup("create")
+        earlier = dict(bucket.objects)
+        bucket.server.archived.add(max(earlier, key=lambda key: len(earlier[key])))
+        site.fails("InvalidObjectState", "verify", "files", "--restore")
+        expect_equal(site.states()["files"], "Damaged")
+        site.backup("create", "files")
+        expect(site.restored_copy("files") == content, "the content differs")
+        bucket.server.objects = earlier
+        expect_in("is not in this destination", site.run("backup", "status", ok=(1,))["stderr"])

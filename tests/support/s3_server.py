@@ -96,6 +96,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         bucket, _, key = path.removeprefix("/").partition("/")
         if bucket != BUCKET:
             raise RequestError(404, "NoSuchBucket")
+        if self.command == "GET" and key in self.server.archived:
+            raise RequestError(403, "InvalidObjectState")
         if self.command == "GET":
             return self.server.get(key, self.headers.get("Range", "")) if key else self.server.list_page(dict(query))
         if self.server.is_read_only:
@@ -146,6 +148,7 @@ class S3Server(socketserver.ThreadingTCPServer):
         self.continued_listings = 0
         self.page_size = 1
         self.is_read_only = False
+        self.archived: set[str] = set()
         self.capacity: int | None = None  # In bytes
 
     def __enter__(self) -> "S3Server":

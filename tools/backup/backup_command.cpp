@@ -140,7 +140,9 @@ int run_backup_restore(const backup_command_flags& flags) {
   }
   const int status = restore_snapshot(settings, std::time(nullptr), std::cout, std::cerr);
   if (status == 0)
-    std::cout << "\nAfter the cluster has started, restore its volumes:\n\n  troupe backup restore --all\n";
+    std::cout
+        << "\nThe cluster has the settings of the backup. If you have changed the backup destination since then,\n"
+           "set it again after the start. Then restore the volumes:\n\n  troupe backup restore --all\n";
   return status;
 }
 

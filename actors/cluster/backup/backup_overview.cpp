@@ -51,19 +51,31 @@ policies::cluster::survived_loss survived_by_volume(const schedule_config& setti
   return settings.host->survives(name == settings.node_name ? path.string() : "", addresses);
 }
 
+/// A deleted PVC has no row, but its backup may be the only copy of its data.
+void warn_of_damaged_leftovers(std::map<std::string, backup_list> by_uid, const std::vector<local_claim>& claims,
+                               const policies::cluster::backup_lineage& lineage, operation_report& report) {
+  for (const auto& each : claims)
+    by_uid.erase(std::string(each.claim->uid()));
+  for (const auto& each : by_uid)
+    if (const auto backup = default_backup(each.second, lineage); backup && backup->is_damaged())
+      report.warnings.emplace_back(
+          fmt::format("the backups of the deleted PVC {} are damaged: {}", backup->claim.text(), backup->problem));
+}
+
 task<> report_volume_protection(const volume_operation& operation, policies::cluster::protection_facts facts,
                                 operation_report& report) {
   const auto found = co_await find_local_claims(operation.api_client(), "");
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   auto claims = found.claims;
   claims.insert(claims.end(), found.unsupported.begin(), found.unsupported.end());
-  if (claims.empty()) co_return;
+
   std::map<std::string, backup_list> by_uid;
   try {
     const auto destination = co_await open_volume_destination(operation, destination_use::read);
     for (const auto& each : destination.list({}, &report.warnings))
       by_uid[each.source].push_back(each);
-    if (!destination.key.empty()) co_await warn_of_separate_hosts(operation, report);
+    warn_of_damaged_leftovers(by_uid, claims, facts.lineage, report);
+    if (!destination.key.empty()) co_await warn_of_other_backups(operation, destination, report);
   } catch (const std::runtime_error& error) {
     facts.error = error.what();
   }
@@ -109,7 +121,8 @@ bool retire_backups(const volume_operation& operation, const listed_place& place
   for (const auto& backup : backups) {
     const auto subject = backup.claim.name.empty() ? "the cluster" : backup.claim.text();
     if (!is_superseded(backup, place.backups, own)) {
-      kept.insert(fmt::format("kept backups of {}, because this lineage has no newer verified backup of it", subject));
+      kept.insert(fmt::format(
+          "kept backups of {}, because this lineage has no newer verified backup of the same object", subject));
     } else if (keeps_newest && backup.id == newest) {
       kept.insert(fmt::format("kept {}, which has the key of the remaining volume backups", backup.id));
     } else {
@@ -167,7 +180,7 @@ task<api::json::object> report_protection(volume_operation& operation, api::json
         " may be stored on the same disk as the data, or inside this cluster; check that it survives their loss");
   for (const auto& each : health::problems_of(operation.core->self().system()))
     if (each.reason == "BackupDegraded" && each.ongoing)
-      report.warnings.emplace_back("the last attempt of the schedule failed: " + each.cause);
+      report.warnings.emplace_back("the last attempt failed: " + each.cause);
   auto result = report.result();
   result["lineage"] = common.lineage.id;
   result["node"] = settings.node_name;

@@ -41,7 +41,10 @@ public:
     return unwrap(bucket_.list_objects(folder));
   }
   std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
-    return unwrap(bucket_.get_range(name, offset, length, object_bytes_max));
+    auto content = bucket_.get_range(name, offset, length, object_bytes_max);
+    // With invalid credentials, the listing fails too.
+    if (!content && bucket_.was_denied() && bucket_.list_objects(name)) throw unreadable_backup(content.error());
+    return unwrap(std::move(content));
   }
   void write(const std::string& name, std::string_view content) override {
     const auto source = [rest = content](char* to, std::size_t max) mutable -> net::s3::outcome<std::size_t> {

@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
 
+constexpr const char* last_backup_key = "/troupe/backup/last-volume";
+
 std::string destination_key(const std::string& owner, const object_store& place) {
   return "/troupe/backup/destinations/" + owner + place.location();
 }
@@ -151,6 +153,22 @@ task<std::vector<std::string>> destinations::separate_hosts() const {
     if (!markers.contains(folder + id)) names.push_back(host.name);
   }
   co_return names;
+}
+
+task<> destinations::remember_last_backup(const object_store& place,
+                                          const policies::cluster::backup_entry& backup) const {
+  auto record = backup_row(backup);
+  record["location"] = place.location();
+  return write_backup_record(*this, last_backup_key, api::json::serialize(record));
+}
+
+task<std::string> destinations::check_last_backup(policies::cluster::backup_list index) const {
+  const auto encoded = co_await read_backup_record(*this, last_backup_key);
+  const auto last = api::parse_or_empty(encoded);
+  if (last.empty() || (!index.empty() && index.back().sequence >= api::int_at(last, {"sequence"}))) co_return "";
+  co_return fmt::format("the last volume backup went to {} at {}, but is not in this destination, so newer backups may "
+                        "be elsewhere or lost",
+                        api::string_at(last, {"location"}), api::string_at(last, {"time"}));
 }
 
 } // namespace troupe::actors::backup

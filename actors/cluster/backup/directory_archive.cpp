@@ -78,12 +78,12 @@ public:
     const std::string path = path_ / name;
     if (!std::filesystem::exists(path)) return std::nullopt;
     const std::uint64_t size = std::filesystem::file_size(path), rest = size - std::min(size, offset);
-    if (size > object_bytes_max) throw unreadable_object(path + " is too large");
+    if (size > object_bytes_max) throw unreadable_backup(path + " is too large");
     std::string content(length == 0 ? rest : std::min(length, rest), '\0');
     std::ifstream file(path, std::ios::binary);
     file.seekg(static_cast<std::streamoff>(offset)).read(content.data(), std::ssize(content));
     if (!file && (errno == EIO || errno == EBADMSG || errno == EUCLEAN))
-      throw unreadable_object(fmt::format("read {}: {}", path, std::strerror(errno)));
+      throw unreadable_backup(fmt::format("read {}: {}", path, std::strerror(errno)));
     if (!file) throw command_error(fmt::format("read {}: {}", path, std::strerror(errno)));
     return content;
   }

@@ -139,7 +139,7 @@ task<api::json::array> node_session::run(std::string kind, api::json::array volu
       if (const auto* results = api::array_at(status, {"results"})) co_return *results;
       const auto error = api::string_at(status, {"error"}, "the job was interrupted");
       const auto message = fmt::format("node {}: {:.1500}", node_, error);
-      if (api::string_at(status, {"cause"}) == "repository") throw repository_failure(message);
+      if (api::string_at(status, {"cause"}) == "repository") throw unreadable_backup(message);
       throw command_error(message);
     }
     check_deadline(job_started_);
@@ -147,7 +147,14 @@ task<api::json::array> node_session::run(std::string kind, api::json::array volu
     operation_.progress(fmt::format("{}: {:.200}{}", label_, api::string_at(status, {"progress"}, "preparing"),
                                     mebibytes == 0 ? "" : fmt::format(" ({} MiB transferred)", mebibytes)));
     const auto* request = api::object_at(status, {"request"});
-    if (request) co_await serve(*request);
+    try {
+      if (request) co_await serve(*request);
+    } catch (const unreadable_backup& error) {
+      if (kind_ != "check" && kind_ != "drill") throw;
+      api::json::array results;
+      results.emplace_back(api::json::object_kind).as_object()["error"] = error.what();
+      co_return results;
+    }
   }
 }
 

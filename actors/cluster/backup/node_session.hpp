@@ -4,12 +4,6 @@
 
 namespace troupe::actors::backup {
 
-/// restic rejected the repository, so it may be damaged.
-class repository_failure : public command_error {
-public:
-  using command_error::command_error;
-};
-
 /// Runs jobs on a node's backup agent, and carries out the requests of its restic. The node can reach only the
 /// repositories of the job, and only while the job runs.
 class node_session final : public repository_jobs {

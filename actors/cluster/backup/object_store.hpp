@@ -13,8 +13,8 @@ public:
   using command_error::command_error;
 };
 
-/// One object exists but cannot be read, for example because of a bad sector.
-class unreadable_object : public command_error {
+/// The destination responds, but a file has a bad sector, is archived, or was rejected by restic.
+class unreadable_backup : public command_error {
 public:
   using command_error::command_error;
 };

@@ -121,6 +121,9 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     const auto move = policies::volumes::move_of(*current);
     if (move && move->phase != policies::volumes::volume_move::stage::deleting)
       throw command_error("the volume is moving; try again afterwards");
+    if (destination.store->location().find(fmt::format("/{}/", each.volume->name())) != std::string::npos)
+      throw command_error(
+          "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
     volumes.push_back({repository_of(each), describe_claim(each)});
   }
   co_await save_volumes_together(session, destination, volumes);
@@ -136,6 +139,8 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     item["addedBytes"] = api::int_at(each.result, {"addedBytes"});
     if (!backup.is_damaged()) report_.items.push_back(std::move(item));
   }
+  const auto places = destinations_of(operation_);
+  co_await places.remember_last_backup(*destination.store, volumes.front().repository.backups().back());
 }
 
 task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {

@@ -39,7 +39,7 @@ std::optional<repository_check> newest_check(const volume_destination& destinati
 bool matches_its_name(object_store& repository, const std::string& name) try {
   const auto content = repository.read(name, 0, 0);
   return content && name.ends_with(net::certificates::sha256(*content));
-} catch (const unreadable_object&) {
+} catch (const unreadable_backup&) {
   return false;
 }
 
@@ -164,7 +164,8 @@ task<> volume_repository::find_problems(repository_jobs& jobs, bool has_new_corr
     // Without restic's check, a corrupt file counts against the backups that were taken before it was found.
     const bool is_affected = error ? !error->empty() : has_new_corruption || each.is_damaged();
     if (is_affected && !check_.corrupt.empty())
-      problems[each.id] = fmt::format("the file {} of its repository is corrupt", *check_.corrupt.begin());
+      problems[each.id] =
+          fmt::format("the file {} of its repository is corrupt or unreadable", *check_.corrupt.begin());
     else if (error)
       problems[each.id] = *error;
   }
@@ -176,8 +177,10 @@ task<> volume_repository::inspect(repository_jobs& jobs, scrub_scope scope) {
   co_await scrub(jobs, scope);
   co_await find_problems(jobs, !std::ranges::includes(known, check_.corrupt));
   std::erase_if(check_.failed_drills, [&](const std::string& id) { return !check_.problems.contains(id); });
-  check_.has_leftovers = check_.has_leftovers || check_.has_gained(files_);
+  if (check_.has_gained(files_) && (backups_.empty() || backups_.back().id == check_.scrubbed))
+    check_.has_leftovers = true;
   check_.set_inventory(files_);
+  if (scope >= scrub_scope::rotating && !backups_.empty()) check_.scrubbed = backups_.back().id;
   check_.time = destination_.now();
   check_.key_hash = destination_.key_hash();
   check_.apply(backups_, files_, check_.key_hash);
@@ -259,11 +262,11 @@ task<> volume_repository::collect_garbage(repository_jobs& jobs) {
 
 task<> volume_repository::maintain(repository_jobs& jobs, bool has_claim) {
   // After a failure, this runs every few minutes. It must not read gigabytes each time.
-  auto scope = scrub_scope::metadata;
-  if (has_new_backup_ || policies::cluster::is_older_than(check_.time, destination_.interval / 2, destination_.now())) {
-    if (!has_new_backup_ && !(has_claim && has_garbage())) save_check(); // This fails if the result could not be saved.
-    scope = scrub_scope::rotating;
-  }
+  const bool has_new_backup = !backups_.empty() && backups_.back().id != check_.scrubbed;
+  const bool reads_data =
+      has_new_backup || policies::cluster::is_older_than(check_.time, destination_.interval / 2, destination_.now());
+  if (reads_data && !(has_claim && has_garbage())) save_check(); // This fails if the result could not be saved.
+  const auto scope = reads_data ? scrub_scope::rotating : scrub_scope::metadata;
   co_await inspect(jobs, scope);
   if (has_claim && has_garbage())
     co_await collect_garbage(jobs);
@@ -310,9 +313,7 @@ void volume_repository::commit_backup(api::time_point taken, const api::json::va
   destination_.store->write(index_file(backup), api::json::serialize(claim));
   spdlog::info("volume_backup: saved pvc={} id={}", backup.claim.text(), backup.id);
   list_files();
-  check_.set_inventory(files_);
   check_.has_leftovers = false;
-  has_new_backup_ = true;
 }
 
 task<> volume_repository::discard_failed_backup(repository_jobs& jobs) {

@@ -64,7 +64,6 @@ private:
   policies::cluster::repository_files files_;
   policies::cluster::repository_check check_;
   backup_list backups_;
-  bool has_new_backup_ = false;
 };
 
 /// One volume of a backup, and afterwards its outcome.

@@ -49,7 +49,7 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
   try {
     co_await session.run("restore", volumes);
     co_return;
-  } catch (const repository_failure& error) {
+  } catch (const unreadable_backup& error) {
     failure = error.what();
   }
   if (!backup.is_damaged()) co_await report.attempt(backup.claim.text(), repository.verify(session, scrub_scope::all));
@@ -272,7 +272,7 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
   operation_report report;
   const auto source = co_await open_restore_source(operation, report);
   const auto index = source.list({claim.ns, ""}, &report.warnings);
-  if (api::string_at(request, {"backup"}).empty()) co_await warn_of_separate_hosts(operation, report);
+  if (api::string_at(request, {"backup"}).empty()) co_await warn_of_other_backups(operation, source, report);
   backup_list restored;
   volume_restorer restorer{operation, source, report, restored};
   restorer.node = api::string_at(request, {"node"});
