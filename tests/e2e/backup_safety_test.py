@@ -66,6 +66,8 @@ def test_the_status_shows_what_can_be_restored(c):
             site.fails("troupe backup init", "create")
             expect_equal(set(site.states().values()), {"Unknown", "Excluded"})
 
+        volume.file.unlink()
+        expect_in("default/files is empty", site.run("backup", "restore", "--all")["stderr"])
         site.delete_claim("files")
         site.backup("restore", "files")
         annotations = site.request("GET", f"{site.claims}/files")["metadata"]["annotations"]
@@ -278,4 +280,5 @@ def test_an_archived_object_and_a_rolled_back_bucket_are_reported(c):
         site.backup("create", "files")
         expect(site.restored_copy("files") == content, "the content differs")
         bucket.server.objects = earlier
-        expect_in("is not in this destination", site.run("backup", "status", ok=(1,))["stderr"])
+        site.backup("create", "copy")
+        expect_in("the last backup of default/files went to", site.run("backup", "status", ok=(0, 1))["stderr"])

@@ -120,7 +120,15 @@ std::string newest_intact_file(const std::filesystem::path& directory, const std
                  text::escape_controls(checked.error()));
     return checked.has_value();
   };
-  return (directory / unwrap(choose_backup_file(names, lineage, is_intact))).string();
+  const auto chosen = directory / unwrap(choose_backup_file(names, lineage, is_intact));
+  for (const auto& name : names) {
+    const bool is_standard = name.starts_with("troupe-") && (name.ends_with(".backup") || name.ends_with(".part"));
+    if (!is_standard && name.find(".backup") != std::string::npos &&
+        std::filesystem::last_write_time(directory / name, error) > std::filesystem::last_write_time(chosen, error))
+      fmt::print(stderr, "warning: skipping the newer file {}, which does not have a standard name\n",
+                 text::escape_controls(name));
+  }
+  return chosen.string();
 }
 
 int run_backup_restore(const backup_command_flags& flags) {

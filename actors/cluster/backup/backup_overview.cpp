@@ -72,10 +72,14 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
   std::map<std::string, backup_list> by_uid;
   try {
     const auto destination = co_await open_volume_destination(operation, destination_use::read);
-    for (const auto& each : destination.list({}, &report.warnings))
+    const auto index = destination.list({}, &report.warnings);
+    for (const auto& each : index)
       by_uid[each.source].push_back(each);
     warn_of_damaged_leftovers(by_uid, claims, facts.lineage, report);
-    if (!destination.key.empty()) co_await warn_of_other_backups(operation, destination, report);
+    std::vector<api::object_key> saved;
+    for (const auto& each : found.claims)
+      if (each.selected || by_uid.contains(std::string(each.claim->uid()))) saved.push_back(each.claim->key());
+    co_await warn_of_other_backups(operation, index, saved, report);
   } catch (const std::runtime_error& error) {
     facts.error = error.what();
   }

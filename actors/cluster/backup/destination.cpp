@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
 
-constexpr const char* last_backup_key = "/troupe/backup/last-volume";
+std::string last_backup_key(const api::object_key& claim) { return "/troupe/backup/last/" + claim.text(); }
 
 std::string destination_key(const std::string& owner, const object_store& place) {
   return "/troupe/backup/destinations/" + owner + place.location();
@@ -157,17 +157,19 @@ task<std::vector<std::string>> destinations::separate_hosts() const {
 
 task<> destinations::remember_last_backup(const object_store& place,
                                           const policies::cluster::backup_entry& backup) const {
-  auto record = backup_row(backup);
-  record["location"] = place.location();
-  return write_backup_record(*this, last_backup_key, api::json::serialize(record));
+  const api::json::object record{
+      {"sequence", backup.sequence}, {"time", api::format_time(backup.taken)}, {"location", place.location()}};
+  return write_backup_record(*this, last_backup_key(backup.claim), api::json::serialize(record));
 }
 
-task<std::string> destinations::check_last_backup(policies::cluster::backup_list index) const {
-  const auto encoded = co_await read_backup_record(*this, last_backup_key);
+task<std::string> destinations::check_last_backup(api::object_key claim,
+                                                  const policies::cluster::backup_list& index) const {
+  const auto encoded = co_await read_backup_record(*this, last_backup_key(claim));
   const auto last = api::parse_or_empty(encoded);
-  if (last.empty() || (!index.empty() && index.back().sequence >= api::int_at(last, {"sequence"}))) co_return "";
-  co_return fmt::format("the last volume backup went to {} at {}, but is not in this destination, so newer backups may "
-                        "be elsewhere or lost",
+  const auto sequence = api::int_at(last, {"sequence"});
+  const auto is_as_new = [&](const auto& each) { return each.sequence >= sequence && each.claim == claim; };
+  if (last.empty() || std::ranges::any_of(index, is_as_new)) co_return "";
+  co_return fmt::format("the last backup of {} went to {} at {}, but is not in this destination", claim.text(),
                         api::string_at(last, {"location"}), api::string_at(last, {"time"}));
 }
 

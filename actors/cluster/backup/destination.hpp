@@ -40,10 +40,10 @@ struct destinations {
 
   /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
   task<std::vector<std::string>> separate_hosts() const;
-  /// The store remembers the last volume backup, which shows if a destination was changed or rolled back.
+  /// The store remembers the last backup of each PVC name, which shows if a destination was changed or rolled back.
   task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup) const;
-  /// Returns a warning if `index` has neither that backup nor a later one.
-  task<std::string> check_last_backup(policies::cluster::backup_list index) const;
+  /// Returns a warning if `index` has neither that backup nor a later one of the PVC.
+  task<std::string> check_last_backup(api::object_key claim, const policies::cluster::backup_list& index) const;
 
   actor_core& core;
   environment& env;

@@ -8,6 +8,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/cluster/volume_restore.hpp"
+#include <filesystem>
 #include <fmt/format.h>
 #include <set>
 
@@ -46,6 +47,12 @@ task<> take_cluster_backup(const volume_operation& operation) {
     if (error.empty() && std::get<0>(taken).empty()) error = "it was interrupted";
   }
   if (!error.empty()) throw command_error("the cluster backup failed: " + error);
+}
+
+bool is_stored_in(const object_store& store, const api::object& volume) {
+  if (!store.location().starts_with('/')) return false;
+  const auto path = std::filesystem::weakly_canonical(store.location());
+  return std::find(path.begin(), path.end(), volume.name()) != path.end();
 }
 
 /// One command or scheduled round.
@@ -121,7 +128,7 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     const auto move = policies::volumes::move_of(*current);
     if (move && move->phase != policies::volumes::volume_move::stage::deleting)
       throw command_error("the volume is moving; try again afterwards");
-    if (destination.store->location().find(fmt::format("/{}/", each.volume->name())) != std::string::npos)
+    if (is_stored_in(*destination.store, *each.volume))
       throw command_error(
           "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
     volumes.push_back({repository_of(each), describe_claim(each)});
@@ -140,7 +147,8 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     if (!backup.is_damaged()) report_.items.push_back(std::move(item));
   }
   const auto places = destinations_of(operation_);
-  co_await places.remember_last_backup(*destination.store, volumes.front().repository.backups().back());
+  for (const auto& each : volumes)
+    co_await places.remember_last_backup(*destination.store, each.repository.backups().back());
 }
 
 task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {

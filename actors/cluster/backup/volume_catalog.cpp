@@ -94,13 +94,15 @@ task<volume_destination> open_volume_destination(const volume_operation& operati
   co_return destination;
 }
 
-task<> warn_of_other_backups(const volume_operation& operation, const volume_destination& destination,
-                             operation_report& report) {
+task<> warn_of_other_backups(const volume_operation& operation, const backup_list& index,
+                             std::vector<api::object_key> claims, operation_report& report) {
+  if (claims.empty()) co_return;
   const auto places = destinations_of(operation);
   const auto hosts = co_await places.separate_hosts();
-  auto index = destination.index({});
-  const auto missing = co_await places.check_last_backup(std::move(index));
-  if (!missing.empty()) report.warnings.emplace_back(missing);
+  for (const auto& claim : claims) {
+    const auto missing = co_await places.check_last_backup(claim, index);
+    if (!missing.empty()) report.warnings.emplace_back(missing);
+  }
   for (const auto& name : hosts)
     report.warnings.emplace_back(fmt::format("node {0} has not used this backup directory, so it may have newer "
                                              "backups in its own; run 'troupe backup list' on {0}",

@@ -19,8 +19,8 @@ task<policies::cluster::volume_selection> find_local_claims(apiserver::client cl
 /// Volumes are backed up to the bucket if there is one, and otherwise to the directory.
 task<volume_destination> open_volume_destination(const volume_operation& operation, destination_use use);
 /// Another host's directory, or a former destination, may have newer volume backups.
-task<> warn_of_other_backups(const volume_operation& operation, const volume_destination& destination,
-                             operation_report& report);
+task<> warn_of_other_backups(const volume_operation& operation, const backup_list& index,
+                             std::vector<api::object_key> claims, operation_report& report);
 [[nodiscard]] api::json::object describe_backup(const backup_entry& backup, const object_store& store);
 
 /// Returns the key from which the repositories' passwords are derived, or an empty string.

@@ -67,8 +67,10 @@ void volume_destination::require_key() const {
 
 void volume_destination::remove_repository(const backup_entry& backup) const {
   // The index is last, so that a second attempt finds what an interrupted one has left.
-  for (const auto& file : store->list(repository_folder(backup)))
-    store->remove(file.first);
+  // The data is first, because its owner cannot recreate a repository that has data but no config.
+  for (const auto* part : {"data/", ""})
+    for (const auto& file : store->list(repository_folder(backup) + part))
+      store->remove(file.first);
   store->remove(check_file(backup, backup.lineage));
   store->remove(check_file(backup, lineage.id));
   for (const auto& each : backups_of(index(backup.claim), backup.lineage, backup.source))

@@ -224,11 +224,15 @@ task<> restore_missing_volumes(const volume_restorer& common, const backup_list&
     const bool has_node = nodes.find({"", std::string(policies::volumes::node_of(*each.volume))}) != nullptr;
     if (has_node && size.is_string())
       common.report.errors.emplace_back(fmt::format("{}: {}", claim.text(), size.as_string().c_str()));
-    if (has_node && size != -1) continue;
+
     auto history = index;
     std::erase_if(history, [&](const backup_entry& backup) { return backup.source != each.claim->uid(); });
     auto restorer = common;
     restorer.backup = default_backup(history, common.source.lineage).value_or(backup_entry{claim});
+    if (size == 0 && restorer.backup.bytes > 0)
+      common.report.warnings.emplace_back(
+          claim.text() + " is empty, but its backup has data; to get that data, restore the PVC by name");
+    if (has_node && size != -1) continue;
     restorer.target = claim.name;
     if (has_node) restorer.node.clear();
     co_await common.report.attempt(claim.text(), restorer.run());
@@ -272,7 +276,7 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
   operation_report report;
   const auto source = co_await open_restore_source(operation, report);
   const auto index = source.list({claim.ns, ""}, &report.warnings);
-  if (api::string_at(request, {"backup"}).empty()) co_await warn_of_other_backups(operation, source, report);
+
   backup_list restored;
   volume_restorer restorer{operation, source, report, restored};
   restorer.node = api::string_at(request, {"node"});
@@ -286,6 +290,10 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
     restorer.is_chosen = !wanted.empty();
     co_await restorer.run();
   }
+  std::vector<api::object_key> claims;
+  for (const auto& each : restored)
+    claims.push_back(each.claim);
+  if (!restorer.is_chosen) co_await report.attempt("", warn_of_other_backups(operation, index, claims, report));
   for (const auto& warning : restore_warnings(index, restored, restorer.is_chosen, operation.env->now()))
     report.warnings.emplace_back(warning);
   co_return report.result();

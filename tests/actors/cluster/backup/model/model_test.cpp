@@ -90,7 +90,7 @@ private:
                 {"step the clock", [&] { c.clock_error = (static_cast<int>(below(3)) - 1) * 480h; }},
                 {"step the clock back", [&] { c.clock_error -= 30h; }},
                 {"wait", [&] { time += static_cast<int>(below(30)) * 1h; }},
-                {"restore the cluster", [&] { restore_cluster(c, c); }},
+                {"restore the cluster", [&] { restore_cluster(c, c), restore_volumes(c); }},
                 {"clone the cluster", [&] { clone(c); }}});
   }
 
