@@ -49,6 +49,7 @@ struct backup_entry {
   std::string problem{}; ///< Why it is damaged
   /// Of a verified cluster backup: the revision that created its key for volume backups, or 0 if it has none.
   std::int64_t key_revision{};
+  std::string caveat{}; ///< Of a repository's newest backup: why it may lack data, such as a skipped hook
 
   [[nodiscard]] bool is_damaged() const { return health == backup_health::damaged; }
   [[nodiscard]] bool is_verified() const { return health == backup_health::verified; }

@@ -80,6 +80,19 @@ tl::expected<std::string, std::string> choose_existing_data(const backup_entry& 
   return tl::unexpected(std::move(message));
 }
 
+std::vector<std::string> backup_caveats(const backup_entry& backup, const api::json::object& saved,
+                                        const backup_list& index) {
+  std::vector<std::string> warnings;
+  if (const auto caveat = api::string_at(saved, {"caveat"}); !caveat.empty())
+    warnings.push_back(fmt::format("in this backup of {}, {}", backup.claim.text(), caveat));
+  for (const auto& name : api::strings_at(saved, {"group"}))
+    if (std::ranges::none_of(index,
+                             [&](const auto& each) { return each.claim.name == name && each.taken == backup.taken; }))
+      warnings.push_back(fmt::format("{} was saved together with {}, whose matching backup no longer exists",
+                                     backup.claim.text(), name));
+  return warnings;
+}
+
 std::vector<std::string> restore_warnings(const backup_list& index, const backup_list& restored, bool chosen_by_user,
                                           api::time_point now) {
   std::vector<std::string> warnings;

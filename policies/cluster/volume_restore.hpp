@@ -24,6 +24,10 @@ struct restore_target {
 [[nodiscard]] tl::expected<std::string, std::string>
 choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders, std::string_view chosen_node);
 
+/// Returns the warnings that follow from `saved`, the backup's file in the index.
+[[nodiscard]] std::vector<std::string> backup_caveats(const backup_entry& backup, const api::json::object& saved,
+                                                      const backup_list& index);
+
 /// Returns why the `restored` backups may not be the intended ones.
 [[nodiscard]] std::vector<std::string> restore_warnings(const backup_list& index, const backup_list& restored,
                                                         bool chosen_by_user, api::time_point now);

@@ -110,3 +110,15 @@ def test_waiting_backups_can_be_canceled_and_notice_a_move(c):
         first.says("running the pre hook", 120)
         lab.fleet.processes[hosts[0]].kill()
         first.says("waiting for the API server", 120)
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_a_pod_that_uses_a_replaced_directory_is_reported(c):
+    with Hosts(1) as hosts:
+        lab = Lab(c, hosts).start(claims="a")
+        lab.volume("backup", "a")
+        lab.path("a").rename(f"{lab.path('a')}.old")
+        restore = lab.begin("restore", "a")
+        expect_equal(restore.wait(180), 0)
+        expect_in("a pod still uses the former directory", restore.text())
+        lab.fails("pod writer still uses the former directory", "backup", "a")

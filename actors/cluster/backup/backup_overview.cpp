@@ -90,6 +90,8 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
     facts.supported = policies::volumes::is_local(*each.volume);
     if (!facts.backups.empty()) facts.survives = survived_by_volume(operation.settings, *each.volume, nodes);
     auto row = protection_row(facts, operation.env->now());
+    if (const auto last = default_backup(facts.backups, facts.lineage); last && !last->caveat.empty())
+      report.warnings.emplace_back(fmt::format("in the last backup of {}, {}", last->claim.text(), last->caveat));
     row["kind"] = "Volume";
     row["namespace"] = each.claim->ns();
     row["name"] = each.claim->name();

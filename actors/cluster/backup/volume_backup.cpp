@@ -132,6 +132,8 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
       throw command_error(
           "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
     volumes.push_back({repository_of(each), describe_claim(each)});
+    for (const auto& other : group)
+      api::ensure_array(volumes.back().claim, "group").emplace_back(other.claim->name());
   }
   co_await save_volumes_together(session, destination, volumes);
   for (const auto& each : volumes) {
@@ -140,6 +142,7 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     if (!each.error.empty()) report_.errors.emplace_back(fmt::format("{}: {}", backup.claim.text(), each.error));
     if (const auto warning = api::string_at(each.result, {"warning"}); !warning.empty())
       report_.warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
+    if (!backup.caveat.empty()) report_.warnings.emplace_back(backup.claim.text() + ": " + backup.caveat);
     if (backup.bytes == 0 && std::ranges::any_of(each.repository.backups(), &backup_entry::bytes))
       report_.warnings.emplace_back(backup.claim.text() + " is now empty, so its last backup with data is kept");
     auto item = describe_backup(backup, *destination.store);

@@ -63,8 +63,10 @@ void volume_repository::list_files() {
   backups_ = backups_of(destination_.index(owner_.claim), owner_.lineage, owner_.source);
   files_ = folder_->list("");
   check_.apply(backups_, files_, destination_.key_hash());
-  if (!backups_.empty() && destination_.saved_claim(backups_.back()).empty())
-    backups_.back().set_damaged("its file in the index is corrupt");
+  if (backups_.empty()) return;
+  const auto saved = destination_.saved_claim(backups_.back());
+  backups_.back().caveat = api::string_at(saved, {"caveat"});
+  if (saved.empty()) backups_.back().set_damaged("its file in the index is corrupt");
 }
 
 bool volume_repository::has_changed() const {
@@ -348,6 +350,7 @@ task<> save_volumes_together(repository_jobs& jobs, const volume_destination& de
   }
   if (results.size() != group.size()) throw command_error("the node did not report every volume");
   for (std::size_t i = 0; i < group.size(); ++i) {
+    group[i].claim["caveat"] = text::valid_utf8(api::string_at(results[i], {"caveat"}).substr(0, 500));
     group[i].repository.commit_backup(taken, results[i], group[i].claim);
     group[i].result = results[i].as_object();
   }

@@ -47,7 +47,10 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
   volumes.emplace_back(repository.restore_job(backup)).as_object()["overwrite"] = overwrite;
   std::string failure;
   try {
-    co_await session.run("restore", volumes);
+    const auto results = co_await session.run("restore", volumes);
+    if (!results.empty() && api::bool_at(results[0], {"staleMount"}))
+      report.warnings.emplace_back(
+          fmt::format("a pod still uses the former directory of {}/{}; delete the pod", backup.claim.ns, target));
     co_return;
   } catch (const unreadable_backup& error) {
     failure = error.what();
@@ -60,6 +63,8 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
 task<> volume_restorer::extract(api::object_ptr volume) const {
   if (reuses_data) co_return;
   require_backup();
+  for (const auto& each : backup_caveats(backup, source.saved_claim(backup), source.index({backup.claim.ns, ""})))
+    report.warnings.emplace_back(each);
   node_session session(operation, *source.store, node, fmt::format("{}/{}", backup.claim.ns, target));
   co_await session.hold(run_job(session, volume));
 }

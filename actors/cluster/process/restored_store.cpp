@@ -35,12 +35,12 @@ restored_store::create(const std::string& path, storage::backup::restore_config 
 }
 
 tl::expected<void, std::string> restored_store::add(storage::backup::entry e) {
-  if (auto ok = content_->add(std::move(e)); !ok) return failed(ok.error().text());
+  if (auto ok = content_.value().add(std::move(e)); !ok) return failed(ok.error().text());
   return {};
 }
 
 tl::expected<storage::mvcc::revision, std::string> restored_store::complete() {
-  auto newest = content_->finish();
+  auto newest = content_.value().finish();
   if (!newest) return failed(newest.error().text());
   if (auto ok = directory_.complete(); !ok) return failed(ok.error().text());
   return *newest;

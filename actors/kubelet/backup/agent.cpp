@@ -22,7 +22,6 @@ struct volume_sizer_state {
 
 api::json::value reported_volume_size(const std::string& path, std::chrono::steady_clock::time_point deadline) {
   if (!std::filesystem::exists(path)) return -1;
-  if (std::filesystem::is_empty(path)) return 0;
   const auto size = measure_volume(path, [deadline] { return std::chrono::steady_clock::now() < deadline; });
   if (!size.error.empty()) throw std::runtime_error(size.error);
   return size.complete ? api::json::value(size.bytes) : api::json::value();

@@ -45,7 +45,7 @@ task<api::json::array> dispatch_backup_job(backup_job& job, std::string kind, ap
   if (kind == "backup")
     results = co_await save_volumes(job, volumes);
   else if (kind == "restore")
-    co_await restore_volume(job, volumes);
+    results = co_await restore_volume(job, volumes);
   else if (kind == "prune")
     prune_repositories(job, volumes);
   else if (kind == "check")

@@ -53,7 +53,7 @@ private:
 
 /// Returns one result for each volume.
 task<api::json::array> save_volumes(backup_job& job, api::json::array volumes);
-task<> restore_volume(backup_job& job, api::json::array volumes);
+task<api::json::array> restore_volume(backup_job& job, api::json::array volumes);
 /// These two return {"error": restic's message}, which is empty on success. They throw if the node has a problem.
 [[nodiscard]] api::json::object check_repository(backup_job& job, const api::json::value& volume);
 [[nodiscard]] api::json::object drill_restore(backup_job& job, const api::json::value& volume);

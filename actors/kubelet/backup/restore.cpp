@@ -96,14 +96,18 @@ api::json::object restic_verification_result(const std::function<void()>& verify
 
 } // namespace
 
-task<> restore_volume(backup_job& job, api::json::array volumes) {
+task<api::json::array> restore_volume(backup_job& job, api::json::array volumes) {
   co_await check_restore_target(job, volumes);
   const auto path = job.path_of(volumes.at(0));
   const auto scratch = create_scratch_beside(job, volumes.at(0));
   stage_restored_volume(job, volumes.at(0), scratch);
   const bool replaces = co_await check_restore_target(job, volumes);
   job.channel->throw_if_canceled();
-  install_volume(scratch + "/data", path, api::string_at(volumes.at(0), {"volume"}), replaces);
+  const auto name = api::string_at(volumes.at(0), {"volume"});
+  api::json::array results;
+  results.emplace_back(api::json::object_kind).as_object()["staleMount"] = is_volume_mounted(name);
+  install_volume(scratch + "/data", path, name, replaces);
+  co_return results;
 }
 
 api::json::object check_repository(backup_job& job, const api::json::value& volume) {

@@ -3,6 +3,7 @@
 #include "actors/kubelet/backup/restic.hpp"
 #include "actors/kubelet/volumes/volume_space.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/owned/mounts.hpp"
 #include "net/owned/tree_copy.hpp"
 #include "policies/kubelet/volumes/backup_rules.hpp"
 #include <filesystem>
@@ -52,6 +53,22 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
     if (!writer.uid.empty()) writers.push_back(std::move(writer));
   }
   co_return writers;
+}
+
+/// A pod keeps its mount if the directory is replaced, so the backup would miss the pod's data.
+void require_same_directories(const backup_job& job, const api::json::array& volumes,
+                              const std::vector<volume_writer>& writers) {
+  const auto points = net::owned::mount_points("");
+  for (const auto& volume : volumes)
+    for (const auto& writer : writers) {
+      const auto suffix =
+          fmt::format("/{}/volumes/troupe~local/{}/mount", writer.uid, api::string_at(volume, {"volume"}));
+      for (const auto& point : points)
+        if (std::error_code error;
+            point.ends_with(suffix) && !std::filesystem::equivalent(point, job.path_of(volume), error) && !error)
+          throw command_error(fmt::format("{} was replaced, and pod {} still uses the former directory; delete the pod",
+                                          job.path_of(volume), writer.name));
+    }
 }
 
 /// Updates the copies. With a `freeze`, it fails unless the pods were frozen throughout.
@@ -144,7 +161,8 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
   return staged;
 }
 
-api::json::array upload_staged_copies(const backup_job& job, const std::vector<staged_volume>& staged) {
+api::json::array upload_staged_copies(const backup_job& job, const std::vector<staged_volume>& staged,
+                                      const std::string& caveat) {
   api::json::array results;
   job.channel->report("progress", "saving");
   for (const auto& volume : staged) {
@@ -153,6 +171,7 @@ api::json::array upload_staged_copies(const backup_job& job, const std::vector<s
     results.push_back(api::json::object{{"snapshot", api::string_at(summary, {"snapshot_id"})},
                                         {"bytes", api::int_at(summary, {"total_bytes_processed"})},
                                         {"warning", volume.warning},
+                                        {"caveat", caveat},
                                         {"addedBytes", api::int_at(summary, {"data_added"})}});
   }
   return results;
@@ -178,6 +197,12 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
   auto staged = prepare_staging(job, volumes);
   update_staged_copies(job, staged, net::owned::copy_mode::live, nullptr);
   const auto writers = co_await find_volume_writers(job, volumes);
+  require_same_directories(job, volumes, writers);
+  const auto pods = co_await job.pods_using(volumes);
+  std::string caveat;
+  for (const auto& pod : pods)
+    if (caveat.empty())
+      caveat = policies::node::backup_caveat(*pod, std::ranges::count(writers, pod->uid(), &volume_writer::uid) > 0);
   for (const auto& writer : writers) {
     if (!writer.rules.post_hook.empty()) job.run_later(writer.hook("post", writer.rules.post_hook));
     if (writer.rules.pre_hook.empty()) continue;
@@ -193,7 +218,7 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
   const auto failure = co_await job.resume_pods();
   job.save_journal();
   if (!failure.empty()) throw command_error(failure);
-  co_return upload_staged_copies(job, staged);
+  co_return upload_staged_copies(job, staged, caveat);
 }
 
 void prune_repositories(backup_job& job, const api::json::array& volumes) {

@@ -3,6 +3,7 @@
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
@@ -72,6 +73,18 @@ tl::expected<pod_backup_rules, std::string> backup_rules_of(corev1::pod pod) {
   for (const auto container : pod.spec().containers())
     if (rules.container.empty()) rules.container = container.name();
   return rules;
+}
+
+std::string backup_caveat(const api::object& pod, bool is_running) {
+  constexpr std::string_view prefix = "troupe.dev/backup-";
+  constexpr std::array<std::string_view, 5> known{"pre-hook", "post-hook", "hook-timeout", "hook-container",
+                                                  "freeze-timeout"};
+  for (const auto& each : pod.annotations())
+    if (const std::string_view key = each.key();
+        key.starts_with(prefix) && std::ranges::count(known, key.substr(prefix.size())) == 0)
+      return fmt::format("the annotation {} of pod {} is unknown, and was ignored", key, pod.name());
+  if (is_running || api::string_at(pod.annotations(), {"troupe.dev/backup-pre-hook"}).empty()) return {};
+  return fmt::format("pod {} was not running, so its pre hook was skipped", pod.name());
 }
 
 std::string freezer_file(std::string_view process_cgroups, std::string_view pod_uid) {

@@ -19,6 +19,8 @@ struct pod_backup_rules {
 
 /// Reads the pod's annotations.
 [[nodiscard]] tl::expected<pod_backup_rules, std::string> backup_rules_of(corev1::pod pod);
+/// Returns why a backup does not do what the pod's annotations ask for, or an empty string.
+[[nodiscard]] std::string backup_caveat(const api::object& pod, bool is_running);
 
 /// Returns the control file that freezes a whole pod, given /proc/PID/cgroup of one of its processes. The result is
 /// empty if the process is not in a cgroup of that pod.

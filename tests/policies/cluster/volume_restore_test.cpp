@@ -14,6 +14,9 @@ TEST(volume_restore_test, a_restore_names_the_backups_that_it_leaves_out) {
   EXPECT_TRUE(restore_warnings(index, {data, wal}, false, {}).at(0).ends_with("--backup aaaaaaaa"));
   EXPECT_TRUE(restore_warnings(index, {data}, true, {}).at(0).ends_with("--backup cccccccc"));
   EXPECT_TRUE(restore_warnings({data, clone}, {data}, false, {}).at(0).starts_with("lineage 01234567 has a newer"));
+  const auto saved = api::parse_or_empty(R"({"group": ["data", "wal"]})");
+  EXPECT_TRUE(backup_caveats(data, saved, index).empty());
+  EXPECT_EQ(backup_caveats(data, saved, {data}).size(), 1U);
 }
 
 TEST(volume_restore_test, a_pvc_keeps_its_metadata_and_its_schedule_but_not_its_binding) {

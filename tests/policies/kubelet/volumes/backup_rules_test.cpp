@@ -90,5 +90,16 @@ TEST(backup_rules, restic_output_separates_repository_errors_from_host_errors) {
   EXPECT_TRUE(output.has_host_error);
 }
 
+TEST(backup_caveat_test, names_skipped_and_misspelled_hooks) {
+  const auto caveat = [](const char* annotation, bool is_running) {
+    api::json::object pod;
+    api::set_at(pod, {"metadata", "annotations", annotation}, "sync");
+    return backup_caveat(*api::object::make(pod), is_running);
+  };
+  EXPECT_EQ(caveat("troupe.dev/backup-pre-hook", true), "");
+  EXPECT_TRUE(caveat("troupe.dev/backup-pre-hook", false).ends_with("was skipped"));
+  EXPECT_TRUE(caveat("troupe.dev/backup-prehook", true).ends_with("was ignored"));
+}
+
 } // namespace
 } // namespace troupe::policies::node
