@@ -92,14 +92,16 @@ bool is_backup_due(const backup_list& history, api::duration interval, api::time
 backup_list expired_backups(const backup_list& history, std::size_t retention) {
   backup_list expired;
   std::size_t usable = 0;
-  bool has_verified = false, has_data = false;
+  bool has_verified = false, has_data = false, has_complete = false;
   std::set<std::int64_t> keys{0};
+  // A backup that skipped a hook may lack a dump, so the newest one without a caveat also stays.
   for (auto each = history.rbegin(); each != history.rend(); ++each) {
     bool stays = usable < retention;
     if (!each->is_damaged()) {
       ++usable;
       if (each->is_verified() && !std::exchange(has_verified, true)) stays = true;
       if (each->bytes > 0 && !std::exchange(has_data, true)) stays = true;
+      if (each->caveat.empty() && !std::exchange(has_complete, true)) stays = true;
       if (keys.insert(each->key_revision).second) stays = true;
     }
     if (!stays) expired.push_back(*each);

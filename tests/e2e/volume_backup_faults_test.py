@@ -122,3 +122,18 @@ def test_a_pod_that_uses_a_replaced_directory_is_reported(c):
         expect_equal(restore.wait(180), 0)
         expect_in("a pod still uses the former directory", restore.text())
         lab.fails("pod writer still uses the former directory", "backup", "a")
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_the_last_backup_with_a_hook_outlives_the_pod(c):
+    with Hosts(1) as hosts:
+        lab = Lab(c, hosts).start("--backup-retention", "1", claims="a")
+        lab.annotate(pre_hook="true")
+        (hooked,) = lab.volume("backup", "a")
+        lab.k.run("delete", "pod", "writer")
+        lab.volume("backup", "a")
+        backup = lab.begin("backup", "a")
+        expect_equal(backup.wait(180), 0)
+        expect_in("the pre hook was skipped", backup.text())
+        kept, _ = lab.volume("list", "--backups")
+        expect_equal(kept["id"], hooked["id"])

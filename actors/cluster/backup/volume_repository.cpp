@@ -63,10 +63,13 @@ void volume_repository::list_files() {
   backups_ = backups_of(destination_.index(owner_.claim), owner_.lineage, owner_.source);
   files_ = folder_->list("");
   check_.apply(backups_, files_, destination_.key_hash());
-  if (backups_.empty()) return;
-  const auto saved = destination_.saved_claim(backups_.back());
-  backups_.back().caveat = api::string_at(saved, {"caveat"});
-  if (saved.empty()) backups_.back().set_damaged("its file in the index is corrupt");
+  // Retention keeps the newest backup without a caveat, so older ones need not be read.
+  for (auto each = backups_.rbegin(); each != backups_.rend(); ++each) {
+    const auto saved = destination_.saved_claim(*each);
+    each->caveat = api::string_at(saved, {"caveat"});
+    if (saved.empty()) each->set_damaged("its file in the index is corrupt");
+    if (each->caveat.empty() && !each->is_damaged()) break;
+  }
 }
 
 bool volume_repository::has_changed() const {
@@ -203,6 +206,7 @@ void volume_repository::save_check() const {
 }
 
 task<> volume_repository::verify(repository_jobs& jobs, scrub_scope scope) {
+  list_files();
   co_await inspect(jobs, scope);
   save_check();
 }
@@ -258,7 +262,8 @@ task<> volume_repository::collect_garbage(repository_jobs& jobs) {
   check_.problems.clear();
   list_files();
   check_.set_inventory(files_);
-  co_await verify(jobs, scrub_scope::none);
+  co_await inspect(jobs, scrub_scope::none);
+  save_check();
   if (failure) std::rethrow_exception(failure);
 }
 
@@ -312,7 +317,12 @@ void volume_repository::commit_backup(api::time_point taken, const api::json::va
   backup.sequence = next_sequence(destination_.index(owner_.claim), taken);
   if (!policies::cluster::parse_index_file(index_file(backup))) throw command_error("restic did not report a snapshot");
   if (!folder_->read("config", 0, 0)) throw command_error(folder_->location() + " disappeared during the backup");
-  destination_.store->write(index_file(backup), api::json::serialize(claim));
+  const bool had_hook = !backups_.empty() && api::bool_at(destination_.saved_claim(backups_.back()), {"hook"});
+  auto saved = claim;
+  saved["hook"] = api::bool_at(result, {"hook"}, had_hook);
+  saved["caveat"] = text::valid_utf8(api::string_at(result, {"caveat"}).substr(0, 500));
+  if (had_hook && !api::find(result, {"hook"})) saved["caveat"] = "no pod was running, so the pre hook was skipped";
+  destination_.store->write(index_file(backup), api::json::serialize(saved));
   spdlog::info("volume_backup: saved pvc={} id={}", backup.claim.text(), backup.id);
   list_files();
   check_.has_leftovers = false;
@@ -337,11 +347,19 @@ task<> save_volumes_together(repository_jobs& jobs, const volume_destination& de
     volumes.push_back(std::move(volume));
   }
   const auto taken = destination.now();
-  std::string full;
+  std::string full, rejected;
   try {
     results = co_await jobs.run("backup", volumes);
   } catch (const destination_full& error) {
     full = error.what();
+  } catch (const unreadable_backup& error) {
+    rejected = error.what();
+  }
+  if (!rejected.empty()) {
+    // The earlier backups may be unreadable too.
+    for (auto& each : group)
+      co_await each.repository.verify(jobs, scrub_scope::metadata);
+    throw command_error(rejected);
   }
   if (!full.empty()) {
     for (auto& each : group)
@@ -350,7 +368,7 @@ task<> save_volumes_together(repository_jobs& jobs, const volume_destination& de
   }
   if (results.size() != group.size()) throw command_error("the node did not report every volume");
   for (std::size_t i = 0; i < group.size(); ++i) {
-    group[i].claim["caveat"] = text::valid_utf8(api::string_at(results[i], {"caveat"}).substr(0, 500));
+
     group[i].repository.commit_backup(taken, results[i], group[i].claim);
     group[i].result = results[i].as_object();
   }

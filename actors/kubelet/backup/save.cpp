@@ -218,7 +218,13 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
   const auto failure = co_await job.resume_pods();
   job.save_journal();
   if (!failure.empty()) throw command_error(failure);
-  co_return upload_staged_copies(job, staged, caveat);
+  auto results = upload_staged_copies(job, staged, caveat);
+  // Without a running pod, only the previous backup shows whether the volume needs a hook.
+  const bool has_hook = std::ranges::any_of(writers, [](const auto& each) { return !each.rules.pre_hook.empty(); });
+  if (!writers.empty())
+    for (auto& each : results)
+      each.as_object()["hook"] = has_hook;
+  co_return results;
 }
 
 void prune_repositories(backup_job& job, const api::json::array& volumes) {

@@ -13,9 +13,7 @@ using chunks = std::string;
 /// reads only the headers, and `prune` stops if data is missing. Its requests pass through the production proxy.
 class fake_restic {
 public:
-  struct failure : command_error {
-    using command_error::command_error;
-  };
+  using failure = unreadable_backup;
   static constexpr std::size_t pack_bytes = 1000;
 
   fake_restic(object_store& store, std::string kind, const api::json::value& volume, std::uint64_t& nonce)

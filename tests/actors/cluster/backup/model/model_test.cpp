@@ -303,8 +303,8 @@ TEST(backup_model_test, keeps_its_invariants) {
   });
 }
 
-struct full_destination_test : testing::Test, backup_world {
-  full_destination_test() {
+struct failed_backup_test : testing::Test, backup_world {
+  failed_backup_test() {
     c.claims["a"] = {"u", "n"};
     c.retention = 5;
     save("abc");
@@ -319,7 +319,7 @@ struct full_destination_test : testing::Test, backup_world {
   model_cluster c;
 };
 
-TEST_F(full_destination_test, a_lower_retention_frees_space_before_the_backup) {
+TEST_F(failed_backup_test, a_lower_retention_frees_space_before_the_backup) {
   EXPECT_THROW(save("ghi"), command_error);
   c.retention = 1;
   save("jkl");
@@ -327,10 +327,16 @@ TEST_F(full_destination_test, a_lower_retention_frees_space_before_the_backup) {
   EXPECT_EQ(extract(c, list(c)[0]), "jkl");
 }
 
-TEST_F(full_destination_test, a_backup_that_does_not_fit_leaves_room_for_smaller_ones) {
+TEST_F(failed_backup_test, a_backup_that_does_not_fit_leaves_room_for_smaller_ones) {
   EXPECT_THROW(save("ghijkl"), command_error);
   save("m");
   EXPECT_EQ(list(c).size(), 3U);
+}
+
+TEST_F(failed_backup_test, a_backup_that_restic_rejects_marks_the_earlier_ones) {
+  ++disk->files.lower_bound(std::string(volumes_folder) + "repositories/shop/a/u/index/")->second.back();
+  EXPECT_THROW(save("a"), command_error);
+  EXPECT_TRUE(std::ranges::any_of(list(c), &backup_entry::is_damaged));
 }
 
 } // namespace
