@@ -334,9 +334,10 @@ TEST_F(failed_backup_test, a_backup_that_does_not_fit_leaves_room_for_smaller_on
 }
 
 TEST_F(failed_backup_test, a_backup_that_restic_rejects_marks_the_earlier_ones) {
-  ++disk->files.lower_bound(std::string(volumes_folder) + "repositories/shop/a/u/index/")->second.back();
+  for (auto& [name, content] : disk->files)
+    if (name.find("/u/index/") != std::string::npos) ++content.back();
   EXPECT_THROW(save("a"), command_error);
-  EXPECT_TRUE(std::ranges::any_of(list(c), &backup_entry::is_damaged));
+  EXPECT_TRUE(std::ranges::all_of(list(c), &backup_entry::is_damaged));
 }
 
 } // namespace
