@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <map>
+#include <set>
+#include <sstream>
 #include <sys/mount.h>
 #include <sys/stat.h>
 
@@ -73,6 +75,18 @@ std::vector<std::string> mount_points(const std::string& path) {
     if (auto point = mount_point_in(line); point == path || is_inside(point, path)) out.push_back(std::move(point));
   std::sort(out.begin(), out.end());
   return out;
+}
+
+bool has_hidden_mount(const std::string& path) {
+  std::set<std::pair<std::string, std::string>> sources;
+  std::ifstream table("/proc/thread-self/mountinfo");
+  for (std::string line; std::getline(table, line);) {
+    if (mount_point_in(line) != path) continue;
+    std::string id, parent, device, root;
+    std::istringstream(line) >> id >> parent >> device >> root;
+    sources.emplace(device, root);
+  }
+  return sources.size() > 1;
 }
 
 containing_mount mount_of(const std::string& path) {

@@ -8,6 +8,9 @@ namespace troupe::net::owned {
 /// once for each mount that is stacked on it.
 [[nodiscard]] std::vector<std::string> mount_points(const std::string& path);
 
+/// Whether a mount at a canonical path hides a mount of another directory there.
+[[nodiscard]] bool has_hidden_mount(const std::string& path);
+
 struct containing_mount {
   std::string mount_point;
   bool is_shared = false, is_slave = false;

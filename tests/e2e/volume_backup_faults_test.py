@@ -125,6 +125,35 @@ def test_a_pod_that_uses_a_replaced_directory_is_reported(c):
 
 
 @long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_a_replaced_sub_path_and_a_covered_volume_are_reported(c):
+    with Hosts(1) as hosts:
+        mounts = [{"name": "a", "mountPath": "/a"}, {"name": "a", "mountPath": "/b", "subPath": "db"}]
+        lab = Lab(c, hosts).start(claims="a", volumeMounts=mounts)
+        for is_replaced in False, True:
+            backup = lab.begin("backup", "a")
+            expect_equal((backup.wait(180), 'subPath "db" was replaced' in backup.text()), (0, is_replaced))
+            (lab.path("a") / "db").rename(lab.path("a") / f"db-{is_replaced}")
+            (lab.path("a") / "db").mkdir()
+        expect_equal(hosts[0].start("mount", "-t", "tmpfs", "disk", lab.path("a")).wait(), 0)
+        lab.fails("pod writer still uses the former directory", "backup", "a")
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_the_post_hook_follows_a_pre_hook_that_outlives_the_node(c):
+    with Hosts(1) as hosts:
+        lab = Lab(c, hosts).start(claims="a")
+        path = lab.path("a")
+        pre_hook = "touch /a/started; until [ -e /a/post ]; do usleep 50000; done; touch /a/lock /a/ended"
+        lab.annotate(pre_hook=pre_hook, post_hook="rm -f /a/lock; touch /a/post", hook_timeout="10s")
+        lab.begin("backup", "a")
+        wait_for("the pre hook", (path / "started").exists)
+        lab.fleet.processes[hosts[0]].kill()
+        lab.fleet.again(hosts[0])
+        wait_for("the cleanup", lambda: (path / "ended").exists() and not lab.leftovers())
+        expect(not (path / "lock").exists(), "the application is still locked")
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
 def test_the_last_backup_with_a_hook_outlives_the_pod(c):
     with Hosts(1) as hosts:
         lab = Lab(c, hosts).start("--backup-retention", "1", claims="a")

@@ -42,7 +42,7 @@ class Lab:
             "volumes": [{"name": name, **sources.get(name, {"emptyDir": {}})} for name in "ab"],
         }
         mounts = [{"name": name, "mountPath": f"/{name}"} for name in "ab"]
-        self.k.apply(pod("writer", WRITER, spec=spec, volumeMounts=mounts, **fields))
+        self.k.apply(pod("writer", WRITER, spec=spec, **{"volumeMounts": mounts, **fields}))
 
     def begin(self, *args):
         return self.hosts[0].start(self.fleet.bench.troupe, "volume", *args, "--data-dir", self.hosts[0].data)

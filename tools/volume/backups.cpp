@@ -96,7 +96,8 @@ int run_backup_command(const std::string& verb, const backup_flags& flags) {
 
 void declare_restore_flags(CLI::App& command, backup_flags& flags) {
   declare_claim_flags(command, flags);
-  command.add_option("--backup", flags.backup, "ID or time of the backup (default: the newest)");
+  command.add_option("--backup", flags.backup, "ID or time of the backup (default: the newest)")
+      ->check([](const std::string& id) { return std::string(id.empty() ? "the value is empty" : ""); });
   command.add_option("--to", flags.to, "Name of another PVC to restore into. It is created if necessary");
   command.add_option("--node", flags.node, "Node for a new volume, or for one whose node was removed");
   command.add_flag("--overwrite", flags.overwrite, "Replace the data in the volume. No pod may be using it");

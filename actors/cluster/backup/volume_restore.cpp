@@ -220,6 +220,8 @@ task<> volume_restorer::run() {
 task<> restore_missing_volumes(const volume_restorer& common, const backup_list& index, std::string ns) {
   const auto& operation = common.operation;
   const auto found = co_await find_local_claims(operation.api_client(), ns);
+  if (!ns.empty() && found.claims.empty() && index.empty())
+    common.report.warnings.emplace_back(fmt::format("namespace {:?} has no local volumes and no backups", ns));
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   const auto sizes = co_await measure_volumes(operation, found.claims, 0);
   std::set<api::object_key> named;

@@ -122,10 +122,27 @@ task<bool> backup_job::await_hook(hook_result_ptr result, std::chrono::milliseco
 }
 
 task<> backup_job::run_pre_hook(backup_hook hook) {
+  journal_["preHookContainer"] = hook.container;
+  save_journal();
   const auto result = queue_hook(hook);
   co_await await_hook(result, std::chrono::milliseconds(0));
   channel->throw_if_canceled();
+  journal_.erase("preHookContainer");
+  save_journal();
   if (!result->failure.empty()) throw command_error(result->failure);
+}
+
+task<> backup_job::outlast_pre_hook(backup_hook post) {
+  const auto existing = co_await cri().list();
+  if (std::ranges::none_of(existing->containers, [&](const auto& each) {
+        return each.id == post.container && each.state == runtime::container_state::running;
+      }))
+    co_return;
+  queue_hook(post); // The pre hook has usually ended, and the application should not wait for its timeout.
+  for (const auto deadline = steady_now() + post.timeout; steady_now() < deadline;) {
+    channel->throw_if_canceled();
+    co_await wait_for(core_, std::chrono::milliseconds(200));
+  }
 }
 
 std::string backup_job::path_of(const api::json::value& volume) const {
@@ -182,6 +199,8 @@ task<std::string> backup_job::resume_pods() {
                            std::chrono::milliseconds(api::int_at(saved, {"timeoutMs"}))};
     // If the node is stopping, this throws, and the hook stays in the journal for the next start.
     co_await cri().status();
+    if (hook.container == api::string_at(journal_, {"preHookContainer"}) && !last_hooks_.contains(hook.container))
+      co_await outlast_pre_hook(hook);
     const auto result = queue_hook(hook);
     const bool finished = co_await await_hook(result, canceled_hook_grace);
     if (!finished) co_await cri().status();
@@ -189,6 +208,7 @@ task<std::string> backup_job::resume_pods() {
       failure = finished ? result->failure : hook.label + " has not finished, and continues in the background";
   }
   journal_.erase("hooks");
+  journal_.erase("preHookContainer");
   co_return failure;
 }
 

@@ -42,6 +42,8 @@ public:
 
 private:
   hook_result_ptr queue_hook(const backup_hook& hook);
+  /// Waits for the timeout of a pre hook that an earlier process started, because no runtime reports its end.
+  task<> outlast_pre_hook(backup_hook post);
   /// Returns false if the hook is still running `grace` after the job was canceled.
   task<bool> await_hook(hook_result_ptr result, std::chrono::milliseconds grace);
 

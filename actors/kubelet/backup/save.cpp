@@ -25,6 +25,7 @@ struct staged_volume {
 struct volume_writer {
   std::string uid{}, name{}, freezer{}, hook_container{};
   policies::node::pod_backup_rules rules{};
+  std::vector<std::string> containers{}; ///< The names of those that run
 
   [[nodiscard]] backup_hook hook(std::string_view kind, const std::vector<std::string>& command) const {
     if (hook_container.empty())
@@ -46,6 +47,7 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
       if (uid == container.config.labels.end() || uid->second != pod->uid()) continue;
       if (container.state != runtime::container_state::running) continue;
       writer.uid = uid->second;
+      writer.containers.push_back(container.config.name);
       if (container.config.name == writer.rules.container) writer.hook_container = container.id;
       const auto groups = runtime::files::read(fmt::format("/proc/{}/cgroup", container.pid));
       if (writer.freezer.empty()) writer.freezer = policies::node::freezer_file(groups.value_or(""), writer.uid);
@@ -55,20 +57,45 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
   co_return writers;
 }
 
-/// A pod keeps its mount if the directory is replaced, so the backup would miss the pod's data.
-void require_same_directories(const backup_job& job, const api::json::array& volumes,
-                              const std::vector<volume_writer>& writers) {
+/// Returns a caveat if a running container has mounted a subPath of `directory` that now names another file.
+std::string replaced_sub_path(const volume_writer& writer, const std::string& directory,
+                              const std::vector<std::string>& points) {
+  for (const auto& container : writer.containers) {
+    const auto pins = fmt::format("/{}/containers/{}/subpaths/", writer.uid, container);
+    for (const auto& point : points) {
+      if (point.find(pins) == std::string::npos) continue;
+      std::error_code error;
+      const std::string source = std::filesystem::read_symlink(point + ".source", error);
+      if (source.starts_with(directory + "/") && !std::filesystem::equivalent(point, source, error))
+        return fmt::format("subPath {:?} was replaced, so the backup lacks what pod {} writes there; restart the pod",
+                           source.substr(directory.size() + 1), writer.name);
+    }
+  }
+  return {};
+}
+
+/// A pod keeps its mount if a directory is replaced, so the backup would miss the pod's data. This fails for a whole
+/// volume. For a subPath it returns a caveat, because the rest of the volume still needs its backup.
+std::string check_pod_mounts(const backup_job& job, const api::json::array& volumes,
+                             const std::vector<volume_writer>& writers) {
   const auto points = net::owned::mount_points("");
+  std::string caveat;
   for (const auto& volume : volumes)
     for (const auto& writer : writers) {
       const auto suffix =
           fmt::format("/{}/volumes/troupe~local/{}/mount", writer.uid, api::string_at(volume, {"volume"}));
-      for (const auto& point : points)
-        if (std::error_code error;
-            point.ends_with(suffix) && !std::filesystem::equivalent(point, job.path_of(volume), error) && !error)
+      for (const auto& point : points) {
+        if (!point.ends_with(suffix)) continue;
+        std::error_code error;
+        // A mount over the volume propagates to `point`, but not into the containers.
+        if ((!std::filesystem::equivalent(point, job.path_of(volume), error) && !error) ||
+            net::owned::has_hidden_mount(point))
           throw command_error(fmt::format("{} was replaced, and pod {} still uses the former directory; delete the pod",
                                           job.path_of(volume), writer.name));
+      }
+      if (caveat.empty()) caveat = replaced_sub_path(writer, job.path_of(volume), points);
     }
+  return caveat;
 }
 
 /// Updates the copies. With a `freeze`, it fails unless the pods were frozen throughout.
@@ -197,9 +224,8 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
   auto staged = prepare_staging(job, volumes);
   update_staged_copies(job, staged, net::owned::copy_mode::live, nullptr);
   const auto writers = co_await find_volume_writers(job, volumes);
-  require_same_directories(job, volumes, writers);
+  auto caveat = check_pod_mounts(job, volumes, writers);
   const auto pods = co_await job.pods_using(volumes);
-  std::string caveat;
   for (const auto& pod : pods)
     if (caveat.empty())
       caveat = policies::node::backup_caveat(*pod, std::ranges::count(writers, pod->uid(), &volume_writer::uid) > 0);

@@ -148,6 +148,11 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
                                            errno == EXDEV ? "a link leads out of the volume" : std::strerror(errno)));
     auto name = std::to_string(number - 1);
     const bool pinned = !pins.empty() && bind(target.number(), pins, name);
+    // With this link, a backup notices that the subPath was replaced while the container runs.
+    if (const auto link = pins + "/" + name + ".source"; pinned && !m.has_content) {
+      fs::remove(link);
+      fs::create_symlink(fs::path(m.mount.host_path) / m.sub_path, link);
+    }
     out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
   }
   for (const auto& nested : policies::node::nested_mounts(mounts))

@@ -53,6 +53,7 @@ KNOWN = [
     Moved(r"(?<=^directory file /)volume-subpaths/[^/]+/([^/]+)/", r"containers/\1/subpaths/"),
     Moved(r"^(directory file /containers/[^/]+)/[0-9a-f]{8}$", r"\1/0"),
     Accepted(r"directory file /containers/[^/]+/subpaths", r"\['drwx------', 0, 0, 0]", ABSENT),
+    Accepted(r"directory file /containers/[^/]+/subpaths/\d+\.source", ANY, ABSENT),
     Accepted(r"directory file /(volumes|volume-subpaths(/[^/]+){0,2}|plugins(/kubernetes.io~empty-dir.*)?)", ABSENT, ANY),
     # Deleting the data directory must not reach the files of a local PersistentVolume.
     Accepted(r"directory file /volumes/kubernetes.io~local-volume.*", ABSENT, ANY),
