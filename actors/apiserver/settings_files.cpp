@@ -44,7 +44,7 @@ kubeconfig_context current_kubeconfig_context(const std::string& content) {
 }
 
 /// Keeps only the current context, so that other credentials in the file stay on this host.
-settings::text_or_error flatten_kubeconfig(const std::string& path) {
+error_or<std::string> flatten_kubeconfig(const std::string& path) {
   auto content = settings::read_setting_file(path);
   if (!content) return content;
   auto current = current_kubeconfig_context(*content);
@@ -98,7 +98,7 @@ std::string authentication_config_error(const std::string& content) {
   return parsed ? "" : parsed.error();
 }
 
-tl::expected<std::set<std::string>, std::string> manifest_files(const std::vector<std::string>& directories) {
+error_or<std::set<std::string>> manifest_files(const std::vector<std::string>& directories) {
   std::set<std::string> out;
   for (const auto& directory : directories) {
     std::error_code error;
@@ -112,7 +112,7 @@ tl::expected<std::set<std::string>, std::string> manifest_files(const std::vecto
 }
 
 /// Replaces an AdmissionConfiguration by the manifests in its directories, which other hosts lack.
-settings::text_or_error flatten_admission_config(const std::string& path) {
+error_or<std::string> flatten_admission_config(const std::string& path) {
   using policies::admission_policy::manifest_documents;
   auto content = settings::read_setting_file(path);
   const auto parsed = content.and_then(manifest_documents);
@@ -145,7 +145,7 @@ std::string admission_config_error(const std::string& content) {
 
 } // namespace
 
-tl::expected<std::vector<api::object_ptr>, std::string> read_admission_manifests(const std::string& path) {
+error_or<std::vector<api::object_ptr>> read_admission_manifests(const std::string& path) {
   if (path.empty()) return {};
   auto objects = flatten_admission_config(path).and_then(policies::admission_policy::read_static_manifests);
   if (!objects) return tl::unexpected("--admission-control-config-file: " + objects.error());

@@ -6,6 +6,7 @@
 #include "net/http/client.hpp"
 #include "net/http/loop.hpp"
 #include "policies/cloud_controller/protocol.hpp"
+#include "policies/text/error.hpp"
 #include <charconv>
 #include <fstream>
 #include <sstream>
@@ -34,7 +35,7 @@ struct remote_state {
     if (io) io->stop();
   }
 
-  tl::expected<void, std::string> make_client() {
+  error_or<> make_client() {
     if (client) return {};
     net::http::client_config to{.host = config.url.host, .port = config.url.port, .body_bytes_max = 16 << 20};
     if (config.url.tls) {

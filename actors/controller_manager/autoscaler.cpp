@@ -94,7 +94,7 @@ void autoscaler_state::changed(const informer::update& u) {
   if (u.replace) std::erase_if(all, [&](auto& each) { return !present.contains(each.first); });
 }
 
-task<tl::expected<shared<apiserver::reply>, std::string>> autoscaler_state::call_api(apiserver::call_ptr request) {
+task<error_or<shared<apiserver::reply>>> autoscaler_state::call_api(apiserver::call_ptr request) {
   if (!api) co_return tl::unexpected<std::string>("the API server is not available");
   const apiserver::client server(self->core(), api, config.call_timeout);
   const auto reply = co_await server.execute(std::move(request)).or_error();

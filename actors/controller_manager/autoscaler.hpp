@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_autoscaler.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <string>
 
@@ -31,8 +32,8 @@ struct autoscaler_state {
   struct observation {
     object_handle scale;
     std::vector<api::object_ptr> pods;
-    std::vector<controllers::adapter_answer> answers; ///< One for each metric.
-    tl::expected<std::vector<api::object_ptr>, std::string> usage = tl::unexpected<std::string>("no selector");
+    std::vector<error_or<api::object_ptr>> answers; ///< One for each metric.
+    error_or<std::vector<api::object_ptr>> usage = tl::unexpected<std::string>("no selector");
   };
 
   void changed(const informer::update& u);
@@ -48,7 +49,7 @@ struct autoscaler_state {
   [[nodiscard]] entry* find(const object_handle& autoscaler);
   [[nodiscard]] controllers::look_time look_time() const;
   /// Returns a successful reply, or the reason why there is none.
-  task<tl::expected<shared<apiserver::reply>, std::string>> call_api(apiserver::call_ptr request);
+  task<error_or<shared<apiserver::reply>>> call_api(apiserver::call_ptr request);
 
   self_pointer self;
   environment_ptr env;

@@ -1,5 +1,6 @@
 #include "actors/controller_manager/certificates.hpp"
 #include "net/certificates/signing_request.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::controller {
 
@@ -8,7 +9,7 @@ namespace controllers = policies::controllers;
 
 controllers::certificate_maker certificates_of(certificates::credential authority, const environment_ptr& env) {
   controllers::certificate_maker out;
-  out.read = [](const std::string& request) -> tl::expected<controllers::certificate_wish, std::string> {
+  out.read = [](const std::string& request) -> error_or<controllers::certificate_wish> {
     auto facts = certificates::inspect_signing_request(request);
     if (!facts) return tl::make_unexpected(facts.error().message);
     return controllers::certificate_wish{std::move(facts->common_name), std::move(facts->organizations),
@@ -17,7 +18,7 @@ controllers::certificate_maker certificates_of(certificates::credential authorit
   };
   out.sign = [authority = std::move(authority), env](const std::string& request,
                                                      const controllers::certificate_use& use,
-                                                     api::duration lifetime) -> tl::expected<std::string, std::string> {
+                                                     api::duration lifetime) -> error_or<std::string> {
     certificates::validity when{env->now(), std::chrono::duration_cast<std::chrono::seconds>(lifetime)};
     auto made =
         certificates::sign_request(authority, request, {use.usages, use.extended}, when, certificates::system_random());

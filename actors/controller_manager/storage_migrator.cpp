@@ -69,7 +69,7 @@ private:
   apiserver::user identity_ = apiserver::component(policies::pipeline::migrator_user);
   /// By UID. Only the one running task erases entries, so its references stay valid.
   std::map<std::string, pending_migration> pending_;
-  policies::queueing::backoff<std::string> backoff_{std::chrono::milliseconds(250), std::chrono::seconds(32)};
+  policies::queueing::keyed_backoff<std::string> backoff_{std::chrono::milliseconds(250), std::chrono::seconds(32)};
   bool running_ = false;
 };
 

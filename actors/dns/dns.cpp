@@ -137,7 +137,7 @@ void dns_state::rebuild() {
 
 void dns_state::open() {
   if (phase != dns_phase::serving) return;
-  tl::expected<void, std::string> result;
+  error_or<> result;
   const bool starting = !server.publish;
   if (starting) result = start().map([this](running_server started) { server = std::move(started); });
   if (config.placement.with_proxy && server.restore_address) result = server.restore_address();
@@ -203,7 +203,7 @@ void record_lookup(const pod_failures::recorder& failures, const text::ip_addres
   failures.with_log([&](auto& log, auto now) { log.add_lookup(client, query.name, family, error, now); });
 }
 
-tl::expected<running_server, std::string> start_server(const dns_config& config, std::uint64_t seed,
+error_or<running_server> start_server(const dns_config& config, std::uint64_t seed,
                                                        const health::reporter& problems,
                                                        const pod_failures::recorder& failures) {
   auto address = policies::services::parse_address(config.address);

@@ -10,6 +10,7 @@
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/dns/dns_snapshot.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 
 namespace troupe::actors::dns {
@@ -47,14 +48,14 @@ struct running_server {
   publisher publish;      ///< null while the server does not listen
   std::uint16_t port = 0; ///< the Service proxy sends port 53 here; 0: no translation
   /// Adds the server's address to the host again if it was removed. May be null.
-  std::function<tl::expected<void, std::string>()> restore_address{};
+  std::function<error_or<>()> restore_address{};
   std::uint16_t cluster_port = 0; ///< On the node's address; 0: none
   std::function<void(policies::services::dns_clients)> admit{}; ///< Sets the clients of that port. May be null.
   bool shares_sockets = false; ///< The standby responds on `port` until the first index is published.
   std::function<void(const policies::services::dns_snapshot&)> hand_over{}; ///< Starts the standby. May be null.
 };
 /// Starts the server; called again after `retry` if it fails.
-using starter = std::function<tl::expected<running_server, std::string>()>;
+using starter = std::function<error_or<running_server>()>;
 
 enum class dns_phase : std::uint8_t { off, serving, draining, withdrawn };
 

@@ -83,7 +83,7 @@ void service::look_at_upstreams() {
   });
 }
 
-tl::expected<void, std::string> service::listen(const service_config& config) {
+error_or<> service::listen(const service_config& config) {
   const auto resolver = [this](const wire::message& asked, bool stream, reply done) {
     resolve(asked, stream, std::move(done));
   };
@@ -124,7 +124,7 @@ tl::expected<void, std::string> service::listen(const service_config& config) {
   return listen_locally(config.port);
 }
 
-tl::expected<std::unique_ptr<service>, std::string> service::start(const service_config& config, std::uint64_t seed) {
+error_or<std::unique_ptr<service>> service::start(const service_config& config, std::uint64_t seed) {
   if (config.own_address)
     if (auto done = net::netlink::add_loopback_address(config.address); !done) return tl::unexpected(done.error());
   std::unique_ptr<service> out(new service(config, seed));

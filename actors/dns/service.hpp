@@ -5,6 +5,7 @@
 #include "policies/dns/dns_answer.hpp"
 #include "policies/dns/dns_clients.hpp"
 #include "policies/dns/dns_index.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -51,7 +52,7 @@ struct service_config {
 class service {
 public:
   /// Listens in the network namespace of the calling thread.
-  [[nodiscard]] static tl::expected<std::unique_ptr<service>, std::string> start(const service_config& config,
+  [[nodiscard]] static error_or<std::unique_ptr<service>> start(const service_config& config,
                                                                                  std::uint64_t seed);
   ~service();
   service(const service&) = delete;
@@ -74,7 +75,7 @@ public:
 private:
   using reply = std::function<void(net::dns::message)>;
   service(const service_config& config, std::uint64_t seed);
-  tl::expected<void, std::string> listen(const service_config& config);
+  error_or<> listen(const service_config& config);
   void look_at_upstreams();
   void resolve(const net::dns::message& asked, bool stream, reply done);
   net::dns::forwarder& forwarder_for(const std::string& name);

@@ -43,7 +43,7 @@ service_config standby_config(const std::vector<std::string>& arguments) {
 
 } // namespace
 
-tl::expected<void, std::string> start_standby(const std::string& run_dir, const service& running,
+error_or<> start_standby(const std::string& run_dir, const service& running,
                                               const service_config& config,
                                               const policies::services::dns_snapshot& records) {
   const net::process::fd memory(::memfd_create("dns-records", MFD_CLOEXEC));

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/dns/service.hpp"
 #include "policies/dns/dns_snapshot.hpp"
+#include "policies/text/error.hpp"
 
 /// The standby is a process that responds to DNS queries while the node restarts. It has the sockets and the last
 /// records of the stopped server. The next server copies the sockets, and stops the standby once it has its records.
@@ -13,7 +14,7 @@ inline constexpr std::string_view standby_command = "dns-standby";
 [[nodiscard]] inline std::string standby_socket(const std::string& run_dir) { return run_dir + "/dns.sock"; }
 
 /// Starts the standby for `running`, which was started with `config`. Blocks until it has loaded the records.
-[[nodiscard]] tl::expected<void, std::string> start_standby(const std::string& run_dir, const service& running,
+[[nodiscard]] error_or<> start_standby(const std::string& run_dir, const service& running,
                                                             const service_config& config,
                                                             const policies::services::dns_snapshot& records);
 

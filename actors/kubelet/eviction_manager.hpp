@@ -7,6 +7,7 @@
 #include "policies/kubelet/images/image_gc.hpp"
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <string>
@@ -23,7 +24,7 @@ struct eviction_config {
   std::vector<policies::node::eviction_threshold> thresholds;
   std::int64_t images_high = 85, images_low = 80; ///< percent of the disk: images go above the one, down to the other
   /// The names of images that cannot be pulled again. May be null.
-  std::function<tl::expected<std::set<std::string>, std::string>()> pinned_images;
+  std::function<error_or<std::set<std::string>>()> pinned_images;
   runtime::handles runtime;
   disk_actor disk;
   std::string pods_dir;

@@ -5,6 +5,7 @@
 #include "actors/kubelet/machine.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -44,7 +45,7 @@ std::map<std::string, std::string> files_at(const std::string& path) {
   return out;
 }
 
-tl::expected<api::object_ptr, std::string> read_manifest(const std::string& file, const std::string& node) {
+error_or<api::object_ptr> read_manifest(const std::string& file, const std::string& node) {
   auto document = policies::documents::document::read(text_of_file(file));
   if (!document) return tl::unexpected(document.error().text(file));
   auto pod = policies::static_pods::read(document->value(), file, node);

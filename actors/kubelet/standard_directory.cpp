@@ -34,7 +34,7 @@ bool standard_directory::owns(const std::string& name) const {
   return fs::equivalent(fs::path(path_) / name, fs::path(data_dir_) / name, missing);
 }
 
-net::owned::outcome standard_directory::check_unused(const std::string& name) const {
+error_or<> standard_directory::check_unused(const std::string& name) const {
   const auto target = fs::path(path_) / name;
   // A node whose data directory was deleted has left its mount behind.
   if (struct stat status{}; ::lstat(target.c_str(), &status) == 0 && status.st_nlink == 0)
@@ -49,7 +49,7 @@ net::owned::outcome standard_directory::check_unused(const std::string& name) co
   return {};
 }
 
-net::owned::outcome standard_directory::bind(const std::string& name) const {
+error_or<> standard_directory::bind(const std::string& name) const {
   const auto source = fs::path(data_dir_) / name, target = fs::path(path_) / name;
   for (const auto& path : {source, target})
     if (auto made = net::owned::make_directories(path, name == "device-plugins" ? 0750 : 0755); !made) return made;
@@ -63,7 +63,7 @@ net::owned::outcome standard_directory::bind(const std::string& name) const {
   return {};
 }
 
-net::owned::outcome standard_directory::claim() const try {
+error_or<> standard_directory::claim() const try {
   std::vector<std::string> missing;
   for (const auto* name : standard_entries)
     if (!owns(name)) missing.emplace_back(name);
@@ -93,7 +93,7 @@ bool standard_directory::has_pods_of_another_node() const {
          is_mounted_at(path_ + "/pods");
 }
 
-net::owned::outcome standard_directory::release() const try {
+error_or<> standard_directory::release() const try {
   std::error_code absent;
   if (fs::equivalent(path_, data_dir_, absent)) return {};
   for (const auto* name : standard_entries)
@@ -104,8 +104,8 @@ net::owned::outcome standard_directory::release() const try {
   return tl::unexpected<std::string>(error.what());
 }
 
-net::owned::outcome standard_directory::unmount_pod(std::string_view uid) const {
-  return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : net::owned::outcome();
+error_or<> standard_directory::unmount_pod(std::string_view uid) const {
+  return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : error_or<>();
 }
 
 std::string standard_directory::path_for_plugin(const std::string& path, std::string_view endpoint) const {

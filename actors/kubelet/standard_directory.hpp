@@ -1,5 +1,6 @@
 #pragma once
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
 
@@ -15,21 +16,21 @@ public:
   explicit standard_directory(std::string data_dir) : data_dir_(std::move(data_dir)) {}
 
   /// The error says why the node cannot use the directory. Files of other programs are never hidden.
-  [[nodiscard]] net::owned::outcome claim() const;
+  [[nodiscard]] error_or<> claim() const;
   /// Whether the data directory is this directory, which another node has claimed.
   [[nodiscard]] bool has_pods_of_another_node() const;
   /// Does nothing to a directory that the node does not own.
-  [[nodiscard]] net::owned::outcome release() const;
+  [[nodiscard]] error_or<> release() const;
   /// A mount with submounts is detached without propagation, so its copy here must be detached too.
-  [[nodiscard]] net::owned::outcome unmount_pod(std::string_view uid) const;
+  [[nodiscard]] error_or<> unmount_pod(std::string_view uid) const;
   /// Returns a path below the data directory in the form that a plugin knows. Its container mounts either this
   /// directory or the data directory, and the path of its socket tells which.
   [[nodiscard]] std::string path_for_plugin(const std::string& path, std::string_view endpoint) const;
 
 private:
   [[nodiscard]] bool owns(const std::string& name) const;
-  [[nodiscard]] net::owned::outcome check_unused(const std::string& name) const;
-  [[nodiscard]] net::owned::outcome bind(const std::string& name) const;
+  [[nodiscard]] error_or<> check_unused(const std::string& name) const;
+  [[nodiscard]] error_or<> bind(const std::string& name) const;
 
   std::string data_dir_, path_{standard_directory_path};
 };

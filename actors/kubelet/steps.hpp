@@ -2,7 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include <tl/expected.hpp>
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -17,7 +17,7 @@ private:
 };
 
 /// Returns the value, or throws the error as a `step_error`.
-template <class T> T or_throw(tl::expected<T, std::string> result) {
+template <class T> T or_throw(error_or<T> result) {
   if (!result) throw step_error(result.error());
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }

@@ -71,7 +71,7 @@ void operation_meter::record(std::chrono::steady_clock::time_point started, bool
   if (!success) errors_->fetch_add(1, std::memory_order_relaxed);
 }
 
-void backend::report(const outcome& done, std::string_view step, const std::string& id) const {
+void backend::report(const error_or<>& done, std::string_view step, const std::string& id) const {
   if (done) return;
   problems.record({"RuntimeOperationFailed", id, fmt::format("cannot {}: {}", step, done.error()),
                    "Check the container runtime, the network plugins and the node's disk."});
@@ -90,11 +90,11 @@ bool read_state(const std::string& directory, container_record& record) {
   return from_json(files::read(directory + "/state.json").value_or(""), record);
 }
 
-backend::outcome write_state(const std::string& directory, const sandbox_record& record) {
+error_or<> write_state(const std::string& directory, const sandbox_record& record) {
   return files::write(directory + "/state.json", to_json(record));
 }
 
-backend::outcome write_state(const std::string& directory, const container_record& record) {
+error_or<> write_state(const std::string& directory, const container_record& record) {
   return files::write(directory + "/state.json", to_json(record));
 }
 

@@ -4,12 +4,12 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/runtime/interface/messages.hpp"
 #include "policies/runtime/qos.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::runtime {
@@ -54,8 +54,6 @@ private:
 /// two at once for the same sandbox; all are idempotent. Their errors are texts for the user.
 class backend {
 public:
-  using outcome = tl::expected<void, std::string>;
-  template <class T> using result = tl::expected<T, std::string>;
   virtual ~backend() = default;
 
   struct recovered {
@@ -67,31 +65,31 @@ public:
   virtual recovered recover() = 0;
   [[nodiscard]] virtual std::vector<condition> conditions() = 0;
   /// Makes the rules for a sandbox's host ports again if somebody has flushed them.
-  virtual outcome keep_ports(const sandbox_record& s) = 0;
-  virtual outcome set_pod_cidr(const std::string& cidr) = 0;
+  virtual error_or<> keep_ports(const sandbox_record& s) = 0;
+  virtual error_or<> set_pod_cidr(const std::string& cidr) = 0;
 
   /// Fills in what the making found out: addresses, network.
-  virtual result<sandbox_record> make_sandbox(sandbox_record wanted) = 0;
-  virtual outcome stop_sandbox(const sandbox_record& s) = 0;
-  virtual outcome remove_sandbox(const sandbox_record& s) = 0;
+  virtual error_or<sandbox_record> make_sandbox(sandbox_record wanted) = 0;
+  virtual error_or<> stop_sandbox(const sandbox_record& s) = 0;
+  virtual error_or<> remove_sandbox(const sandbox_record& s) = 0;
   /// Whether what holds the sandbox together is there.
   virtual bool sandbox_lives(const sandbox_record& s) = 0;
 
   /// Puts the limits in the records into effect. `before`: those that the pod has now.
-  virtual outcome resize(const sandbox_record& s, const policies::oci::resources& before,
+  virtual error_or<> resize(const sandbox_record& s, const policies::oci::resources& before,
                          const std::vector<container_record>& containers) = 0;
 
   /// Updates the cgroups of the QoS classes and their root, given the limits of all running pods.
-  virtual outcome update_qos(const policies::oci::limits_by_cgroup& pods) = 0;
+  virtual error_or<> update_qos(const policies::oci::limits_by_cgroup& pods) = 0;
 
-  virtual result<container_record> make_container(const sandbox_record& s, container_record wanted) = 0;
-  virtual result<container_record> start_container(const container_record& c) = 0;
-  virtual outcome signal(const container_record& c, int number) = 0;
+  virtual error_or<container_record> make_container(const sandbox_record& s, container_record wanted) = 0;
+  virtual error_or<container_record> start_container(const container_record& c) = 0;
+  virtual error_or<> signal(const container_record& c, int number) = 0;
   /// The container as it is now that it has ended: state, code, reason, message; gives its kernel resources back.
   /// Unchanged while it still runs.
   virtual container_record collect(const container_record& c) = 0;
-  virtual outcome remove_container(const container_record& c) = 0;
-  virtual outcome rotate_log(const container_record& c, std::uint32_t keep) = 0;
+  virtual error_or<> remove_container(const container_record& c) = 0;
+  virtual error_or<> rotate_log(const container_record& c, std::uint32_t keep) = 0;
   virtual std::vector<container_usage> stats(const std::vector<sandbox_record>& sandboxes,
                                              const std::vector<container_record>& containers, detail wanted) = 0;
 
@@ -103,7 +101,7 @@ public:
   virtual void watch(std::function<void(std::string)> ended) = 0;
 
   /// Reports the failure of a step whose error no caller receives.
-  void report(const outcome& done, std::string_view step, const std::string& id) const;
+  void report(const error_or<>& done, std::string_view step, const std::string& id) const;
 
   health::reporter problems; ///< The actor sets this before its workers start.
   /// Callers wrap the operations above in these.
@@ -116,9 +114,9 @@ public:
 
 /// Calls `set_limits(path, limits)` for the cgroups of the QoS classes and their root. Returns the last error.
 template <class SetLimits>
-backend::outcome apply_qos(const policies::oci::limits_by_cgroup& pods, const policies::oci::resources& all_pods,
+error_or<> apply_qos(const policies::oci::limits_by_cgroup& pods, const policies::oci::resources& all_pods,
                            const SetLimits& set_limits) {
-  backend::outcome out;
+  error_or<> out;
   for (const auto& [path, limits] : policies::oci::qos_limits(pods, all_pods))
     if (auto done = set_limits(path, limits); !done) out = done;
   return out;
@@ -130,8 +128,8 @@ backend::outcome apply_qos(const policies::oci::limits_by_cgroup& pods, const po
 /// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is not JSON.
 bool read_state(const std::string& directory, sandbox_record& record);
 bool read_state(const std::string& directory, container_record& record);
-[[nodiscard]] backend::outcome write_state(const std::string& directory, const sandbox_record& record);
-[[nodiscard]] backend::outcome write_state(const std::string& directory, const container_record& record);
+[[nodiscard]] error_or<> write_state(const std::string& directory, const sandbox_record& record);
+[[nodiscard]] error_or<> write_state(const std::string& directory, const container_record& record);
 /// Whether the sandbox has a pod cgroup that no other sandbox below `directory` uses, so that it can be removed.
 [[nodiscard]] bool is_last_in_cgroup(const std::string& directory, const sandbox_record& sandbox);
 /// The grace period for a stop without the API server.

@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/settings.hpp"
 #include "net/process/programs.hpp"
+#include "policies/text/error.hpp"
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -39,7 +40,7 @@ cri::cri_config cri_of(const process_config& host, std::string endpoint) {
 std::string endpoint_file(const process_config& host) { return host.run_dir + "/cri-endpoint"; }
 
 /// Returns an empty string if the pods are in the embedded runtime.
-tl::expected<std::string, std::string> saved_endpoint(const process_config& host) {
+error_or<std::string> saved_endpoint(const process_config& host) {
   const auto file = endpoint_file(host);
   auto endpoint = files::read(file).value_or("");
   if (!endpoint.empty() || !files::exists(file)) return endpoint;

@@ -4,6 +4,7 @@
 #include "net/netlink/address.hpp"
 #include "net/netlink/link.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <csignal>
 #include <fmt/format.h>
@@ -17,7 +18,7 @@ constexpr std::string_view external_marker = "external-network";
 /// The kubelet does not start until the switch is done.
 constexpr std::chrono::seconds switch_grace_max{10};
 
-void log_switch_error(const backend::outcome& done) {
+void log_switch_error(const error_or<>& done) {
   if (!done) spdlog::warn("runtime: network_switch_incomplete error=\"{}\"", done.error());
 }
 

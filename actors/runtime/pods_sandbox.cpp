@@ -2,6 +2,7 @@
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/runtime/pods.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <csignal>
 #include <fmt/format.h>
@@ -133,7 +134,7 @@ void pods_state::advance_stop(const std::string& id) {
     auto record = at->second.record;
     bool done_before = at->second.stopped;
     return [=, this]() -> then {
-      backend::outcome done;
+      error_or<> done;
       if (!done_before) done = m->meters.stop_sandbox([&] { return m->stop_sandbox(record); });
       return [=, this]() {
         auto entry = sandboxes.find(id);
@@ -170,7 +171,7 @@ void pods_state::finish_remove(const std::string& id) {
     for (auto& [cid, c] : containers)
       if (c.record.status.sandbox == id) inside.push_back(c.record);
     return [=, this]() -> then {
-      backend::outcome done;
+      error_or<> done;
       for (auto& c : inside)
         if (auto one = m->meters.remove([&] { return m->remove_container(c); }); !one && done) done = one;
       if (done) done = m->meters.remove_sandbox([&] { return m->remove_sandbox(record); });

@@ -19,7 +19,7 @@ namespace {
 
 using pod_addresses = std::vector<text::ip_range>;
 
-template <class T> T or_throw(tl::expected<T, std::string> outcome) {
+template <class T> T or_throw(error_or<T> outcome) {
   if (!outcome) throw std::runtime_error(outcome.error());
   if constexpr (!std::is_void_v<T>) return std::move(*outcome);
 }
@@ -99,7 +99,7 @@ result bridge_result(const std::vector<netlink::link>& devices, const pod_addres
 
 } // namespace
 
-tl::expected<result, std::string> attach_to_bridge(const bridge_network& network, const attachment& to) try {
+error_or<result> attach_to_bridge(const bridge_network& network, const attachment& to) try {
   const auto addresses = or_throw(reserve_addresses(network, to));
   const auto bridge = ensure_bridge(network, addresses);
   const auto name = fmt::format("veth{:08x}", api::fnv1a(to.id) & 0xffffffff);
@@ -115,7 +115,7 @@ tl::expected<result, std::string> attach_to_bridge(const bridge_network& network
   return tl::unexpected<std::string>(error.what());
 }
 
-tl::expected<void, std::string> detach_from_bridge(const bridge_network& network, const attachment& to) try {
+error_or<> detach_from_bridge(const bridge_network& network, const attachment& to) try {
   // The interface is deleted first, so that two pods never have the same address.
   if (!to.netns.empty()) or_throw(netlink::in_network(to.netns, [&] { or_throw(netlink::remove_link(to.interface)); }));
   return release_addresses(network, to);

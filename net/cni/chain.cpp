@@ -33,7 +33,7 @@ bool may_support(const plugins& binaries, const json::object& config, std::strin
 
 } // namespace
 
-tl::expected<result, std::string> add_chain(const plugins& binaries, const plugin_chain& chain, const attachment& to,
+error_or<result> add_chain(const plugins& binaries, const plugin_chain& chain, const attachment& to,
                                             milliseconds timeout) {
   const auto deadline = steady_clock::now() + timeout;
   result out;
@@ -54,9 +54,9 @@ tl::expected<result, std::string> add_chain(const plugins& binaries, const plugi
   return out;
 }
 
-tl::expected<void, std::string> delete_chain(const plugins& binaries, const plugin_chain& chain, const attachment& to,
+error_or<> delete_chain(const plugins& binaries, const plugin_chain& chain, const attachment& to,
                                              const json::object& added, milliseconds timeout) {
-  tl::expected<void, std::string> out;
+  error_or<> out;
   const auto deadline = steady_clock::now() + timeout;
   for (auto remaining = std::ssize(chain); remaining > 0; --remaining) {
     auto config = chain[static_cast<std::size_t>(remaining - 1)];
@@ -68,7 +68,7 @@ tl::expected<void, std::string> delete_chain(const plugins& binaries, const plug
   return out;
 }
 
-tl::expected<void, std::string> chain_status(const plugins& binaries, const plugin_chain& chain, milliseconds timeout) {
+error_or<> chain_status(const plugins& binaries, const plugin_chain& chain, milliseconds timeout) {
   const auto deadline = steady_clock::now() + timeout;
   for (const auto& config : chain) {
     if (api::string_at(config, {"cniVersion"}) != "1.1.0") continue;

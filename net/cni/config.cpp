@@ -13,7 +13,7 @@ constexpr std::string_view spec_version = "1.0.0";
 constexpr std::size_t interface_name_limit = 15; // IFNAMSIZ without the zero.
 } // namespace
 
-tl::expected<std::vector<policies::network::subnet>, std::string> parse_pod_cidrs(std::string_view list) {
+error_or<std::vector<policies::network::subnet>> parse_pod_cidrs(std::string_view list) {
   std::vector<policies::network::subnet> out;
   for (const auto item : text::split(list, ',')) {
     const auto cidr = policies::network::parse_subnet(item);

@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/proxy/interface/subnet.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// The Container Network Interface, specification 1.0.0, as its caller.
@@ -26,7 +26,7 @@ struct port {
 };
 
 /// Parses the dual-stack list of a node's pod CIDRs. Each must have room for at least two pods.
-[[nodiscard]] tl::expected<std::vector<policies::network::subnet>, std::string> parse_pod_cidrs(std::string_view list);
+[[nodiscard]] error_or<std::vector<policies::network::subnet>> parse_pod_cidrs(std::string_view list);
 
 /// Interface name of an instance: "tr-" and the instance, cut and hashed where that is longer than the kernel takes.
 [[nodiscard]] std::string bridge_name(std::string_view instance);

@@ -86,7 +86,7 @@ private:
 
 } // namespace
 
-tl::expected<std::vector<text::ip_range>, std::string> reserve_addresses(const bridge_network& network,
+error_or<std::vector<text::ip_range>> reserve_addresses(const bridge_network& network,
                                                                          const attachment& to) try {
   const auto cidrs = parse_pod_cidrs(network.subnet);
   if (!cidrs) return tl::unexpected(cidrs.error());
@@ -99,7 +99,7 @@ tl::expected<std::vector<text::ip_range>, std::string> reserve_addresses(const b
   return tl::unexpected<std::string>(error.what());
 }
 
-tl::expected<void, std::string> release_addresses(const bridge_network& network, const attachment& to) try {
+error_or<> release_addresses(const bridge_network& network, const attachment& to) try {
   lease_directory(network, to).release();
   return {};
 } catch (const std::runtime_error& error) {

@@ -30,7 +30,7 @@ std::vector<fs::path> sorted_files(const fs::path& directory) {
   return out;
 }
 
-tl::expected<json::object, std::string> read_object(const fs::path& file) {
+error_or<json::object> read_object(const fs::path& file) {
   const std::ifstream in(file);
   if (!in) return tl::make_unexpected("the file cannot be read");
   std::ostringstream text;
@@ -54,7 +54,7 @@ std::string_view select_version(const json::object& document) {
 }
 
 /// A list has its plugins inline, followed by the *.conf files in a directory that is named after the network.
-tl::expected<plugin_chain, std::string> plugins_of_list(const json::object& list, const fs::path& directory) {
+error_or<plugin_chain> plugins_of_list(const json::object& list, const fs::path& directory) {
   plugin_chain out;
   for (const auto& plugin : api::list_at(list, {"plugins"}))
     out.push_back(plugin.is_object() ? plugin.get_object() : json::object{});
@@ -68,7 +68,7 @@ tl::expected<plugin_chain, std::string> plugins_of_list(const json::object& list
   return out;
 }
 
-tl::expected<json::object, std::string> bandwidth_args(const oci::sandbox_config& pod) {
+error_or<json::object> bandwidth_args(const oci::sandbox_config& pod) {
   constexpr std::int64_t rate_min = 1'000, rate_max = 1'000'000'000'000'000;
   json::object out;
   for (const std::string direction : {"ingress", "egress"}) {
@@ -105,7 +105,7 @@ bool is_other_network_file(std::string_view name) {
   return name != published_file && (name.ends_with(".conflist") || name.ends_with(".conf") || name.ends_with(".json"));
 }
 
-tl::expected<plugin_chain, std::string> load_network_file(const std::string& path) {
+error_or<plugin_chain> load_network_file(const std::string& path) {
   const fs::path file(path);
   const auto document = read_object(file);
   if (!document) return tl::make_unexpected(document.error());
@@ -126,7 +126,7 @@ tl::expected<plugin_chain, std::string> load_network_file(const std::string& pat
   return chain;
 }
 
-tl::expected<plugin_chain, std::string> load_network(const std::string& directory) {
+error_or<plugin_chain> load_network(const std::string& directory) {
   std::string skipped;
   for (const auto& file : sorted_files(directory)) {
     if (!is_other_network_file(file.filename().string())) continue;
@@ -138,7 +138,7 @@ tl::expected<plugin_chain, std::string> load_network(const std::string& director
       fmt::format("no {}CNI configuration in {}{}", skipped.empty() ? "" : "valid ", directory, skipped));
 }
 
-tl::expected<json::object, std::string> capability_args(const oci::sandbox_config& pod, std::string_view cgroup) {
+error_or<json::object> capability_args(const oci::sandbox_config& pod, std::string_view cgroup) {
   auto bandwidth = bandwidth_args(pod);
   if (!bandwidth) return bandwidth;
   const auto list = [](const std::vector<std::string>& items) { return json::array(items.begin(), items.end()); };

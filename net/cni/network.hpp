@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Networks that an administrator or a DaemonSet defines in a CNI configuration directory.
@@ -18,13 +18,13 @@ inline constexpr std::string_view published_file = "10-troupe.conflist";
 /// Whether the name ends with .conflist, .conf or .json, and is not `published_file`.
 [[nodiscard]] bool is_other_network_file(std::string_view name);
 
-[[nodiscard]] tl::expected<plugin_chain, std::string> load_network_file(const std::string& path);
+[[nodiscard]] error_or<plugin_chain> load_network_file(const std::string& path);
 
 /// Returns the first valid file in name order, except `published_file`. The error says why each file was skipped.
-[[nodiscard]] tl::expected<plugin_chain, std::string> load_network(const std::string& directory);
+[[nodiscard]] error_or<plugin_chain> load_network(const std::string& directory);
 
 /// Returns the capability arguments that containerd offers for a pod. Fails if a bandwidth annotation is invalid.
-[[nodiscard]] tl::expected<api::json::object, std::string> capability_args(const policies::oci::sandbox_config& pod,
+[[nodiscard]] error_or<api::json::object> capability_args(const policies::oci::sandbox_config& pod,
                                                                            std::string_view cgroup);
 
 /// Gives each plugin a `runtimeConfig` with the arguments of the capabilities that it declares.

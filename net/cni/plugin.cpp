@@ -35,7 +35,7 @@ std::string find_plugin(std::string_view path, std::string_view type) {
   return {};
 }
 
-tl::expected<std::string, std::string> plugins::call(std::string_view verb, const attachment& to,
+error_or<std::string> plugins::call(std::string_view verb, const attachment& to,
                                                      const json::object& config,
                                                      std::chrono::milliseconds timeout) const {
   auto type = std::string(api::string_at(config, {"type"}));
@@ -48,7 +48,7 @@ tl::expected<std::string, std::string> plugins::call(std::string_view verb, cons
   return std::move(done.out);
 }
 
-tl::expected<result, std::string> plugins::add(const bridge_network& network, const std::vector<port>& ports,
+error_or<result> plugins::add(const bridge_network& network, const std::vector<port>& ports,
                                                const attachment& to) const {
   auto out = attach_to_bridge(network, to);
   if (!out) {
@@ -64,16 +64,16 @@ tl::expected<result, std::string> plugins::add(const bridge_network& network, co
   return out;
 }
 
-tl::expected<void, std::string> plugins::map_ports(const bridge_network& network, const std::vector<port>& ports,
+error_or<> plugins::map_ports(const bridge_network& network, const std::vector<port>& ports,
                                                    const attachment& to, const json::object& previous) const {
   auto done = call("ADD", to, portmap_config(network, ports, previous));
   if (!done) return tl::unexpected(done.error());
   return {};
 }
 
-tl::expected<void, std::string> plugins::remove(const bridge_network& network, const std::vector<port>& ports,
+error_or<> plugins::remove(const bridge_network& network, const std::vector<port>& ports,
                                                 const attachment& to, const json::object& previous) const {
-  tl::expected<void, std::string> out;
+  error_or<> out;
   if (!ports.empty())
     if (auto done = call("DEL", to, portmap_config(network, ports, previous)); !done)
       out = tl::unexpected(done.error());

@@ -1,10 +1,10 @@
 #pragma once
 #include "net/cni/config.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::cni {
@@ -32,17 +32,17 @@ public:
   explicit plugins(std::string path) : path_(std::move(path)) {}
 
   /// Attaches a pod to the built-in network, and undoes that on failure. Only host ports need a plugin.
-  [[nodiscard]] tl::expected<result, std::string> add(const bridge_network& network, const std::vector<port>& ports,
+  [[nodiscard]] error_or<result> add(const bridge_network& network, const std::vector<port>& ports,
                                                       const attachment& to) const;
   /// Makes the rules of its host ports again, which somebody has flushed. `previous` is what `add` answered.
-  [[nodiscard]] tl::expected<void, std::string> map_ports(const bridge_network& network,
+  [[nodiscard]] error_or<> map_ports(const bridge_network& network,
                                                           const std::vector<port>& ports, const attachment& to,
                                                           const api::json::object& previous) const;
   /// Detaches it; fine where it is not attached. `previous` is what `add` answered.
-  [[nodiscard]] tl::expected<void, std::string> remove(const bridge_network& network, const std::vector<port>& ports,
+  [[nodiscard]] error_or<> remove(const bridge_network& network, const std::vector<port>& ports,
                                                        const attachment& to, const api::json::object& previous) const;
   /// Runs the plugin that `config` names and returns its output.
-  tl::expected<std::string, std::string> call(std::string_view verb, const attachment& to,
+  error_or<std::string> call(std::string_view verb, const attachment& to,
                                               const api::json::object& config,
                                               std::chrono::milliseconds timeout = std::chrono::seconds(30)) const;
 

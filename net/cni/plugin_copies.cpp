@@ -43,7 +43,7 @@ void write_copy(const fs::path& source, const fs::path& target) {
 
 } // namespace
 
-tl::expected<void, std::string> copy_plugins(std::string_view from, std::string_view to) try {
+error_or<> copy_plugins(std::string_view from, std::string_view to) try {
   const auto source = fs::path(find_plugin(from, "bridge")).parent_path(), target = first_directory(to);
   if (source.empty() || !fs::exists(target)) return {};
   const auto temporary = target / ".troupe-copy";
@@ -61,7 +61,7 @@ tl::expected<void, std::string> copy_plugins(std::string_view from, std::string_
   return tl::unexpected<std::string>(error.what());
 }
 
-tl::expected<void, std::string> remove_plugin_copies(std::string_view to) try {
+error_or<> remove_plugin_copies(std::string_view to) try {
   const auto target = first_directory(to);
   if (!fs::exists(target)) return {};
   for (const auto& plugin : fs::directory_iterator(target))

@@ -1,7 +1,7 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// The Multus daemon looks for plugins only in /opt/cni/bin, and distributions install them elsewhere. A symbolic link
 /// would not resolve in its container, and an installer that overwrites a hard link would change the package's file.
@@ -9,8 +9,8 @@
 namespace troupe::net::cni {
 
 /// Copies the directory of `from` that has the bridge plugin. Updates earlier copies, and replaces no other file.
-[[nodiscard]] tl::expected<void, std::string> copy_plugins(std::string_view from, std::string_view to);
+[[nodiscard]] error_or<> copy_plugins(std::string_view from, std::string_view to);
 
-[[nodiscard]] tl::expected<void, std::string> remove_plugin_copies(std::string_view to);
+[[nodiscard]] error_or<> remove_plugin_copies(std::string_view to);
 
 } // namespace troupe::net::cni

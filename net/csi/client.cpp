@@ -32,7 +32,7 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
 }
 
 template <class Stub, class Request, class Response>
-answer<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
+error_or<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
                      const Request& request, std::chrono::seconds timeout = limit) {
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
@@ -57,31 +57,31 @@ struct client::stubs {
 client::client(const std::string& socket) : stubs_(std::make_unique<stubs>(socket)) {}
 client::~client() = default;
 
-answer<registration::PluginInfo> client::call(const registration::InfoRequest& r) {
+error_or<registration::PluginInfo> client::call(const registration::InfoRequest& r) {
   return ask(stubs_->plugin, &registration_stub::GetInfo, r, registration_timeout);
 }
-answer<registration::RegistrationStatusResponse> client::call(const registration::RegistrationStatus& r) {
+error_or<registration::RegistrationStatusResponse> client::call(const registration::RegistrationStatus& r) {
   return ask(stubs_->plugin, &registration_stub::NotifyRegistrationStatus, r, registration_timeout);
 }
-answer<v1::NodeGetInfoResponse> client::call(const v1::NodeGetInfoRequest& r) {
+error_or<v1::NodeGetInfoResponse> client::call(const v1::NodeGetInfoRequest& r) {
   return ask(stubs_->node, &node_stub::NodeGetInfo, r);
 }
-answer<v1::NodeGetCapabilitiesResponse> client::call(const v1::NodeGetCapabilitiesRequest& r) {
+error_or<v1::NodeGetCapabilitiesResponse> client::call(const v1::NodeGetCapabilitiesRequest& r) {
   return ask(stubs_->node, &node_stub::NodeGetCapabilities, r);
 }
-answer<v1::NodeStageVolumeResponse> client::call(const v1::NodeStageVolumeRequest& r) {
+error_or<v1::NodeStageVolumeResponse> client::call(const v1::NodeStageVolumeRequest& r) {
   return ask(stubs_->node, &node_stub::NodeStageVolume, r);
 }
-answer<v1::NodeUnstageVolumeResponse> client::call(const v1::NodeUnstageVolumeRequest& r) {
+error_or<v1::NodeUnstageVolumeResponse> client::call(const v1::NodeUnstageVolumeRequest& r) {
   return ask(stubs_->node, &node_stub::NodeUnstageVolume, r);
 }
-answer<v1::NodePublishVolumeResponse> client::call(const v1::NodePublishVolumeRequest& r) {
+error_or<v1::NodePublishVolumeResponse> client::call(const v1::NodePublishVolumeRequest& r) {
   return ask(stubs_->node, &node_stub::NodePublishVolume, r);
 }
-answer<v1::NodeUnpublishVolumeResponse> client::call(const v1::NodeUnpublishVolumeRequest& r) {
+error_or<v1::NodeUnpublishVolumeResponse> client::call(const v1::NodeUnpublishVolumeRequest& r) {
   return ask(stubs_->node, &node_stub::NodeUnpublishVolume, r);
 }
-answer<v1::NodeExpandVolumeResponse> client::call(const v1::NodeExpandVolumeRequest& r) {
+error_or<v1::NodeExpandVolumeResponse> client::call(const v1::NodeExpandVolumeRequest& r) {
   return ask(stubs_->node, &node_stub::NodeExpandVolume, r);
 }
 

@@ -1,18 +1,16 @@
 #pragma once
 #include "net/csi/csi.pb.h"
 #include "net/csi/registration.pb.h"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 /// Drivers of the Container Storage Interface on this host, version 1, and how they register, as their client.
+// An error is the response of the plugin with the name of its code: "rpc error: code = NotFound desc = ...".
 namespace troupe::net::csi {
 
 namespace v1 = ::csi::v1;
 namespace registration = ::pluginregistration;
-
-/// The driver's own words, with the name of the code: "rpc error: code = NotFound desc = volume x does not exist".
-template <class T> using answer = tl::expected<T, std::string>;
 
 /// A driver behind a socket. All calls block, for two minutes at most, may be made by several threads at once, and
 /// reach the driver again after it was restarted.
@@ -24,16 +22,16 @@ public:
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
-  answer<registration::PluginInfo> call(const registration::InfoRequest& r);
-  answer<registration::RegistrationStatusResponse> call(const registration::RegistrationStatus& r);
+  error_or<registration::PluginInfo> call(const registration::InfoRequest& r);
+  error_or<registration::RegistrationStatusResponse> call(const registration::RegistrationStatus& r);
 
-  answer<v1::NodeGetInfoResponse> call(const v1::NodeGetInfoRequest& r);
-  answer<v1::NodeGetCapabilitiesResponse> call(const v1::NodeGetCapabilitiesRequest& r);
-  answer<v1::NodeStageVolumeResponse> call(const v1::NodeStageVolumeRequest& r);
-  answer<v1::NodeUnstageVolumeResponse> call(const v1::NodeUnstageVolumeRequest& r);
-  answer<v1::NodePublishVolumeResponse> call(const v1::NodePublishVolumeRequest& r);
-  answer<v1::NodeUnpublishVolumeResponse> call(const v1::NodeUnpublishVolumeRequest& r);
-  answer<v1::NodeExpandVolumeResponse> call(const v1::NodeExpandVolumeRequest& r);
+  error_or<v1::NodeGetInfoResponse> call(const v1::NodeGetInfoRequest& r);
+  error_or<v1::NodeGetCapabilitiesResponse> call(const v1::NodeGetCapabilitiesRequest& r);
+  error_or<v1::NodeStageVolumeResponse> call(const v1::NodeStageVolumeRequest& r);
+  error_or<v1::NodeUnstageVolumeResponse> call(const v1::NodeUnstageVolumeRequest& r);
+  error_or<v1::NodePublishVolumeResponse> call(const v1::NodePublishVolumeRequest& r);
+  error_or<v1::NodeUnpublishVolumeResponse> call(const v1::NodeUnpublishVolumeRequest& r);
+  error_or<v1::NodeExpandVolumeResponse> call(const v1::NodeExpandVolumeRequest& r);
 
 private:
   struct stubs;

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/http/headers.hpp"
 #include "net/http/target.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -16,7 +17,7 @@ namespace troupe::net::curl {
 struct body_stream {
   std::uint64_t size = 0;
   /// Fills at most `max` bytes and returns their number.
-  std::function<tl::expected<std::size_t, std::string>(char* to, std::size_t max)> read;
+  std::function<error_or<std::size_t>(char* to, std::size_t max)> read;
 };
 
 struct request {

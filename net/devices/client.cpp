@@ -34,7 +34,7 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
 std::string text_of(const grpc::Status& s) { return rpc::error_text(s.error_code(), s.error_message()); }
 
 template <class Response>
-answer<Response> ask_driver(const dra_client& driver, const char* verb, const dra::Request& request) {
+error_or<Response> ask_driver(const dra_client& driver, const char* verb, const dra::Request& request) {
   using message = google::protobuf::MessageLite;
   auto path = "/k8s.io.kubelet.pkg.apis.dra." + driver.service + "/" + verb;
   grpc::ClientContext context;
@@ -56,7 +56,7 @@ struct client::stub {
   grpc::ClientContext watching, reading_options;
 
   template <class Request, class Response>
-  answer<Response> ask(grpc::Status (plugin_stub::*verb)(grpc::ClientContext*, const Request&, Response*),
+  error_or<Response> ask(grpc::Status (plugin_stub::*verb)(grpc::ClientContext*, const Request&, Response*),
                        const Request& request) {
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + limit);
@@ -69,7 +69,7 @@ struct client::stub {
 client::client(const std::string& socket) : stub_(std::make_unique<stub>(socket)) {}
 client::~client() = default;
 
-answer<v1beta1::DevicePluginOptions> client::options() {
+error_or<v1beta1::DevicePluginOptions> client::options() {
   auto& context = stub_->reading_options;
   context.set_deadline(std::chrono::system_clock::now() + limit);
   v1beta1::DevicePluginOptions out;
@@ -77,13 +77,13 @@ answer<v1beta1::DevicePluginOptions> client::options() {
     return tl::unexpected(text_of(done));
   return out;
 }
-answer<v1beta1::PreferredAllocationResponse> client::call(const v1beta1::PreferredAllocationRequest& r) {
+error_or<v1beta1::PreferredAllocationResponse> client::call(const v1beta1::PreferredAllocationRequest& r) {
   return stub_->ask(&plugin_stub::GetPreferredAllocation, r);
 }
-answer<v1beta1::AllocateResponse> client::call(const v1beta1::AllocateRequest& r) {
+error_or<v1beta1::AllocateResponse> client::call(const v1beta1::AllocateRequest& r) {
   return stub_->ask(&plugin_stub::Allocate, r);
 }
-answer<v1beta1::PreStartContainerResponse> client::call(const v1beta1::PreStartContainerRequest& r) {
+error_or<v1beta1::PreStartContainerResponse> client::call(const v1beta1::PreStartContainerRequest& r) {
   return stub_->ask(&plugin_stub::PreStartContainer, r);
 }
 
@@ -102,10 +102,10 @@ void client::stop() {
   stub_->watching.TryCancel();
 }
 
-answer<dra::PrepareResponse> dra_client::prepare(const dra::Request& r) const {
+error_or<dra::PrepareResponse> dra_client::prepare(const dra::Request& r) const {
   return ask_driver<dra::PrepareResponse>(*this, "NodePrepareResources", r);
 }
-answer<dra::UnprepareResponse> dra_client::unprepare(const dra::Request& r) const {
+error_or<dra::UnprepareResponse> dra_client::unprepare(const dra::Request& r) const {
   return ask_driver<dra::UnprepareResponse>(*this, "NodeUnprepareResources", r);
 }
 

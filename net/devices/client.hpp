@@ -1,17 +1,15 @@
 #pragma once
 #include "net/devices/plugin.pb.h"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 /// Device plugins of this host, version 1beta1, as their client.
+// An error is the response of the plugin with the name of its code: "rpc error: code = NotFound desc = ...".
 namespace troupe::net::devices {
 
 namespace v1beta1 = ::v1beta1;
-
-/// The plugin's own words, with the name of the code: "rpc error: code = Unknown desc = no such device".
-template <class T> using answer = tl::expected<T, std::string>;
 
 /// A plugin behind a socket. Calls block, for half a minute at most, and may be made by several threads at once.
 class client {
@@ -22,10 +20,10 @@ public:
   client& operator=(const client&) = delete;
 
   /// Call this at most once. `stop` cancels it.
-  answer<v1beta1::DevicePluginOptions> options();
-  answer<v1beta1::PreferredAllocationResponse> call(const v1beta1::PreferredAllocationRequest& r);
-  answer<v1beta1::AllocateResponse> call(const v1beta1::AllocateRequest& r);
-  answer<v1beta1::PreStartContainerResponse> call(const v1beta1::PreStartContainerRequest& r);
+  error_or<v1beta1::DevicePluginOptions> options();
+  error_or<v1beta1::PreferredAllocationResponse> call(const v1beta1::PreferredAllocationRequest& r);
+  error_or<v1beta1::AllocateResponse> call(const v1beta1::AllocateRequest& r);
+  error_or<v1beta1::PreStartContainerResponse> call(const v1beta1::PreStartContainerRequest& r);
 
   /// Tells each list of devices until the plugin ends or `stop` is called; why it ended.
   std::string watch(const std::function<void(const v1beta1::ListAndWatchResponse&)>& tell);

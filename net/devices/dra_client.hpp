@@ -1,6 +1,7 @@
 #pragma once
 #include "net/devices/client.hpp"
 #include "net/devices/dra.pb.h"
+#include "policies/text/error.hpp"
 #include <optional>
 
 namespace troupe::net::devices {
@@ -12,8 +13,8 @@ struct dra_client {
   std::string socket;
   std::string service; ///< as the driver names it when it registers: "v1.DRAPlugin" or "v1beta1.DRAPlugin"
 
-  [[nodiscard]] answer<dra::PrepareResponse> prepare(const dra::Request& r) const;
-  [[nodiscard]] answer<dra::UnprepareResponse> unprepare(const dra::Request& r) const;
+  [[nodiscard]] error_or<dra::PrepareResponse> prepare(const dra::Request& r) const;
+  [[nodiscard]] error_or<dra::UnprepareResponse> unprepare(const dra::Request& r) const;
   /// Whether somebody listens at the socket. Does not block.
   [[nodiscard]] bool listens() const;
 };

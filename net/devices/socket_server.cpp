@@ -79,7 +79,7 @@ public:
     if (struct stat now{}; ::stat(path_.c_str(), &now) == 0 && now.st_ino == bound_.st_ino) ::unlink(path_.c_str());
   }
 
-  tl::expected<void, std::string> listen(const std::string& path) {
+  error_or<> listen(const std::string& path) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path) return tl::unexpected("the path of the socket is too long: " + path);
@@ -149,7 +149,7 @@ private:
 
 } // namespace
 
-tl::expected<std::unique_ptr<socket_server>, std::string> socket_server::open(const std::string& path,
+error_or<std::unique_ptr<socket_server>> socket_server::open(const std::string& path,
                                                                               std::vector<method> methods) {
   auto server = std::make_unique<listening_server>(std::move(methods));
   if (auto listening = server->listen(path); !listening) return tl::unexpected(listening.error());

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/rpc/status.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
 #include <string>
@@ -32,7 +33,7 @@ public:
   };
 
   /// Replaces an existing socket.
-  [[nodiscard]] static tl::expected<std::unique_ptr<socket_server>, std::string> open(const std::string& path,
+  [[nodiscard]] static error_or<std::unique_ptr<socket_server>> open(const std::string& path,
                                                                                       std::vector<method> methods);
   virtual ~socket_server() = default;
 };

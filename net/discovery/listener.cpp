@@ -125,7 +125,7 @@ listener::~listener() {
 }
 std::uint16_t listener::port() const { return core_->socket.local_endpoint().port(); }
 
-tl::expected<listener, std::string> listener::open(asio::io_context& context, const group& where, handler handle) {
+error_or<listener> listener::open(asio::io_context& context, const group& where, handler handle) {
   auto c = std::make_shared<core>(context, where, std::move(handle));
   if (auto e = c->open(); e)
     return tl::make_unexpected(fmt::format("listen for discovery on {} port {} (UDP): {}",

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/discovery/interfaces.hpp"
+#include "policies/text/error.hpp"
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <functional>
@@ -7,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::net::discovery {
 
@@ -21,7 +21,7 @@ public:
   /// Several programs of one machine may listen to the same group. Interfaces that come later are joined within ten
   /// seconds; the kernel bounds how many (20, igmp_max_memberships), and those with the highest index stay out. The
   /// error is a sentence.
-  [[nodiscard]] static tl::expected<listener, std::string> open(boost::asio::io_context& context, const group& where,
+  [[nodiscard]] static error_or<listener> open(boost::asio::io_context& context, const group& where,
                                                                 handler handle);
   listener(listener&&) noexcept;
   listener& operator=(listener&&) noexcept;

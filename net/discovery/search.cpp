@@ -75,7 +75,7 @@ struct asking {
 
 } // namespace
 
-tl::expected<std::size_t, std::string>
+error_or<std::size_t>
 search(const search_config& config, const std::function<std::string()>& make_query, const answer_taker& take) {
   asio::io_context context{1};
   auto end = clock::now() + config.limit;

@@ -62,7 +62,7 @@ std::string make_secret(const certificates::random_source& random) {
   return std::string(mark) + text::encode_base64url(secret + sum_of(secret));
 }
 
-tl::expected<keys, std::string> parse_secret(std::string_view text) {
+error_or<keys> parse_secret(std::string_view text) {
   text = text::trim(text);
   if (text.size() > text_max || !text.starts_with(mark))
     return unusable("this is not a discovery secret, which starts with \"troupelan1.\" and has 256 random bits");

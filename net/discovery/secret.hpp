@@ -1,8 +1,8 @@
 #pragma once
 #include "net/certificates/random.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// How a machine finds a cluster on its own network by a secret that both know (docs/reference/formats/joining.md).
 namespace troupe::net::discovery {
@@ -19,6 +19,6 @@ struct keys {
 [[nodiscard]] std::string make_secret(const certificates::random_source& random);
 /// White space around it is forgiven. Nothing but what `make_secret` gives is a secret: words of people can be guessed
 /// from one query that somebody overheard. The error is a sentence with the remedy, and does not repeat the text.
-[[nodiscard]] tl::expected<keys, std::string> parse_secret(std::string_view text);
+[[nodiscard]] error_or<keys> parse_secret(std::string_view text);
 
 } // namespace troupe::net::discovery

@@ -56,7 +56,7 @@ process::fd unix_socket_at(const std::string& path, int (*attach)(int, const soc
 }
 
 /// Returns the connection, which is empty if no process listens.
-tl::expected<process::fd, std::string> send_request(const std::string& path, char request) {
+error_or<process::fd> send_request(const std::string& path, char request) {
   auto out = unix_socket_at(path, ::connect);
   if (!out && (errno == ENOENT || errno == ECONNREFUSED)) return out;
   if (!out || ::send(out.number(), &request, 1, MSG_NOSIGNAL) != 1) return handover_error("connect to", path);
@@ -91,7 +91,7 @@ ino_t inode_at(const std::string& path) {
 
 } // namespace
 
-tl::expected<process::fd, std::string> listen_for_handover(const std::string& path) {
+error_or<process::fd> listen_for_handover(const std::string& path) {
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return handover_error("replace", path);
   auto out = unix_socket_at(path, ::bind);
   if (!out || ::listen(out.number(), SOMAXCONN) != 0) return handover_error("listen on", path);
@@ -117,7 +117,7 @@ process::fd serve_handover(int listener, const std::string& path, const std::vec
   return {};
 }
 
-tl::expected<received_sockets, std::string> request_sockets(const std::string& path) {
+error_or<received_sockets> request_sockets(const std::string& path) {
   const auto peer = send_request(path, sockets_request);
   if (!peer) return tl::unexpected(peer.error());
   received_sockets out;
@@ -135,7 +135,7 @@ tl::expected<received_sockets, std::string> request_sockets(const std::string& p
   return out;
 }
 
-tl::expected<void, std::string> end_handover(const std::string& path, bool wait_for_exit) {
+error_or<> end_handover(const std::string& path, bool wait_for_exit) {
   const auto peer = send_request(path, exit_request);
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return handover_error("delete", path);
   if (!peer) return tl::unexpected(peer.error());

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/dns/server.hpp"
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 
 /// Passes the sockets of a DNS server to another process through a Unix socket. A request is one byte. The two sides
@@ -8,7 +9,7 @@
 namespace troupe::net::dns {
 
 /// Creates the Unix socket for `serve_handover`, in place of any file at `path`.
-[[nodiscard]] tl::expected<process::fd, std::string> listen_for_handover(const std::string& path);
+[[nodiscard]] error_or<process::fd> listen_for_handover(const std::string& path);
 
 /// Sends `sockets` to each client that requests them. Returns when a client calls `end_handover`, when the file at
 /// `path` is deleted or replaced, or after `lifetime`. Close the result after the sockets: a client may wait for that.
@@ -21,9 +22,9 @@ struct received_sockets {
 };
 
 /// The result is empty if no process serves `path`.
-[[nodiscard]] tl::expected<received_sockets, std::string> request_sockets(const std::string& path);
+[[nodiscard]] error_or<received_sockets> request_sockets(const std::string& path);
 
 /// Stops the process that serves `path`, if there is one, and deletes the file.
-[[nodiscard]] tl::expected<void, std::string> end_handover(const std::string& path, bool wait_for_exit);
+[[nodiscard]] error_or<> end_handover(const std::string& path, bool wait_for_exit);
 
 } // namespace troupe::net::dns

@@ -35,7 +35,7 @@ bool has_other_server(const text::ip_address& address, std::uint16_t own_port) {
 
 } // namespace
 
-tl::expected<void, std::string> release_loopback_address(const text::ip_address& address, std::uint16_t own_port) {
+error_or<> release_loopback_address(const text::ip_address& address, std::uint16_t own_port) {
   if (has_other_server(address, own_port)) return {};
   return netlink::remove_address({if_nametoindex("lo"), address, address.bits()});
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/dns/message.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <boost/asio/io_context.hpp>
 #include <chrono>
@@ -8,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::dns {
@@ -58,7 +58,7 @@ class server {
 public:
   /// Called once for each question; must call the function once, then or later, from the same thread.
   using resolver = std::function<void(const message& asked, bool stream, std::function<void(message)> reply)>;
-  [[nodiscard]] static tl::expected<server, std::string> listen(boost::asio::io_context& context,
+  [[nodiscard]] static error_or<server> listen(boost::asio::io_context& context,
                                                                 const server_config& config, resolver resolve);
   server(server&&) noexcept;
   server& operator=(server&&) noexcept;

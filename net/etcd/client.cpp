@@ -15,7 +15,7 @@ std::shared_ptr<grpc::ChannelCredentials> credentials(const std::optional<client
 
 } // namespace
 
-tl::expected<void, std::string> fetch_snapshot(const client_config& c, const piece_sink& sink) {
+error_or<> fetch_snapshot(const client_config& c, const piece_sink& sink) {
   gpr_set_log_function([](gpr_log_func_args*) {}); // Every failed attempt would be lines on standard error.
   auto channel = grpc::CreateChannel(c.endpoint, credentials(c.tls));
   if (!channel->WaitForConnected(std::chrono::system_clock::now() + c.connect_limit))
@@ -25,7 +25,7 @@ tl::expected<void, std::string> fetch_snapshot(const client_config& c, const pie
   grpc::ClientContext context;
   auto stream = ::etcdserverpb::Maintenance::NewStub(channel)->Snapshot(&context, {});
   ::etcdserverpb::SnapshotResponse piece;
-  tl::expected<void, std::string> taken;
+  error_or<> taken;
   while (taken && stream->Read(&piece)) taken = sink(piece.blob());
   if (!taken) context.TryCancel();
   auto ended = stream->Finish();

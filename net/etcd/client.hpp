@@ -1,10 +1,10 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::net::etcd {
 
@@ -21,9 +21,9 @@ struct client_config {
 };
 
 /// Takes a piece of what is fetched; its error ends the fetching.
-using piece_sink = std::function<tl::expected<void, std::string>(std::string_view)>;
+using piece_sink = std::function<error_or<>(std::string_view)>;
 
 /// Fetches a snapshot (`Maintenance.Snapshot`). Blocks until the server has ended it. The error is a sentence.
-[[nodiscard]] tl::expected<void, std::string> fetch_snapshot(const client_config& c, const piece_sink& sink);
+[[nodiscard]] error_or<> fetch_snapshot(const client_config& c, const piece_sink& sink);
 
 } // namespace troupe::net::etcd

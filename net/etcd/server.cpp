@@ -250,7 +250,7 @@ private:
   std::shared_ptr<census> counts_ = std::make_shared<census>();
 };
 
-tl::expected<tls::context, std::string> context_of(const server_tls& given) {
+error_or<tls::context> context_of(const server_tls& given) {
   tls::server_options o;
   o.certificate_pem = given.certificate;
   o.key_pem = given.key;
@@ -265,14 +265,14 @@ public:
   rpc_server(const server_config& c, handler& h) : services_(c, h) {}
   ~rpc_server() override { rpc_server::stop(std::chrono::milliseconds(0)); }
 
-  tl::expected<void, std::string> listen(rpc::server_config c) {
+  error_or<> listen(rpc::server_config c) {
     auto started = rpc::server::start(std::move(c), services_);
     if (!started) return tl::make_unexpected(started.error());
     running_ = std::move(*started);
     return {};
   }
   std::uint16_t port() const override { return running_->port(); }
-  tl::expected<void, std::string> use(const server_tls& renewed) override {
+  error_or<> use(const server_tls& renewed) override {
     auto context = context_of(renewed);
     if (!context) return tl::make_unexpected(context.error());
     running_->use(std::move(*context));
@@ -306,7 +306,7 @@ bool is_loopback(std::string_view host) {
          (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
 }
 
-tl::expected<std::unique_ptr<server>, std::string> server::start(const server_config& c, handler& h) {
+error_or<std::unique_ptr<server>> server::start(const server_config& c, handler& h) {
   if (!c.tls && !is_loopback(c.host))
     return tl::make_unexpected(
         "TLS is required except on a loopback address: provide a certificate and a key to listen on " + c.host);

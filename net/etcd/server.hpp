@@ -1,8 +1,8 @@
 #pragma once
 #include "net/etcd/handler.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::net::etcd {
 
@@ -42,11 +42,11 @@ struct server_config {
 class server {
 public:
   /// Listens and serves. `h` must outlive the server. The error is a sentence.
-  [[nodiscard]] static tl::expected<std::unique_ptr<server>, std::string> start(const server_config& c, handler& h);
+  [[nodiscard]] static error_or<std::unique_ptr<server>> start(const server_config& c, handler& h);
   virtual ~server() = default;
   [[nodiscard]] virtual std::uint16_t port() const = 0;
   /// New connections see this certificate from now on. The error is a sentence, and all stays as it was.
-  [[nodiscard]] virtual tl::expected<void, std::string> use(const server_tls& renewed) = 0;
+  [[nodiscard]] virtual error_or<> use(const server_tls& renewed) = 0;
   /// Takes no more calls, lets those under way end for so long, then cuts them off. Blocks.
   virtual void stop(std::chrono::milliseconds grace) = 0;
 };

@@ -77,7 +77,7 @@ std::string first_look(const policies::http_routes::certificate& certificate) {
 }
 
 /// Keys that are not used any more go.
-tl::expected<void, std::string> write_files(const std::string& directory, const configuration& wanted) {
+error_or<> write_files(const std::string& directory, const configuration& wanted) {
   for (auto& [name, text] : wanted.files) {
     auto path = path_in(directory, name);
     if (name.ends_with(".pem") && ::access(path.c_str(), F_OK) == 0) continue;
@@ -126,7 +126,7 @@ std::optional<server_commands> commands_for_servers(const routing_table& table, 
   return out;
 }
 
-tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_point now) {
+error_or<> daemon::prepare(std::chrono::system_clock::time_point now) {
   if (how_.directory.find_first_of("'\n") != std::string::npos)
     return tl::unexpected(fmt::format(
         "the path {} contains a quote or a newline, which HAProxy's configuration does not allow", how_.directory));
@@ -173,7 +173,7 @@ bool daemon::update_servers(const routing_table& table) const {
   return commands && commands->needed.empty();
 }
 
-tl::expected<void, std::string> daemon::bring_to(const routing_table& table) {
+error_or<> daemon::bring_to(const routing_table& table) {
   auto wanted = configure(how_, table);
   digest_ = wanted.digest;
   auto present = running_digest();
@@ -275,7 +275,7 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
   return out;
 }
 
-tl::expected<void, std::string> stop(const std::string& directory) {
+error_or<> stop(const std::string& directory) {
   int stuck = 0;
   owned::process::for_each([&] { return processes_of(directory); },
                            [&](const owned::process& proxy) {

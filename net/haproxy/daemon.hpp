@@ -1,9 +1,9 @@
 #pragma once
 #include "net/haproxy/configuration.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <optional>
 #include <set>
-#include <tl/expected.hpp>
 
 namespace troupe::net::haproxy {
 
@@ -37,8 +37,8 @@ public:
   [[nodiscard]] bool is_serving() const;
 
 private:
-  [[nodiscard]] tl::expected<void, std::string> prepare(std::chrono::system_clock::time_point now);
-  [[nodiscard]] tl::expected<void, std::string> bring_to(const routing_table& table);
+  [[nodiscard]] error_or<> prepare(std::chrono::system_clock::time_point now);
+  [[nodiscard]] error_or<> bring_to(const routing_table& table);
   [[nodiscard]] bool update_servers(const routing_table& table) const;
   [[nodiscard]] std::string judge(const policies::http_routes::certificate& certificate) const;
   [[nodiscard]] std::optional<std::string> running_digest() const;
@@ -56,6 +56,6 @@ private:
 };
 
 /// Ends all processes of the proxy, with their connections, and removes the directory. Fine if there is none.
-[[nodiscard]] tl::expected<void, std::string> stop(const std::string& directory);
+[[nodiscard]] error_or<> stop(const std::string& directory);
 
 } // namespace troupe::net::haproxy

@@ -77,7 +77,7 @@ struct listener::impl {
   std::size_t next = 0;
   std::atomic<bool> accepting{true};
 
-  tl::expected<void, std::string> listen();
+  error_or<> listen();
   void accept();
   [[nodiscard]] bool admit();
   void welcome(std::size_t at, tcp::socket socket);
@@ -88,7 +88,7 @@ struct listener::impl {
   void stop();
 };
 
-tl::expected<void, std::string> listener::impl::listen() {
+error_or<> listener::impl::listen() {
   boost::system::error_code error;
   const auto address = asio::ip::make_address(config.address, error);
   if (error) return tl::unexpected(fmt::format("\"{}\" is not an IP address", config.address));
@@ -211,7 +211,7 @@ void listener::impl::stop() {
   loops.clear();
 }
 
-tl::expected<std::unique_ptr<listener>, std::string> listener::start(listener_config config, protocol speak) {
+error_or<std::unique_ptr<listener>> listener::start(listener_config config, protocol speak) {
   auto made = std::make_unique<impl>();
   made->config = std::move(config);
   made->speak = std::move(speak);

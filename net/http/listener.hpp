@@ -1,12 +1,12 @@
 #pragma once
 #include "net/tls/context.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <tl/expected.hpp>
 
 namespace troupe::net::http {
 
@@ -38,7 +38,7 @@ public:
   using protocol = std::function<std::unique_ptr<driver>(connection&)>;
 
   /// Listens and starts. The error is a sentence for the operator ("listen on 10.0.0.1:6443: Address already in use").
-  [[nodiscard]] static tl::expected<std::unique_ptr<listener>, std::string> start(listener_config config,
+  [[nodiscard]] static error_or<std::unique_ptr<listener>> start(listener_config config,
                                                                                   protocol speak);
   /// As `stop`.
   ~listener();

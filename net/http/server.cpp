@@ -61,7 +61,7 @@ struct server::impl {
   std::unique_ptr<listener> door;
 };
 
-tl::expected<std::unique_ptr<server>, std::string> server::start(server_config config, handler on_request) {
+error_or<std::unique_ptr<server>> server::start(server_config config, handler on_request) {
   auto made = std::make_unique<impl>();
   auto core = made->core;
   core->config = std::move(config);

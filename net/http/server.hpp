@@ -2,13 +2,13 @@
 #include "net/http/message.hpp"
 #include "net/http/responder.hpp"
 #include "net/tls/context.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::net::http {
 
@@ -65,7 +65,7 @@ public:
   using handler = std::function<void(request, responder)>;
 
   /// Listens and starts. The error is a sentence for the operator ("listen on 10.0.0.1:6443: Address already in use").
-  static tl::expected<std::unique_ptr<server>, std::string> start(server_config config, handler on_request);
+  static error_or<std::unique_ptr<server>> start(server_config config, handler on_request);
   /// As `stop`.
   ~server();
   server(const server&) = delete;

@@ -31,7 +31,7 @@ public:
   ethernet_presence(const address& of_node, listener heard, ipv4_mode mode)
       : of_node_(of_node), heard_(std::move(heard)), mode_(mode) {}
 
-  tl::expected<void, std::string> open() {
+  error_or<> open() {
     for (auto [socket, type] :
          {std::pair<descriptor*, std::uint16_t>(&arp_, ETHERTYPE_ARP), {&nodes_, advertisement_ethertype}}) {
       const int made = ::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(type));
@@ -109,7 +109,7 @@ private:
   }
 
   /// Once for as long as it is the same.
-  void complain(const tl::expected<void, std::string>& done) {
+  void complain(const error_or<>& done) {
     if (done || done.error() == complaint_) return;
     complaint_ = done.error();
     spdlog::warn("lan: not_answering error=\"{}\"", complaint_);
@@ -211,7 +211,7 @@ private:
 
 } // namespace
 
-tl::expected<std::unique_ptr<presence>, std::string> open_presence(const address& of_node, presence::listener heard,
+error_or<std::unique_ptr<presence>> open_presence(const address& of_node, presence::listener heard,
                                                                    ipv4_mode mode) {
   auto made = std::make_unique<ethernet_presence>(of_node, std::move(heard), mode);
   if (auto opened = made->open(); !opened) return tl::unexpected(opened.error());

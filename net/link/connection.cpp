@@ -94,16 +94,16 @@ void connection::read_peer() {
   peer_ = {std::move(who.common_name), std::move(who.organizations), std::move(who.dns_names)};
 }
 
-tl::expected<int, std::string> connection::attach(judge j, std::function<void()> closed) {
+error_or<int> connection::attach(judge j, std::function<void()> closed) {
   return begin(std::make_unique<basp_filter>(std::move(j), std::move(hearer_)), std::move(closed));
 }
 
-tl::expected<int, std::string> connection::relay() {
+error_or<int> connection::relay() {
   settled();
   return begin(nullptr, {});
 }
 
-tl::expected<int, std::string> connection::begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed) {
+error_or<int> connection::begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed) {
   int fds[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
     return tl::make_unexpected(fmt::format("socketpair: {}", std::strerror(errno)));

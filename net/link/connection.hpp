@@ -1,6 +1,7 @@
 #pragma once
 #include "net/link/basp_filter.hpp"
 #include "net/tls/channel.hpp"
+#include "policies/text/error.hpp"
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -10,7 +11,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::link {
@@ -34,7 +34,7 @@ public:
   [[nodiscard]] virtual std::string address() const = 0;
   /// Starts the traffic, once. Answers the descriptor of the other end of the local socket, which the caller owns.
   /// `closed` runs once, on the endpoint's thread.
-  [[nodiscard]] virtual tl::expected<int, std::string> attach(judge j, std::function<void()> closed) = 0;
+  [[nodiscard]] virtual error_or<int> attach(judge j, std::function<void()> closed) = 0;
   virtual void close() = 0;
   /// The peer has come to the point: the link may stay for as long as both want.
   virtual void settled() {}
@@ -64,7 +64,7 @@ public:
   void handshake(const tls::context& context, tls::role side, std::chrono::milliseconds limit, done_handler done);
   [[nodiscard]] const peer_subject& peer() const noexcept override { return peer_; }
   [[nodiscard]] std::string address() const override { return address_; }
-  [[nodiscard]] tl::expected<int, std::string> attach(judge j, std::function<void()> closed) override;
+  [[nodiscard]] error_or<int> attach(judge j, std::function<void()> closed) override;
   void close() override;
   void settled() override;
   void hear(hearer h) override { hearer_ = std::move(h); }
@@ -74,7 +74,7 @@ public:
   [[nodiscard]] bool speaks_http() const noexcept { return speaks_http_; }
   /// Instead of `attach`, for such a peer: the local socket gets and gives the bytes as they are, and only its ends end
   /// the connection, not the peer's silence.
-  [[nodiscard]] tl::expected<int, std::string> relay();
+  [[nodiscard]] error_or<int> relay();
   /// On the endpoint's thread, after the handshake: closes it after `limit` unless it is `settled` before.
   void expect_settled(std::chrono::milliseconds limit);
   /// After the handshake: whether the peer's certificate is from a CA that `current` does not trust.
@@ -91,7 +91,7 @@ private:
 
   void go_on(done_handler done);
   void read_peer();
-  [[nodiscard]] tl::expected<int, std::string> begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed);
+  [[nodiscard]] error_or<int> begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed);
   void inbound(), read();
   void outbound(), pass(std::string_view said);
   void flush(), write(), write_soon(), await_writable(), unblock();

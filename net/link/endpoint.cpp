@@ -14,7 +14,7 @@ namespace {
 using asio::ip::tcp;
 using boost::system::error_code;
 
-tl::expected<tls::context, std::string> make_context(const credential& own) {
+error_or<tls::context> make_context(const credential& own) {
   const std::string http(http_protocol), aside(aside_protocol);
   auto made = tls::context::mutual({own.certificate_pem, own.key_pem, own.ca_pem, {http, aside}, {aside}});
   if (!made) return tl::make_unexpected(fmt::format("invalid link credentials: {}", made.error()));
@@ -25,18 +25,18 @@ tl::expected<tls::context, std::string> make_context(const credential& own) {
 
 /// One connect with its limit.
 struct endpoint::attempt : std::enable_shared_from_this<attempt> {
-  attempt(asio::io_context& io, std::function<void(tl::expected<connection_ptr, std::string>)> d)
+  attempt(asio::io_context& io, std::function<void(error_or<connection_ptr>)> d)
       : socket(io), timer(io), done(std::move(d)) {}
   tcp::socket socket;
   asio::steady_timer timer;
-  std::function<void(tl::expected<connection_ptr, std::string>)> done;
+  std::function<void(error_or<connection_ptr>)> done;
 };
 
 endpoint::endpoint(endpoint_config config, tls::context context, std::function<void(connection_ptr)> accepted)
     : config_(std::move(config)), accepted_(std::move(accepted)), work_(io_.get_executor()), acceptor_(io_),
       pause_(io_), context_(std::move(context)) {}
 
-tl::expected<std::unique_ptr<endpoint>, std::string> endpoint::start(endpoint_config config,
+error_or<std::unique_ptr<endpoint>> endpoint::start(endpoint_config config,
                                                                      std::function<void(connection_ptr)> accepted) {
   auto context = make_context(config.own);
   if (!context) return tl::make_unexpected(context.error());
@@ -80,7 +80,7 @@ tls::context endpoint::context() {
   return context_;
 }
 
-tl::expected<void, std::string> endpoint::renew(const credential& own) {
+error_or<> endpoint::renew(const credential& own) {
   auto fresh = make_context(own);
   if (!fresh) return tl::make_unexpected(fresh.error());
   std::lock_guard guard(mutex_);
@@ -141,7 +141,7 @@ void endpoint::let_in(const connection_ptr& c) {
 }
 
 void endpoint::dial(const std::string& address, std::uint16_t port,
-                    std::function<void(tl::expected<connection_ptr, std::string>)> done) {
+                    std::function<void(error_or<connection_ptr>)> done) {
   post_task(io_, [this, address, port, done = std::move(done)]() mutable {
     error_code error;
     auto where = asio::ip::make_address(address, error);

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/link/connection.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -40,16 +41,16 @@ using connection_ptr = std::shared_ptr<connection>;
 class endpoint {
 public:
   /// `accepted` runs on the endpoint's thread for each stranger that has proved himself. The error is a sentence.
-  [[nodiscard]] static tl::expected<std::unique_ptr<endpoint>, std::string>
+  [[nodiscard]] static error_or<std::unique_ptr<endpoint>>
   start(endpoint_config config, std::function<void(connection_ptr)> accepted);
   ~endpoint();
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
   /// Connects; `done` runs on the endpoint's thread, always. From any thread.
   void dial(const std::string& address, std::uint16_t port,
-            std::function<void(tl::expected<connection_ptr, std::string>)> done);
+            std::function<void(error_or<connection_ptr>)> done);
   /// Later handshakes use it; open connections stay, unless it does not trust the peer's CA.
-  [[nodiscard]] tl::expected<void, std::string> renew(const credential& own);
+  [[nodiscard]] error_or<> renew(const credential& own);
   /// Closes the door and ends the thread; nothing runs any more. Idempotent. Connections must be let go before the
   /// endpoint is destroyed.
   void stop();

@@ -36,7 +36,7 @@ std::chrono::microseconds limit_of(sd_bus* bus) {
 }
 
 /// Delays are cut off after five seconds, unless the service is told otherwise.
-tl::expected<void, std::string> raise_limit(sd_bus* bus, const shutdown_delay::options& o) {
+error_or<> raise_limit(sd_bus* bus, const shutdown_delay::options& o) {
   if (limit_of(bus) >= o.wanted) return {};
   std::error_code failed;
   std::filesystem::create_directories(std::filesystem::path(o.limit_file).parent_path(), failed);
@@ -62,7 +62,7 @@ tl::expected<void, std::string> raise_limit(sd_bus* bus, const shutdown_delay::o
 }
 
 /// A descriptor; the shutdown waits until it is closed.
-tl::expected<int, std::string> inhibit(sd_bus* bus) {
+error_or<int> inhibit(sd_bus* bus) {
   reply_error error;
   sd_bus_message* raw = nullptr;
   auto code = sd_bus_call_method(bus, service, path, manager, "Inhibit", error.get(), &raw, "ssss", "shutdown",
@@ -122,7 +122,7 @@ shutdown_delay::shutdown_delay(std::unique_ptr<parts> p) : parts_(std::move(p)) 
 shutdown_delay::~shutdown_delay() = default;
 void shutdown_delay::release() { parts_->release(); }
 
-tl::expected<std::unique_ptr<shutdown_delay>, std::string> shutdown_delay::begin(const options& wanted,
+error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& wanted,
                                                                                  std::function<void(bool)> told) {
   auto p = std::make_unique<parts>();
   p->told = std::move(told);

@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 /// systemd-logind, the part that asks before the machine goes down.
 namespace troupe::net::logind {
@@ -18,7 +18,7 @@ public:
   };
   /// `told` is called on another thread: with true when the machine begins to go down, with false when it stays up
   /// after all; the next shutdown is held up again then. Fails where there is no such service.
-  static tl::expected<std::unique_ptr<shutdown_delay>, std::string> begin(const options& wanted,
+  static error_or<std::unique_ptr<shutdown_delay>> begin(const options& wanted,
                                                                           std::function<void(bool)> told);
   ~shutdown_delay();
   /// The machine may go down now.

@@ -28,7 +28,7 @@ void deprecate(request<ifaddrmsg>& m, std::uint32_t valid_seconds) {
 
 } // namespace
 
-tl::expected<std::vector<address>, std::string> addresses() {
+error_or<std::vector<address>> addresses() {
   request<ifaddrmsg> m(RTM_GETADDR, NLM_F_DUMP);
   std::vector<address> out;
   auto error = dump_into(out, m.header, [&](const nlmsghdr* h) {
@@ -51,7 +51,7 @@ tl::expected<std::vector<address>, std::string> addresses() {
   return out;
 }
 
-tl::expected<void, std::string> add_address(const std::string& device, const ip_address& ip, int bits) {
+error_or<> add_address(const std::string& device, const ip_address& ip, int bits) {
   const auto index = if_nametoindex(device.c_str());
   if (index == 0) return failure("interface " + device, errno);
   request<ifaddrmsg> m(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
@@ -63,7 +63,7 @@ tl::expected<void, std::string> add_address(const std::string& device, const ip_
   return {};
 }
 
-tl::expected<void, std::string> add_loopback_address(const ip_address& ip) {
+error_or<> add_loopback_address(const ip_address& ip) {
   request<ifaddrmsg> m(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
   name_address(m, if_nametoindex("lo"), ip, ip.bits());
   m.body->ifa_scope = RT_SCOPE_HOST;
@@ -74,7 +74,7 @@ tl::expected<void, std::string> add_loopback_address(const ip_address& ip) {
   return {};
 }
 
-tl::expected<void, std::string> remove_address(const address& assigned) {
+error_or<> remove_address(const address& assigned) {
   request<ifaddrmsg> m(RTM_DELADDR, NLM_F_ACK);
   name_address(m, assigned.index, assigned.ip, assigned.bits);
   auto error = exchange(m.header);
@@ -82,7 +82,7 @@ tl::expected<void, std::string> remove_address(const address& assigned) {
   return {};
 }
 
-tl::expected<void, std::string> lease_address(std::uint32_t index, const ip_address& ip, std::chrono::seconds lease) {
+error_or<> lease_address(std::uint32_t index, const ip_address& ip, std::chrono::seconds lease) {
   request<ifaddrmsg> m(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_REPLACE);
   name_address(m, index, ip, ip.bits());
   deprecate(m, static_cast<std::uint32_t>(lease.count()));

@@ -1,7 +1,7 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <chrono>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::netlink {
@@ -22,18 +22,18 @@ struct address {
 };
 
 /// All addresses of the calling thread's network namespace.
-[[nodiscard]] tl::expected<std::vector<address>, std::string> addresses();
+[[nodiscard]] error_or<std::vector<address>> addresses();
 
 /// Succeeds if the address is already there. An IPv6 address skips duplicate address detection and is usable at once.
-[[nodiscard]] tl::expected<void, std::string> add_address(const std::string& device, const ip_address& ip, int bits);
+[[nodiscard]] error_or<> add_address(const std::string& device, const ip_address& ip, int bits);
 /// Adds a single address to the loopback interface. It is not chosen as the source of connections to other hosts.
-[[nodiscard]] tl::expected<void, std::string> add_loopback_address(const ip_address& ip);
+[[nodiscard]] error_or<> add_loopback_address(const ip_address& ip);
 /// Succeeds if the address is already gone.
-[[nodiscard]] tl::expected<void, std::string> remove_address(const address& assigned);
+[[nodiscard]] error_or<> remove_address(const address& assigned);
 
 /// Adds a single address that the kernel removes after `lease` unless it is added again. It can be used at once, and is
 /// not chosen as the source of connections to other hosts.
-[[nodiscard]] tl::expected<void, std::string> lease_address(std::uint32_t index, const ip_address& ip,
+[[nodiscard]] error_or<> lease_address(std::uint32_t index, const ip_address& ip,
                                                             std::chrono::seconds lease);
 
 } // namespace troupe::net::netlink

@@ -27,19 +27,19 @@ void keep_router_advertisements() {
 
 } // namespace
 
-tl::expected<void, std::string> set_sysctl(std::string_view path, std::string_view value) {
+error_or<> set_sysctl(std::string_view path, std::string_view value) {
   if (read_sysctl(path) == value || std::ofstream(sysctl_file(path)) << value << std::flush) return {};
   return tl::unexpected(fmt::format("cannot set {} to {}", sysctl_file(path), value));
 }
 
-tl::expected<void, std::string> enable_forwarding(text::ip_family family) {
+error_or<> enable_forwarding(text::ip_family family) {
   if (family == text::ip_family::ipv4) return set_sysctl("ipv4/ip_forward", "1");
   constexpr std::string_view forwarding = "ipv6/conf/all/forwarding";
   if (read_sysctl(forwarding) == "0") keep_router_advertisements();
   return set_sysctl(forwarding, "1");
 }
 
-tl::expected<void, std::string> prepare_ipv6_device(const std::string& name) {
+error_or<> prepare_ipv6_device(const std::string& name) {
   if (read_sysctl("ipv6/conf/" + name + "/accept_ra").empty())
     return tl::unexpected(fmt::format("the kernel has disabled IPv6 on {}; it needs an MTU of at least 1280", name));
   const auto done = set_sysctl("ipv6/conf/" + name + "/accept_ra", "0");

@@ -15,8 +15,6 @@ namespace troupe::net::netlink {
 
 namespace {
 
-using outcome = tl::expected<void, std::string>;
-
 bool fits(const std::string& name) { return !name.empty() && name.size() < IFNAMSIZ; }
 
 tl::unexpected<std::string> bad_name(const std::string& name) {
@@ -84,7 +82,7 @@ void describe(request<ifinfomsg>& m, const std::string& name, const hardware_add
 
 constexpr int fresh = NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL;
 
-outcome enable_hairpin(const std::string& port) {
+error_or<> enable_hairpin(const std::string& port) {
   request<ifinfomsg> m(RTM_NEWLINK, NLM_F_ACK);
   mnl_attr_put_strz(m.header, IFLA_IFNAME, port.c_str());
   auto* nest = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
@@ -98,7 +96,7 @@ outcome enable_hairpin(const std::string& port) {
 
 } // namespace
 
-tl::expected<std::vector<link>, std::string> links() {
+error_or<std::vector<link>> links() {
   request<ifinfomsg> m(RTM_GETLINK, NLM_F_DUMP);
   std::vector<link> out;
   if (auto error = dump_into(out, m.header, [&](const nlmsghdr* h) { out.push_back(read_link(h)); }))
@@ -106,7 +104,7 @@ tl::expected<std::vector<link>, std::string> links() {
   return out;
 }
 
-tl::expected<std::optional<link>, std::string> find_link(const std::string& name) {
+error_or<std::optional<link>> find_link(const std::string& name) {
   if (!fits(name)) return std::nullopt;
   request<ifinfomsg> m(RTM_GETLINK, NLM_F_ACK);
   mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
@@ -116,7 +114,7 @@ tl::expected<std::optional<link>, std::string> find_link(const std::string& name
   return out;
 }
 
-outcome make_bridge(const std::string& name, const text::ip_address& gateway, std::uint32_t mtu) {
+error_or<> make_bridge(const std::string& name, const text::ip_address& gateway, std::uint32_t mtu) {
   if (!fits(name)) return bad_name(name);
   hardware_address hardware{0x0a, 0x58};
   std::copy_n(&gateway.bytes[gateway.v6 ? 4 : 0], 4, &hardware[2]); // These bytes differ between nodes.
@@ -131,7 +129,7 @@ outcome make_bridge(const std::string& name, const text::ip_address& gateway, st
   return {};
 }
 
-outcome make_vxlan(const std::string& name, const vxlan& kind, const hardware_address& hardware, std::uint32_t mtu) {
+error_or<> make_vxlan(const std::string& name, const vxlan& kind, const hardware_address& hardware, std::uint32_t mtu) {
   if (!fits(name)) return bad_name(name);
   request<ifinfomsg> m(RTM_NEWLINK, fresh);
   describe(m, name, hardware, mtu);
@@ -148,7 +146,7 @@ outcome make_vxlan(const std::string& name, const vxlan& kind, const hardware_ad
   return {};
 }
 
-outcome make_bridge_port(const std::string& name, std::uint32_t bridge_index, const std::string& peer,
+error_or<> make_bridge_port(const std::string& name, std::uint32_t bridge_index, const std::string& peer,
                          const std::string& peer_netns, std::uint32_t mtu) {
   if (!fits(name) || !fits(peer)) return bad_name(fits(name) ? peer : name);
   const process::fd netns(::open(peer_netns.c_str(), O_RDONLY | O_CLOEXEC));
@@ -172,7 +170,7 @@ outcome make_bridge_port(const std::string& name, std::uint32_t bridge_index, co
   return enable_hairpin(name);
 }
 
-outcome set_hardware_address(const std::string& name, const hardware_address& hardware) {
+error_or<> set_hardware_address(const std::string& name, const hardware_address& hardware) {
   if (!fits(name)) return bad_name(name);
   request<ifinfomsg> m(RTM_NEWLINK, NLM_F_ACK);
   mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
@@ -181,7 +179,7 @@ outcome set_hardware_address(const std::string& name, const hardware_address& ha
   return {};
 }
 
-tl::expected<bool, std::string> make_wireguard(const std::string& name) {
+error_or<bool> make_wireguard(const std::string& name) {
   if (!fits(name)) return bad_name(name);
   request<ifinfomsg> m(RTM_NEWLINK, fresh);
   mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
@@ -193,7 +191,7 @@ tl::expected<bool, std::string> make_wireguard(const std::string& name) {
   return error == 0;
 }
 
-outcome remove_link(const std::string& name) {
+error_or<> remove_link(const std::string& name) {
   auto index = if_nametoindex(name.c_str());
   if (index == 0) return {};
   request<ifinfomsg> m(RTM_DELLINK, NLM_F_ACK);
@@ -203,7 +201,7 @@ outcome remove_link(const std::string& name) {
   return {};
 }
 
-outcome set_up(const std::string& name, std::uint32_t mtu) {
+error_or<> set_up(const std::string& name, std::uint32_t mtu) {
   request<ifinfomsg> m(RTM_NEWLINK, NLM_F_ACK);
   m.body->ifi_index = static_cast<int>(if_nametoindex(name.c_str()));
   if (m.body->ifi_index == 0) return failure("interface " + name, errno);

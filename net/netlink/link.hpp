@@ -1,10 +1,10 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Network interfaces through rtnetlink. Each call works in the network namespace of the calling thread.
@@ -31,30 +31,30 @@ struct link {
   bool running = false;      ///< The kernel has processed the carrier, so that packets pass.
 };
 
-[[nodiscard]] tl::expected<std::vector<link>, std::string> links();
+[[nodiscard]] error_or<std::vector<link>> links();
 /// The interface of this name, if there is one.
-[[nodiscard]] tl::expected<std::optional<link>, std::string> find_link(const std::string& name);
+[[nodiscard]] error_or<std::optional<link>> find_link(const std::string& name);
 
 /// Makes a bridge that is up, with a hardware address made from its gateway address, so that the
 /// bridge keeps it while ports come and go. Fine if it exists.
-[[nodiscard]] tl::expected<void, std::string> make_bridge(const std::string& name, const text::ip_address& gateway,
+[[nodiscard]] error_or<> make_bridge(const std::string& name, const text::ip_address& gateway,
                                                           std::uint32_t mtu);
 /// Makes a VXLAN device that is up. Fails if an interface of this name is there, or another device with this port and
 /// number.
-[[nodiscard]] tl::expected<void, std::string> make_vxlan(const std::string& name, const vxlan& kind,
+[[nodiscard]] error_or<> make_vxlan(const std::string& name, const vxlan& kind,
                                                          const hardware_address& hardware, std::uint32_t mtu);
 /// Creates a veth pair. `name` is up, and is a port of the bridge in hairpin mode. `peer` is down, and is in the
 /// network namespace that `peer_netns` pins.
-[[nodiscard]] tl::expected<void, std::string> make_bridge_port(const std::string& name, std::uint32_t bridge_index,
+[[nodiscard]] error_or<> make_bridge_port(const std::string& name, std::uint32_t bridge_index,
                                                                const std::string& peer, const std::string& peer_netns,
                                                                std::uint32_t mtu);
-[[nodiscard]] tl::expected<void, std::string> set_hardware_address(const std::string& name,
+[[nodiscard]] error_or<> set_hardware_address(const std::string& name,
                                                                    const hardware_address& hardware);
 /// Creates a WireGuard device that is down. Returns false if the kernel does not support WireGuard.
-[[nodiscard]] tl::expected<bool, std::string> make_wireguard(const std::string& name);
+[[nodiscard]] error_or<bool> make_wireguard(const std::string& name);
 /// Fine if it does not exist.
-[[nodiscard]] tl::expected<void, std::string> remove_link(const std::string& name);
+[[nodiscard]] error_or<> remove_link(const std::string& name);
 /// Also sets the MTU, unless it is 0.
-[[nodiscard]] tl::expected<void, std::string> set_up(const std::string& name, std::uint32_t mtu = 0);
+[[nodiscard]] error_or<> set_up(const std::string& name, std::uint32_t mtu = 0);
 
 } // namespace troupe::net::netlink

@@ -14,7 +14,7 @@
 
 namespace troupe::net::netlink {
 
-tl::expected<process::fd, std::string> subscribe_to_changes() {
+error_or<process::fd> subscribe_to_changes() {
   process::fd out(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
   sockaddr_nl local{};
   local.nl_family = AF_NETLINK;
@@ -31,7 +31,7 @@ bool take_changes(int subscription) {
   return changed;
 }
 
-tl::expected<std::unique_ptr<monitor>, std::string> monitor::start(std::function<void()> changed) {
+error_or<std::unique_ptr<monitor>> monitor::start(std::function<void()> changed) {
   auto subscription = subscribe_to_changes();
   if (!subscription) return tl::unexpected(subscription.error());
   const int stop = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

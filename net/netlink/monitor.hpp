@@ -1,15 +1,15 @@
 #pragma once
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
 #include <string>
 #include <thread>
-#include <tl/expected.hpp>
 
 namespace troupe::net::netlink {
 
 /// Returns a socket that becomes readable when an interface, an address or a route changes.
-[[nodiscard]] tl::expected<process::fd, std::string> subscribe_to_changes();
+[[nodiscard]] error_or<process::fd> subscribe_to_changes();
 /// Empties that socket without blocking, and returns whether it had any notifications.
 bool take_changes(int subscription);
 
@@ -19,7 +19,7 @@ class monitor {
 public:
   /// Calls `changed` on that thread after changes, once for those that come together. What has changed is not told:
   /// the kernel drops word of some changes, so that only a look at the whole is sure.
-  [[nodiscard]] static tl::expected<std::unique_ptr<monitor>, std::string> start(std::function<void()> changed);
+  [[nodiscard]] static error_or<std::unique_ptr<monitor>> start(std::function<void()> changed);
   /// After this `changed` is not called any more.
   ~monitor();
   monitor(const monitor&) = delete;

@@ -25,28 +25,26 @@ namespace troupe::net::netlink {
 
 namespace {
 
-using outcome = tl::expected<void, std::string>;
-
 tl::unexpected<std::string> errno_failure(std::string_view what) {
   return tl::unexpected(fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
 /// Errors refer to the file as `name`.
-outcome write_file(const std::string& path, const std::string& text, const std::string& name) {
+error_or<> write_file(const std::string& path, const std::string& text, const std::string& name) {
   const process::fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (!file) return errno_failure("open " + name);
   if (::write(file.number(), text.data(), text.size()) < 0) return errno_failure("write " + name);
   return {};
 }
 
-outcome write_sysctl(const std::string& name, const std::string& value) {
+error_or<> write_sysctl(const std::string& name, const std::string& value) {
   auto path = "/proc/sys/" + name;
   std::replace(path.begin() + 10, path.end(), '.', '/');
   if (path.find("/../") != std::string::npos) return tl::unexpected("bad sysctl name " + name);
   return write_file(path, value, "sysctl " + name);
 }
 
-outcome pin(const std::string& source, const std::string& path) {
+error_or<> pin(const std::string& source, const std::string& path) {
   if (path.empty()) return {};
   int n = ::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
   if (n < 0) return errno_failure("create " + path);
@@ -86,7 +84,7 @@ private:
 };
 
 /// Makes them with a user namespace above, and brings the thread into all but that one.
-outcome enter_owned(const namespace_request& r, int flags) {
+error_or<> enter_owned(const namespace_request& r, int flags) {
   const holder first(flags | CLONE_NEWUSER);
   if (!first.lives()) return errno_failure("create a user namespace");
   for (const auto& map : {first.file("uid_map"), first.file("gid_map")})
@@ -101,7 +99,7 @@ outcome enter_owned(const namespace_request& r, int flags) {
   return {};
 }
 
-outcome make_in_this_thread(const namespace_request& r) {
+error_or<> make_in_this_thread(const namespace_request& r) {
   int flags =
       (r.net.empty() ? 0 : CLONE_NEWNET) | (r.ipc.empty() ? 0 : CLONE_NEWIPC) | (r.uts.empty() ? 0 : CLONE_NEWUTS);
   if (!r.user.empty()) {
@@ -120,11 +118,11 @@ outcome make_in_this_thread(const namespace_request& r) {
 }
 
 /// Changing namespaces affects the calling thread permanently, so `work` gets a thread that then exits.
-outcome on_own_thread(const std::function<outcome()>& work) { return std::async(std::launch::async, work).get(); }
+error_or<> on_own_thread(const std::function<error_or<>()>& work) { return std::async(std::launch::async, work).get(); }
 
 } // namespace
 
-outcome make_namespaces(const namespace_request& request) {
+error_or<> make_namespaces(const namespace_request& request) {
   auto out = on_own_thread([&] { return make_in_this_thread(request); });
   if (!out)
     for (auto* path : {&request.net, &request.ipc, &request.uts, &request.user})
@@ -132,7 +130,7 @@ outcome make_namespaces(const namespace_request& request) {
   return out;
 }
 
-outcome pin_shared(const std::string& source, const std::string& path) {
+error_or<> pin_shared(const std::string& source, const std::string& path) {
   static std::mutex mutex;
   const std::scoped_lock lock(mutex);
   const auto parent = path.substr(0, path.rfind('/'));
@@ -144,7 +142,7 @@ outcome pin_shared(const std::string& source, const std::string& path) {
   return pin(source, path);
 }
 
-outcome unpin(const std::string& path) {
+error_or<> unpin(const std::string& path) {
   if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) return {};
   const auto slash = path.rfind('/');
   if (auto done = owned::directory(path.substr(0, slash)).unmount(path.substr(slash + 1)); !done) return done;
@@ -157,8 +155,8 @@ bool is_pinned(const std::string& path) {
   return ::statfs(path.c_str(), &s) == 0 && static_cast<unsigned long>(s.f_type) == NSFS_MAGIC;
 }
 
-outcome in_network(const std::string& path, const std::function<void()>& work) {
-  return on_own_thread([&]() -> outcome {
+error_or<> in_network(const std::string& path, const std::function<void()>& work) {
+  return on_own_thread([&]() -> error_or<> {
     {
       const process::fd space(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
       if (!space) return errno_failure("open " + path);

@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
-#include <tl/expected.hpp>
 
 /// Namespaces that live on as files, without a process in them.
 namespace troupe::net::netlink {
@@ -19,18 +19,18 @@ struct namespace_request {
 };
 
 /// Makes the namespaces, with the loopback interface up, and pins each by a bind mount. On failure nothing is left.
-[[nodiscard]] tl::expected<void, std::string> make_namespaces(const namespace_request& request);
+[[nodiscard]] error_or<> make_namespaces(const namespace_request& request);
 
 /// Pins the namespace that `source` pins at a second path. As with `ip netns`, the directory becomes a shared mount.
-[[nodiscard]] tl::expected<void, std::string> pin_shared(const std::string& source, const std::string& path);
+[[nodiscard]] error_or<> pin_shared(const std::string& source, const std::string& path);
 
 /// Unmounts and removes a pinned file; fine if it is not there.
-[[nodiscard]] tl::expected<void, std::string> unpin(const std::string& path);
+[[nodiscard]] error_or<> unpin(const std::string& path);
 
 /// True if the file pins a namespace now: not after a reboot.
 [[nodiscard]] bool is_pinned(const std::string& path);
 
 /// Runs `work` on a thread of its own that is in the network namespace pinned by `path`.
-[[nodiscard]] tl::expected<void, std::string> in_network(const std::string& path, const std::function<void()>& work);
+[[nodiscard]] error_or<> in_network(const std::string& path, const std::function<void()>& work);
 
 } // namespace troupe::net::netlink

@@ -10,15 +10,13 @@ namespace troupe::net::netlink {
 
 namespace {
 
-using outcome = tl::expected<void, std::string>;
-
 struct entry {
   text::ip_address ip;
   hardware_address hardware{};
 };
 
 /// AF_UNSPEC returns the neighbours of both IP families.
-tl::expected<std::vector<entry>, std::string> dump(const std::string& device, std::uint8_t family) {
+error_or<std::vector<entry>> dump(const std::string& device, std::uint8_t family) {
   auto index = if_nametoindex(device.c_str());
   if (index == 0) return failure("interface " + device, errno);
   request<ndmsg> m(RTM_GETNEIGH, NLM_F_DUMP);
@@ -67,7 +65,7 @@ bool nothing_there(int error) { return error == ENOENT || error == ENODEV || err
 
 } // namespace
 
-tl::expected<std::vector<neighbour>, std::string> neighbours(const std::string& device) {
+error_or<std::vector<neighbour>> neighbours(const std::string& device) {
   return dump(device, AF_UNSPEC).map([](const std::vector<entry>& all) {
     std::vector<neighbour> out;
     for (auto& e : all) out.push_back({e.ip, e.hardware});
@@ -75,20 +73,20 @@ tl::expected<std::vector<neighbour>, std::string> neighbours(const std::string& 
   });
 }
 
-outcome put_neighbour(const std::string& device, const neighbour& n) {
+error_or<> put_neighbour(const std::string& device, const neighbour& n) {
   const change put{RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE, socket_family(n.ip), n.ip, &n.hardware};
   if (auto error = carry_out(device, put))
     return failure("add neighbour of " + device, error);
   return {};
 }
 
-outcome remove_neighbour(const std::string& device, const text::ip_address& ip) {
+error_or<> remove_neighbour(const std::string& device, const text::ip_address& ip) {
   auto error = carry_out(device, {RTM_DELNEIGH, 0, socket_family(ip), ip, nullptr});
   if (error != 0 && !nothing_there(error)) return failure("remove neighbour of " + device, error);
   return {};
 }
 
-tl::expected<std::vector<forwarding>, std::string> forwardings(const std::string& device) {
+error_or<std::vector<forwarding>> forwardings(const std::string& device) {
   return dump(device, AF_BRIDGE).map([](const std::vector<entry>& all) {
     std::vector<forwarding> out;
     for (auto& e : all) out.push_back({e.hardware, e.ip});
@@ -96,13 +94,13 @@ tl::expected<std::vector<forwarding>, std::string> forwardings(const std::string
   });
 }
 
-outcome put_forwarding(const std::string& device, const forwarding& f) {
+error_or<> put_forwarding(const std::string& device, const forwarding& f) {
   if (auto error = carry_out(device, {RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE, AF_BRIDGE, f.ip, &f.hardware}))
     return failure("add forwarding entry of " + device, error);
   return {};
 }
 
-outcome remove_forwarding(const std::string& device, const forwarding& f) {
+error_or<> remove_forwarding(const std::string& device, const forwarding& f) {
   auto error = carry_out(device, {RTM_DELNEIGH, 0, AF_BRIDGE, f.ip, &f.hardware});
   if (error != 0 && !nothing_there(error)) return failure("remove forwarding entry of " + device, error);
   return {};

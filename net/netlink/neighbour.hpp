@@ -1,5 +1,6 @@
 #pragma once
 #include "net/netlink/link.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::net::netlink {
 
@@ -17,16 +18,16 @@ struct forwarding {
 };
 
 /// The permanent neighbours of a device.
-[[nodiscard]] tl::expected<std::vector<neighbour>, std::string> neighbours(const std::string& device);
+[[nodiscard]] error_or<std::vector<neighbour>> neighbours(const std::string& device);
 /// Replaces what was known of this address.
-[[nodiscard]] tl::expected<void, std::string> put_neighbour(const std::string& device, const neighbour& n);
+[[nodiscard]] error_or<> put_neighbour(const std::string& device, const neighbour& n);
 /// Fine if it is not there.
-[[nodiscard]] tl::expected<void, std::string> remove_neighbour(const std::string& device, const text::ip_address& ip);
+[[nodiscard]] error_or<> remove_neighbour(const std::string& device, const text::ip_address& ip);
 
-[[nodiscard]] tl::expected<std::vector<forwarding>, std::string> forwardings(const std::string& device);
+[[nodiscard]] error_or<std::vector<forwarding>> forwardings(const std::string& device);
 /// In place of another node for this hardware address.
-[[nodiscard]] tl::expected<void, std::string> put_forwarding(const std::string& device, const forwarding& f);
+[[nodiscard]] error_or<> put_forwarding(const std::string& device, const forwarding& f);
 /// Fine if it is not there.
-[[nodiscard]] tl::expected<void, std::string> remove_forwarding(const std::string& device, const forwarding& f);
+[[nodiscard]] error_or<> remove_forwarding(const std::string& device, const forwarding& f);
 
 } // namespace troupe::net::netlink

@@ -61,7 +61,7 @@ std::optional<logged_packet> parse_packet(std::span<const std::uint8_t> bytes) {
   return out;
 }
 
-tl::expected<std::unique_ptr<packet_log>, std::string> packet_log::start(handler on_packet) {
+error_or<std::unique_ptr<packet_log>> packet_log::start(handler on_packet) {
   std::unique_ptr<packet_log> out(new packet_log());
   out->socket_.reset(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_NETFILTER));
   out->stop_.reset(::eventfd(0, EFD_CLOEXEC));

@@ -1,11 +1,11 @@
 #pragma once
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <functional>
 #include <memory>
 #include <span>
 #include <thread>
-#include <tl/expected.hpp>
 
 namespace troupe::net::netlink {
 
@@ -24,7 +24,7 @@ public:
   /// Runs on the log's own thread. `prefix` is that of the statement.
   using handler = std::function<void(std::string_view prefix, const logged_packet& packet)>;
   /// Binds a group that no other process uses.
-  [[nodiscard]] static tl::expected<std::unique_ptr<packet_log>, std::string> start(handler on_packet);
+  [[nodiscard]] static error_or<std::unique_ptr<packet_log>> start(handler on_packet);
   ~packet_log();
   packet_log(const packet_log&) = delete;
   packet_log& operator=(const packet_log&) = delete;

@@ -42,7 +42,7 @@ void read_attribute(const nlattr* a, route& out, std::uint32_t& table) {
 
 } // namespace
 
-tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
+error_or<std::vector<route>> routes(bool with_unreachable) {
   request<rtmsg> m(RTM_GETROUTE, NLM_F_DUMP);
   std::vector<route> out;
   auto error = dump_into(out, m.header, [&](const nlmsghdr* h) {
@@ -65,7 +65,7 @@ tl::expected<std::vector<route>, std::string> routes(bool with_unreachable) {
   return out;
 }
 
-tl::expected<std::optional<text::ip_address>, std::string> source_address_for(const text::ip_address& destination) {
+error_or<std::optional<text::ip_address>> source_address_for(const text::ip_address& destination) {
   request<rtmsg> m(RTM_GETROUTE, NLM_F_ACK);
   m.body->rtm_family = socket_family(destination);
   m.body->rtm_dst_len = static_cast<std::uint8_t>(destination.bits());
@@ -82,7 +82,7 @@ tl::expected<std::optional<text::ip_address>, std::string> source_address_for(co
   return failure("look up the route to " + destination.to_string(), error);
 }
 
-tl::expected<void, std::string> put_route(const route& r) {
+error_or<> put_route(const route& r) {
   request<rtmsg> m(RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_REPLACE);
   describe(m, r);
   if (!r.via.unspecified()) {
@@ -94,7 +94,7 @@ tl::expected<void, std::string> put_route(const route& r) {
   return {};
 }
 
-tl::expected<void, std::string> add_default_route(std::uint32_t index, const text::ip_address& gateway) {
+error_or<> add_default_route(std::uint32_t index, const text::ip_address& gateway) {
   request<rtmsg> m(RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE);
   describe(m, {.to = text::ip_address::any(gateway.family()), .via = gateway, .index = index, .protocol = RTPROT_BOOT});
   put_address(m.header, RTA_GATEWAY, gateway);
@@ -102,7 +102,7 @@ tl::expected<void, std::string> add_default_route(std::uint32_t index, const tex
   return {};
 }
 
-tl::expected<void, std::string> remove_route(const route& r) {
+error_or<> remove_route(const route& r) {
   request<rtmsg> m(RTM_DELROUTE, NLM_F_ACK);
   describe(m, r);
   m.body->rtm_scope = RT_SCOPE_NOWHERE; // Any.

@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::netlink {
@@ -23,18 +23,18 @@ struct route {
 };
 
 /// Returns the unicast routes, and optionally the unreachable ones.
-[[nodiscard]] tl::expected<std::vector<route>, std::string> routes(bool with_unreachable = false);
+[[nodiscard]] error_or<std::vector<route>> routes(bool with_unreachable = false);
 
 /// Returns the source address of connections to `destination`, or nothing if no route leads there. Unlike `routes`,
 /// this covers the rules and tables of policy routing, which VPNs use.
-[[nodiscard]] tl::expected<std::optional<text::ip_address>, std::string>
+[[nodiscard]] error_or<std::optional<text::ip_address>>
 source_address_for(const text::ip_address& destination);
 
 /// Adds the route, in place of one to the same destination with the same metric. An IPv4 next hop need not be in a
 /// range of the interface.
-[[nodiscard]] tl::expected<void, std::string> put_route(const route& r);
-[[nodiscard]] tl::expected<void, std::string> add_default_route(std::uint32_t index, const text::ip_address& gateway);
+[[nodiscard]] error_or<> put_route(const route& r);
+[[nodiscard]] error_or<> add_default_route(std::uint32_t index, const text::ip_address& gateway);
 /// Removes a route to this destination with this interface, metric and protocol; fine if there is none.
-[[nodiscard]] tl::expected<void, std::string> remove_route(const route& r);
+[[nodiscard]] error_or<> remove_route(const route& r);
 
 } // namespace troupe::net::netlink

@@ -17,7 +17,7 @@ namespace {
 constexpr std::chrono::minutes nft_timeout{5};
 constexpr std::size_t nft_error_bytes_max = 2000; ///< nft repeats the failed command, which can be megabytes long
 
-tl::expected<std::string, std::string> run_nft(text::command_line argv) {
+error_or<std::string> run_nft(text::command_line argv) {
   auto done = process::run(
       {.argv = std::move(argv), .limit = nft_timeout, .output_limit = std::numeric_limits<std::size_t>::max()});
   if (done.ok()) return std::move(done.out);
@@ -33,7 +33,7 @@ tl::expected<std::string, std::string> run_nft(text::command_line argv) {
 
 /// The commands are passed in a file. Through a pipe, nft would commit the first part of a transaction if this process
 /// were killed while writing it.
-tl::expected<std::string, std::string> client::run(const std::string& commands) {
+error_or<std::string> client::run(const std::string& commands) {
   auto failed = [](std::string_view reason) {
     return tl::unexpected(fmt::format("cannot pass commands to nft: {}", reason));
   };
@@ -51,7 +51,7 @@ tl::expected<std::string, std::string> client::run(const std::string& commands) 
   return run_nft({"nft", "--file", fmt::format("/proc/{}/fd/{}", self.string(), file.number())});
 }
 
-tl::expected<std::string, std::string> client::list_rules() {
+error_or<std::string> client::list_rules() {
   return run_nft({"nft", "--handle", "--terse", "list", "ruleset"});
 }
 

@@ -1,6 +1,6 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::net::nftables {
 
@@ -11,10 +11,10 @@ class client {
 public:
   /// Runs commands as one transaction: all of them take effect, or none and the error says why. Returns their output.
   /// Blocks for a few milliseconds, plus about 1 ms per 50 elements.
-  [[nodiscard]] tl::expected<std::string, std::string> run(const std::string& commands);
+  [[nodiscard]] error_or<std::string> run(const std::string& commands);
   /// All rules of all tables, with the handles by which they can be deleted. Set elements are omitted. Only this
   /// listing skips reading them, which takes seconds when there are many Services.
-  [[nodiscard]] tl::expected<std::string, std::string> list_rules();
+  [[nodiscard]] error_or<std::string> list_rules();
 };
 
 /// Whether this thread may program the packet filter: it has CAP_NET_ADMIN.

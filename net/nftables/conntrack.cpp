@@ -66,7 +66,7 @@ tl::unexpected<std::string> failed(const char* what) {
 }
 
 template <class Change>
-tl::expected<std::size_t, std::string> for_each_entry(const std::set<udp_flow>& flows, const udp_targets& targets,
+error_or<std::size_t> for_each_entry(const std::set<udp_flow>& flows, const udp_targets& targets,
                                                       Change change_entry) {
   if (flows.empty() && targets.empty()) return 0;
   handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
@@ -105,13 +105,13 @@ udp_targets first_targets(const change& c) {
   return out;
 }
 
-tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows, const udp_targets& targets) {
+error_or<std::size_t> forget(const std::set<udp_flow>& flows, const udp_targets& targets) {
   return for_each_entry(flows, targets, [](nfct_handle* writer, const nf_conntrack* found) {
     return nfct_query(writer, NFCT_Q_DESTROY, found);
   });
 }
 
-tl::expected<std::size_t, std::string> expire(const std::set<udp_flow>& flows, std::chrono::seconds idle) {
+error_or<std::size_t> expire(const std::set<udp_flow>& flows, std::chrono::seconds idle) {
   const auto seconds = static_cast<std::uint32_t>(idle.count());
   return for_each_entry(flows, {}, [seconds](nfct_handle* writer, const nf_conntrack* found) {
     if (nfct_get_attr_u32(found, ATTR_TIMEOUT) <= seconds) return 0;

@@ -1,8 +1,8 @@
 #pragma once
 #include "net/nftables/ruleset.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <set>
-#include <tl/expected.hpp>
 
 namespace troupe::net::nftables {
 
@@ -28,11 +28,11 @@ using udp_targets = std::map<std::pair<ip_address, std::uint16_t>, std::set<endp
 /// Deletes the conntrack entries of `flows`, and of flows to `targets` that lead to none of their endpoints. UDP has no
 /// close, so a client with a fixed source port would keep its stale entry forever. Blocks for one scan of the conntrack
 /// table. Returns the number of deleted entries.
-[[nodiscard]] tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows,
+[[nodiscard]] error_or<std::size_t> forget(const std::set<udp_flow>& flows,
                                                             const udp_targets& targets = {});
 
 /// Lets the conntrack entries of `flows` expire after `idle`, unless a packet renews them. Unlike `forget`, this loses
 /// no response that is in flight. Blocks for one scan. Returns the number of entries found.
-[[nodiscard]] tl::expected<std::size_t, std::string> expire(const std::set<udp_flow>& flows, std::chrono::seconds idle);
+[[nodiscard]] error_or<std::size_t> expire(const std::set<udp_flow>& flows, std::chrono::seconds idle);
 
 } // namespace troupe::net::nftables

@@ -12,7 +12,7 @@ namespace troupe::net::nftables {
 
 namespace {
 
-tl::expected<void, std::string> open_tables(const passage& p, std::string_view comment, firewall_report& report) {
+error_or<> open_tables(const passage& p, std::string_view comment, firewall_report& report) {
   client kernel;
   auto listing = kernel.list_rules();
   if (!listing) return tl::unexpected(listing.error());
@@ -76,7 +76,7 @@ std::string firewall_advice(std::string_view family, std::string_view table, std
                      table, error.substr(0, error.find('\n')));
 }
 
-tl::expected<firewall_report, std::string> open_firewall(std::string_view instance, const passage& p,
+error_or<firewall_report> open_firewall(std::string_view instance, const passage& p,
                                                          firewall_memory& memory) {
   firewall_report out;
   auto comment = fmt::format("troupe-{}", instance);

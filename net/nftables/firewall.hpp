@@ -1,6 +1,6 @@
 #pragma once
 #include "net/nftables/filter.hpp"
-#include <tl/expected.hpp>
+#include "policies/text/error.hpp"
 
 namespace troupe::net::nftables {
 
@@ -18,7 +18,7 @@ struct firewall_memory {
 
 /// Has packets of pods accepted by all filters of this network namespace that would refuse them, with rules that carry
 /// the comment "troupe-<instance>"; removes such rules where they are not needed (any more). Blocks.
-[[nodiscard]] tl::expected<firewall_report, std::string> open_firewall(std::string_view instance, const passage& p,
+[[nodiscard]] error_or<firewall_report> open_firewall(std::string_view instance, const passage& p,
                                                                        firewall_memory& memory);
 
 /// What helps where a filter of nftables lets nobody change it.

@@ -5,7 +5,7 @@
 
 namespace troupe::net::nftables {
 
-tl::expected<void, std::string> purge(std::string_view instance) {
+error_or<> purge(std::string_view instance) {
   client c;
   auto done = c.run(no_table(table_name(instance)));
   if (done) done = c.run("list tables");

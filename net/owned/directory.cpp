@@ -35,14 +35,14 @@ file::file(fd handle, std::string name) : handle_(std::move(handle)), name_(std:
   ::fstat(handle_.number(), &status_);
 }
 
-outcome file::set_mode(unsigned mode) const {
+error_or<> file::set_mode(unsigned mode) const {
   if (S_ISLNK(status_.st_mode)) return {};
   // fchmod rejects descriptors that were opened with O_PATH.
   if (::chmod(path_of_descriptor(handle_.number()).c_str(), mode) != 0) return system_failure("chmod", name_);
   return {};
 }
 
-outcome file::set_owner(std::int64_t user, std::int64_t group) const {
+error_or<> file::set_owner(std::int64_t user, std::int64_t group) const {
   if (::fchownat(handle_.number(), "", static_cast<uid_t>(user), static_cast<gid_t>(group), AT_EMPTY_PATH) != 0)
     return system_failure("chown", name_);
   return {};
@@ -84,7 +84,7 @@ directory directory::parent_of(std::string_view path) const {
   return {std::move(copy), path_, reason};
 }
 
-tl::expected<file, std::string> directory::open(std::string_view path) const {
+error_or<file> directory::open(std::string_view path) const {
   const auto parent = parent_of(path);
   if (!parent.handle_) return parent.not_open();
   auto whole = fmt::format("{}/{}", path_, path);
@@ -93,29 +93,29 @@ tl::expected<file, std::string> directory::open(std::string_view path) const {
   return file(std::move(opened), std::move(whole));
 }
 
-tl::expected<file, std::string> directory::self() const {
+error_or<file> directory::self() const {
   if (!handle_) return not_open();
   fd copy(::fcntl(handle_.number(), F_DUPFD_CLOEXEC, 0));
   if (!copy) return system_failure("open", path_);
   return file(std::move(copy), path_);
 }
 
-outcome directory::set_mode(unsigned mode) const {
+error_or<> directory::set_mode(unsigned mode) const {
   return self().and_then([&](const file& found) { return found.set_mode(mode); });
 }
 
-outcome directory::set_mode(std::string_view path, unsigned mode) const {
+error_or<> directory::set_mode(std::string_view path, unsigned mode) const {
   return open(path).and_then([&](const file& found) { return found.set_mode(mode); });
 }
 
-outcome directory::walk(const std::function<bool(const entry&)>& visit) const {
+error_or<> directory::walk(const std::function<bool(const entry&)>& visit) const {
   if (!handle_) return not_open();
   return walker(path_).run(handle_.number(), visit);
 }
 
-outcome directory::remove_content() const {
+error_or<> directory::remove_content() const {
   walker tree(path_);
-  outcome removed;
+  error_or<> removed;
   auto walked = tree.run(handle_.number(), [&](const entry& e) {
     const int flags = S_ISDIR(e.self.status().st_mode) ? AT_REMOVEDIR : 0;
     if (::unlinkat(e.parent, e.name.c_str(), flags) == 0 || errno == ENOENT || !removed) return true;
@@ -130,9 +130,9 @@ outcome directory::remove_content() const {
   return walked ? removed : walked;
 }
 
-outcome directory::remove(std::string_view path) const {
+error_or<> directory::remove(std::string_view path) const {
   const auto parent = parent_of(path);
-  if (!parent.handle_) return parent.error_ == ENOENT ? outcome() : parent.not_open();
+  if (!parent.handle_) return parent.error_ == ENOENT ? error_or<>() : parent.not_open();
   const auto name = last_name(path), whole = fmt::format("{}/{}", path_, path);
   const int base = parent.handle_.number();
   auto opened = open_below(base, name, O_PATH | O_DIRECTORY, false);
@@ -145,19 +145,19 @@ outcome directory::remove(std::string_view path) const {
   return {};
 }
 
-outcome directory::remove_self() const {
+error_or<> directory::remove_self() const {
   // A trailing slash is what remains of "parent/" + id when the ID is empty.
   if (error_ == EINVAL || !is_strictly_below(last_name(path_))) return directory(fd(), path_, EINVAL).not_open();
-  if (!handle_) return error_ == ENOENT ? outcome() : not_open();
+  if (!handle_) return error_ == ENOENT ? error_or<>() : not_open();
   struct stat status{};
   if (::lstat(path_.c_str(), &status) == 0 && S_ISLNK(status.st_mode))
-    return ::unlink(path_.c_str()) == 0 ? outcome() : system_failure("remove", path_);
+    return ::unlink(path_.c_str()) == 0 ? error_or<>() : system_failure("remove", path_);
   if (auto emptied = remove_content(); !emptied) return emptied;
   if (::rmdir(path_.c_str()) != 0 && errno != ENOENT && errno != EBUSY) return system_failure("remove", path_);
   return {};
 }
 
-outcome make_directories(const std::string& path, unsigned mode) {
+error_or<> make_directories(const std::string& path, unsigned mode) {
   for (std::size_t at = 1; at <= path.size(); ++at) {
     if (at < path.size() && path[at] != '/') continue;
     const auto part = path.substr(0, at);

@@ -57,7 +57,7 @@ bool apply_options(int mounted, const bind_mount& wanted) {
   return ::mount(nullptr, path.c_str(), nullptr, MS_BIND | MS_REMOUNT | flags, nullptr) == 0;
 }
 
-outcome attach(const std::string& root, const bind_mount& wanted) {
+error_or<> attach(const std::string& root, const bind_mount& wanted) {
   const unsigned depth = has_option(wanted, "rbind") ? AT_RECURSIVE : 0;
   const fd copy(::open_tree(AT_FDCWD, wanted.source.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | depth));
   struct stat source{};
@@ -77,7 +77,7 @@ outcome attach(const std::string& root, const bind_mount& wanted) {
 
 } // namespace
 
-outcome create_mount_tree(const std::string& root, std::span<const bind_mount> mounts) {
+error_or<> create_mount_tree(const std::string& root, std::span<const bind_mount> mounts) {
   if (auto done = make_directories(root, 0700); !done) return done;
   // A source such as / contains other trees. If they were copied with it, each tree would double the mount table.
   if (::mount(root.c_str(), root.c_str(), nullptr, MS_BIND, nullptr) != 0 ||

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <span>
 #include <vector>
 
@@ -16,6 +17,6 @@ struct bind_mount {
 /// A path can lead into an earlier source, whose content other processes change at the same time. No link is followed,
 /// and each step uses the descriptor from the step before. No mount propagates to a source or out of `root`.
 /// Use `directory::unmount` to remove the tree, also after a failure.
-[[nodiscard]] outcome create_mount_tree(const std::string& root, std::span<const bind_mount> mounts);
+[[nodiscard]] error_or<> create_mount_tree(const std::string& root, std::span<const bind_mount> mounts);
 
 } // namespace troupe::net::owned

@@ -1,5 +1,6 @@
 #include "net/owned/mounts.hpp"
 #include "net/owned/walk.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
@@ -103,7 +104,7 @@ containing_mount mount_of(const std::string& path) {
 
 bool is_on_shared_mount(const std::string& path) { return mount_of(path).is_shared; }
 
-outcome directory::detach(std::string_view path, bool has_submounts) const {
+error_or<> directory::detach(std::string_view path, bool has_submounts) const {
   const auto parent = parent_of(path);
   if (!parent.handle_) return parent.not_open();
   const std::string name(path.substr(path.rfind('/') + 1));
@@ -120,18 +121,18 @@ outcome directory::detach(std::string_view path, bool has_submounts) const {
   return {};
 }
 
-outcome directory::unmount(std::string_view path) const {
+error_or<> directory::unmount(std::string_view path) const {
   const auto parent = parent_of(path);
-  if (!parent.handle_) return parent.error_ == ENOENT ? outcome() : parent.not_open();
+  if (!parent.handle_) return parent.error_ == ENOENT ? error_or<>() : parent.not_open();
   return detach_all(path);
 }
 
-outcome directory::unmount_content() const {
-  if (!handle_) return error_ == ENOENT ? outcome() : not_open();
+error_or<> directory::unmount_content() const {
+  if (!handle_) return error_ == ENOENT ? error_or<>() : not_open();
   return detach_all("");
 }
 
-outcome directory::detach_all(std::string_view path) const {
+error_or<> directory::detach_all(std::string_view path) const {
   std::error_code error;
   const auto root = std::filesystem::read_symlink(path_of_descriptor(handle_.number()), error).string();
   if (error) return tl::unexpected(fmt::format("resolve {}: {}", path_, error.message()));
@@ -142,7 +143,7 @@ outcome directory::detach_all(std::string_view path) const {
   };
   // Each round uncovers the mounts that were stacked below those of the round before.
   for (auto points = mounted(); !points.empty();) {
-    outcome result;
+    error_or<> result;
     for (auto& point : points) {
       if (std::ranges::any_of(points, [&](auto& other) { return is_inside(point, other); })) continue;
       const bool has_submounts = std::ranges::any_of(points, [&](auto& other) { return is_inside(other, point); });

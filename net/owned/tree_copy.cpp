@@ -4,7 +4,7 @@
 
 namespace troupe::net::owned {
 
-tl::expected<copy_totals, std::string> tree_copy::run(copy_mode mode, const observer& proceed) {
+error_or<copy_totals> tree_copy::run(copy_mode mode, const observer& proceed) {
   try {
     if (!writer_) {
       reader_ = std::make_unique<tree_reader>(from_, table_bytes_);
@@ -26,7 +26,7 @@ tl::expected<copy_totals, std::string> tree_copy::run(copy_mode mode, const obse
   }
 }
 
-outcome tree_copy::sync() {
+error_or<> tree_copy::sync() {
   if (!writer_) return tl::unexpected(to_ + " is not a complete copy");
   try {
     writer_->sync();

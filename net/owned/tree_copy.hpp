@@ -2,6 +2,7 @@
 #include "net/owned/directory.hpp"
 #include "net/owned/tree_reader.hpp"
 #include "net/owned/tree_writer.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 
 namespace troupe::net::owned {
@@ -19,9 +20,9 @@ public:
 
   /// Makes `to` equal to `from`, which deletes its other content. After a successful pass, the next one copies only
   /// the changes.
-  [[nodiscard]] tl::expected<copy_totals, std::string> run(copy_mode mode, const observer& proceed = {});
+  [[nodiscard]] error_or<copy_totals> run(copy_mode mode, const observer& proceed = {});
   /// Makes the last pass survive a power failure.
-  [[nodiscard]] outcome sync();
+  [[nodiscard]] error_or<> sync();
 
 private:
   std::string from_, to_;

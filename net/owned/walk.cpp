@@ -97,8 +97,8 @@ bool walker::ascend(const visitor& visit) {
   return visit({finished, name, current_.number()});
 }
 
-outcome walker::run(int top, const visitor& visit) {
-  if (!descend(top, "")) return errno == ENOENT ? outcome() : system_failure("read", path_);
+error_or<> walker::run(int top, const visitor& visit) {
+  if (!descend(top, "")) return errno == ENOENT ? error_or<>() : system_failure("read", path_);
   for (bool more = true; more;) {
     auto& pending = levels_.back().pending;
     if (pending.empty()) {

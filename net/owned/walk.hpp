@@ -1,5 +1,6 @@
 #pragma once
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <vector>
 
 /// Internals of `directory`.
@@ -20,7 +21,7 @@ public:
   explicit walker(std::string path) : path_(std::move(path)) {}
 
   /// Continues after an entry that cannot be read, and returns the first such error.
-  [[nodiscard]] outcome run(int top, const visitor& visit);
+  [[nodiscard]] error_or<> run(int top, const visitor& visit);
   /// The first mount point that the walk skipped; empty if there was none.
   [[nodiscard]] const std::string& skipped_mount() const noexcept { return skipped_mount_; }
   /// The path of an entry of the current directory, shortened for messages.
@@ -41,7 +42,7 @@ private:
   std::string path_, skipped_mount_;
   net::process::fd current_;
   std::vector<level> levels_;
-  outcome result_;
+  error_or<> result_;
 };
 
 } // namespace troupe::net::owned

@@ -23,7 +23,7 @@ void reap_left() {
 
 } // namespace
 
-tl::expected<background, std::string> background::start(command_line argv, std::vector<std::string> env) {
+error_or<background> background::start(command_line argv, std::vector<std::string> env) {
   reap_left();
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return tl::unexpected(std::string(std::strerror(errno)));

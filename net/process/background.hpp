@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/process.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 
 namespace troupe::net::process {
@@ -8,7 +9,7 @@ namespace troupe::net::process {
 /// kernel and cannot be killed: it is left behind then, and reaped when it has ended by another start.
 class background {
 public:
-  [[nodiscard]] static tl::expected<background, std::string> start(command_line argv,
+  [[nodiscard]] static error_or<background> start(command_line argv,
                                                                    std::vector<std::string> env = {});
   background(background&& other) noexcept;
   background& operator=(background&&) = delete;

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/process.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 
 namespace troupe::net::process {
@@ -8,7 +9,7 @@ namespace troupe::net::process {
 /// destroyed or this process dies, so the child can clean up even after SIGKILL.
 class companion {
 public:
-  [[nodiscard]] static tl::expected<std::unique_ptr<companion>, std::string> start(command_line argv,
+  [[nodiscard]] static error_or<std::unique_ptr<companion>> start(command_line argv,
                                                                                    std::vector<std::string> env = {});
   companion(child process, fd socket) : child_(std::move(process)), socket_(std::move(socket)) {}
   companion(const companion&) = delete;

@@ -116,7 +116,7 @@ void feed(fd& to, std::string_view& rest) {
 
 } // namespace
 
-tl::expected<child, std::string> start(const launch& what) {
+error_or<child> start(const launch& what) {
   const auto& name = what.argv.program();
   if (!what.argv.error().empty()) return tl::unexpected(fmt::format("cannot run {}: {}", name, what.argv.error()));
   spawn_setup setup;

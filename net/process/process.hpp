@@ -1,11 +1,11 @@
 #pragma once
 #include "net/process/fd.hpp"
 #include "policies/text/command_line.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Child processes without a signal handler: each is watched through its pid descriptor, so that libraries and threads
@@ -35,7 +35,7 @@ struct child {
   fd handle; ///< pid descriptor: readable when the child has ended
 };
 
-[[nodiscard]] tl::expected<child, std::string> start(const launch& what);
+[[nodiscard]] error_or<child> start(const launch& what);
 
 /// Reaps an ended child: exit code, or 128 + signal. Blocks if it runs; -1 if it is not there.
 [[nodiscard]] int reap(const child& c);

@@ -30,7 +30,7 @@ std::vector<std::string> files_in(const fs::path& directory) {
   return out;
 }
 
-tl::expected<std::vector<oci::registry_host>, std::string> settings_of(const std::string& registry,
+error_or<std::vector<oci::registry_host>> settings_of(const std::string& registry,
                                                                        const std::vector<std::string>& folders) {
   for (auto& folder : folders)
     for (auto& name : oci::host_directories(registry)) {
@@ -48,7 +48,7 @@ tl::expected<std::vector<oci::registry_host>, std::string> settings_of(const std
 }
 
 /// The certificates of a host come on top of those that the system trusts.
-tl::expected<std::string, std::string> authorities(const std::vector<std::string>& files) {
+error_or<std::string> authorities(const std::vector<std::string>& files) {
   std::string out;
   if (files.empty()) return out;
   out = content_of(tls::system_authorities_file()).value_or("");
@@ -60,7 +60,7 @@ tl::expected<std::string, std::string> authorities(const std::vector<std::string
   return out;
 }
 
-tl::expected<tls::context, std::string> security_of(const oci::registry_host& from) {
+error_or<tls::context> security_of(const oci::registry_host& from) {
   tls::client_options options;
   options.verify = !from.skip_verify && !from.guess_scheme;
   auto trusted = authorities(from.ca_files);
@@ -79,7 +79,7 @@ tl::expected<tls::context, std::string> security_of(const oci::registry_host& fr
 
 } // namespace
 
-tl::expected<std::vector<host>, std::string> hosts_of(const std::string& registry,
+error_or<std::vector<host>> hosts_of(const std::string& registry,
                                                       const std::vector<std::string>& folders) {
   auto all = settings_of(registry, folders);
   if (!all) return tl::unexpected(all.error());

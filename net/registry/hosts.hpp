@@ -2,9 +2,9 @@
 #include "net/http/target.hpp"
 #include "net/tls/context.hpp"
 #include "policies/runtime/interface/registry_hosts.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::net::registry {
@@ -24,7 +24,7 @@ struct host {
 
 /// Reads `hosts.toml`, or else docker's files of certificates, from the first of `folders` that tells of the registry;
 /// without any, the registry itself. The error names the file.
-[[nodiscard]] tl::expected<std::vector<host>, std::string> hosts_of(const std::string& registry,
+[[nodiscard]] error_or<std::vector<host>> hosts_of(const std::string& registry,
                                                                     const std::vector<std::string>& folders);
 
 } // namespace troupe::net::registry

@@ -3,7 +3,7 @@
 
 namespace troupe::net::rpc {
 
-tl::expected<std::unique_ptr<server>, std::string> server::start(server_config config, service& s) {
+error_or<std::unique_ptr<server>> server::start(server_config config, service& s) {
   auto shared = std::make_shared<shared_state>(std::move(config), s);
   http::listener::protocol speak = [shared](http::connection& link) { return std::make_unique<session>(link, shared); };
   auto door = http::listener::start(shared->config.where, speak);

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/http/listener.hpp"
 #include "net/rpc/call.hpp"
+#include "policies/text/error.hpp"
 #include <variant>
 
 namespace troupe::net::rpc {
@@ -45,7 +46,7 @@ struct shared_state {
 class server {
 public:
   /// Listens and serves; `s` must outlive the server. The error is a sentence.
-  [[nodiscard]] static tl::expected<std::unique_ptr<server>, std::string> start(server_config config, service& s);
+  [[nodiscard]] static error_or<std::unique_ptr<server>> start(server_config config, service& s);
   [[nodiscard]] std::uint16_t port() const noexcept { return door_->port(); }
   /// New connections use this context from now on: rotation of certificates.
   void use(tls::context context) { door_->use(std::move(context)); }

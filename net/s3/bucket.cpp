@@ -77,7 +77,7 @@ std::chrono::milliseconds backoff_after(int attempt) {
 }
 
 /// Object Lock requires a checksum. Unlike the x-amz-checksum headers, Content-MD5 works on all compatible servers.
-outcome<std::string> content_md5(const curl::body_stream& content) {
+error_or<std::string> content_md5(const curl::body_stream& content) {
   const std::unique_ptr<EVP_MD, decltype(&EVP_MD_free)> md5(EVP_MD_fetch(nullptr, "MD5", "-fips"), EVP_MD_free);
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   // A host without MD5 can still upload to buckets that do not require it.
@@ -114,7 +114,7 @@ std::string bucket::note_failure(const curl::error& error) {
   return error.message;
 }
 
-outcome<void> bucket::send(const operation& call) {
+error_or<> bucket::send(const operation& call) {
   constexpr int attempts_max = 3;
   for (int attempt = 1;; ++attempt) {
     auto sent = send_once(call);
@@ -122,7 +122,7 @@ outcome<void> bucket::send(const operation& call) {
   }
 }
 
-outcome<void> bucket::send_once(const operation& call) {
+error_or<> bucket::send_once(const operation& call) {
   status_ = 0;
   retryable_ = full_ = false;
   const auto path = "/" + config_.location.bucket + call.path;
@@ -155,9 +155,9 @@ outcome<void> bucket::send_once(const operation& call) {
   return {};
 }
 
-outcome<std::string> bucket::download(operation call, std::size_t bytes_max, std::chrono::seconds timeout) {
+error_or<std::string> bucket::download(operation call, std::size_t bytes_max, std::chrono::seconds timeout) {
   std::string out;
-  call.consume = [&]() -> outcome<void> {
+  call.consume = [&]() -> error_or<> {
     auto body = session_.read_all(bytes_max, timeout);
     if (!body) return tl::unexpected(note_failure(body.error()));
     out = std::move(*body);
@@ -166,7 +166,7 @@ outcome<std::string> bucket::download(operation call, std::size_t bytes_max, std
   return send(call).map([&] { return std::move(out); });
 }
 
-outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::string& prefix, bool recursive) {
+error_or<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::string& prefix, bool recursive) {
   const auto& folder = config_.location.folder;
   std::map<std::string, std::uint64_t> out;
   std::string continuation;
@@ -191,7 +191,7 @@ outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::st
   return tl::unexpected(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
 }
 
-outcome<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,
+error_or<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,
                                                       std::uint64_t length, std::size_t bytes_max) {
   std::string range;
   if (offset > 0 || length > 0)
@@ -205,22 +205,22 @@ outcome<std::optional<std::string>> bucket::get_range(const std::string& name, s
   return std::optional(std::move(*body));
 }
 
-outcome<void> bucket::put(const std::string& name, const body_opener& open, const std::string& sha256) {
+error_or<> bucket::put(const std::string& name, const body_opener& open, const std::string& sha256) {
   const auto md5 = open().and_then(content_md5);
   if (!md5) return tl::unexpected(fmt::format("read {}: {}", name, md5.error()));
   return send(
       {.method = "PUT", .path = "/" + config_.location.folder + name, .sha256 = sha256, .md5 = *md5, .open = open});
 }
 
-outcome<void> bucket::get(const std::string& name, const body_reader& consume) {
+error_or<> bucket::get(const std::string& name, const body_reader& consume) {
   return send({.path = "/" + config_.location.folder + name, .consume = consume});
 }
 
-outcome<std::size_t> bucket::read(std::span<char> into) {
+error_or<std::size_t> bucket::read(std::span<char> into) {
   return session_.read(into).map_error([this](const curl::error& error) { return note_failure(error); });
 }
 
-outcome<void> bucket::remove(const std::string& name) {
+error_or<> bucket::remove(const std::string& name) {
   return send({.method = "DELETE", .path = "/" + config_.location.folder + name});
 }
 

@@ -1,12 +1,11 @@
 #pragma once
 #include "net/curl/session.hpp"
 #include "policies/cluster/interface/s3_settings.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <vector>
 
 namespace troupe::net::s3 {
-
-template <class T> using outcome = tl::expected<T, std::string>;
 
 /// A longer listing is an error. It would take about 100 MB.
 inline constexpr std::size_t listed_objects_max = 400'000;
@@ -22,25 +21,25 @@ struct bucket_config {
 class bucket {
 public:
   /// Opens the content of an upload at its start.
-  using body_opener = std::function<outcome<curl::body_stream>()>;
+  using body_opener = std::function<error_or<curl::body_stream>()>;
   /// Reads a response from its start.
-  using body_reader = std::function<outcome<void>()>;
+  using body_reader = std::function<error_or<>()>;
 
   bucket(bucket_config config, tls::context trust, curl::session_limits limits);
 
   /// Returns the names with this prefix, and their sizes. Unless it is `recursive`, a server leaves out the names that
   /// have a slash after the prefix.
-  [[nodiscard]] outcome<std::map<std::string, std::uint64_t>> list_objects(const std::string& prefix,
+  [[nodiscard]] error_or<std::map<std::string, std::uint64_t>> list_objects(const std::string& prefix,
                                                                            bool recursive = true);
   /// Returns part of an object, or nothing if it does not exist. A length of 0 means the rest.
-  [[nodiscard]] outcome<std::optional<std::string>> get_range(const std::string& name, std::uint64_t offset,
+  [[nodiscard]] error_or<std::optional<std::string>> get_range(const std::string& name, std::uint64_t offset,
                                                               std::uint64_t length, std::size_t bytes_max);
   /// The server rejects the object unless its content has this SHA-256, in hexadecimal.
-  [[nodiscard]] outcome<void> put(const std::string& name, const body_opener& open, const std::string& sha256);
+  [[nodiscard]] error_or<> put(const std::string& name, const body_opener& open, const std::string& sha256);
   /// `consume` calls `read` until it returns 0. It runs again if the download is retried.
-  [[nodiscard]] outcome<void> get(const std::string& name, const body_reader& consume);
-  [[nodiscard]] outcome<std::size_t> read(std::span<char> into);
-  [[nodiscard]] outcome<void> remove(const std::string& name);
+  [[nodiscard]] error_or<> get(const std::string& name, const body_reader& consume);
+  [[nodiscard]] error_or<std::size_t> read(std::span<char> into);
+  [[nodiscard]] error_or<> remove(const std::string& name);
   /// Whether the last request failed because of a quota or a full disk.
   [[nodiscard]] bool was_full() const { return full_; }
   /// Whether the last request was denied, as a read of an archived object also is.
@@ -49,9 +48,9 @@ public:
 private:
   struct operation;
   /// A status other than 2xx is an error.
-  outcome<void> send(const operation& call);
-  outcome<void> send_once(const operation& call);
-  outcome<std::string> download(operation call, std::size_t bytes_max, std::chrono::seconds timeout);
+  error_or<> send(const operation& call);
+  error_or<> send_once(const operation& call);
+  error_or<std::string> download(operation call, std::size_t bytes_max, std::chrono::seconds timeout);
   /// Sets `retryable_`, and returns the message.
   std::string note_failure(const curl::error& error);
 

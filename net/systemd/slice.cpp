@@ -8,12 +8,11 @@ namespace troupe::net::systemd {
 
 namespace {
 
-using outcome = tl::expected<void, std::string>;
 using property_map = std::map<std::string, std::uint64_t>;
 
 constexpr std::chrono::seconds job_timeout{30};
 
-tl::expected<bus_ptr, std::string> connect_to_bus() {
+error_or<bus_ptr> connect_to_bus() {
   sd_bus* bus = nullptr;
   if (const int code = sd_bus_open_system(&bus); code < 0)
     return tl::unexpected(
@@ -22,7 +21,7 @@ tl::expected<bus_ptr, std::string> connect_to_bus() {
 }
 
 /// systemd deletes the object of a job when the job has ended.
-outcome await_job(sd_bus* bus, sd_bus_message* reply) {
+error_or<> await_job(sd_bus* bus, sd_bus_message* reply) {
   const char* job = nullptr;
   if (sd_bus_message_read(reply, "o", &job) < 0) return tl::unexpected<std::string>("systemd returned no job");
   const auto deadline = std::chrono::steady_clock::now() + job_timeout;
@@ -49,21 +48,21 @@ void append_properties(sd_bus_message* request, const property_map& properties) 
   sd_bus_message_close_container(request);
 }
 
-outcome update_slice(sd_bus* bus, const std::string& unit, const property_map& properties) {
+error_or<> update_slice(sd_bus* bus, const std::string& unit, const property_map& properties) {
   const auto request = new_request(bus, "SetUnitProperties");
   constexpr int until_reboot = 1;
   sd_bus_message_append(request.get(), "sb", unit.c_str(), until_reboot);
   append_properties(request.get(), properties);
   reply_error error;
   const int code = sd_bus_call(bus, request.get(), 0, error.get(), nullptr);
-  return code < 0 ? tl::unexpected(error.text(code)) : outcome();
+  return code < 0 ? tl::unexpected(error.text(code)) : error_or<>();
 }
 
 } // namespace
 
-outcome start_slice(const std::string& unit, const property_map& properties) {
+error_or<> start_slice(const std::string& unit, const property_map& properties) {
   return connect_to_bus()
-      .and_then([&](const bus_ptr& bus) -> outcome {
+      .and_then([&](const bus_ptr& bus) -> error_or<> {
         const auto request = new_request(bus.get(), "StartTransientUnit");
         sd_bus_message_append(request.get(), "ss", unit.c_str(), "replace");
         append_properties(request.get(), properties);
@@ -77,9 +76,9 @@ outcome start_slice(const std::string& unit, const property_map& properties) {
       .map_error([&](const std::string& reason) { return fmt::format("start {}: {}", unit, reason); });
 }
 
-outcome stop_slice(const std::string& unit) {
+error_or<> stop_slice(const std::string& unit) {
   return connect_to_bus()
-      .and_then([&](const bus_ptr& bus) -> outcome {
+      .and_then([&](const bus_ptr& bus) -> error_or<> {
         reply_error error;
         sd_bus_message* reply = nullptr;
         const int code = sd_bus_call_method(bus.get(), manager_service, manager_path, manager_interface, "StopUnit",

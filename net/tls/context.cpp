@@ -11,10 +11,7 @@ namespace troupe::net::tls {
 
 namespace {
 
-using failure = tl::unexpected<std::string>;
-using step = tl::expected<void, std::string>;
-
-step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_view key_pem) {
+error_or<> use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_view key_pem) {
   const auto source = reader(certificate_pem);
   const x509_ptr leaf(PEM_read_bio_X509_AUX(source.get(), nullptr, no_passphrase, nullptr));
   if (!leaf || SSL_CTX_use_certificate(ctx, leaf.get()) != 1)
@@ -32,7 +29,7 @@ step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_vi
   return {};
 }
 
-step trust(SSL_CTX* ctx, std::string_view ca_pem, bool announce) {
+error_or<> trust(SSL_CTX* ctx, std::string_view ca_pem, bool announce) {
   const auto source = reader(ca_pem);
   auto* store = SSL_CTX_get_cert_store(ctx);
   int count = 0;
@@ -141,7 +138,7 @@ void trust_system(SSL_CTX* ctx) {
 
 } // namespace
 
-tl::expected<context, std::string> context::server(const server_options& options) {
+error_or<context> context::server(const server_options& options) {
   auto ctx = make(TLS_server_method());
   if (!ctx) return failure(take_error());
   // Clients often leave without close_notify; requests carry their own length, so nothing can be cut off unseen.
@@ -157,7 +154,7 @@ tl::expected<context, std::string> context::server(const server_options& options
   return context(std::move(ctx), options.require_client_certificate);
 }
 
-tl::expected<context, std::string> context::client(const client_options& options) {
+error_or<context> context::client(const client_options& options) {
   auto ctx = make(TLS_client_method());
   if (!ctx) return failure(take_error());
   if (!options.certificate_pem.empty())
@@ -171,7 +168,7 @@ tl::expected<context, std::string> context::client(const client_options& options
   return context(std::move(ctx), options.verify && !options.any_name);
 }
 
-tl::expected<context, std::string> context::mutual(const mutual_options& options) {
+error_or<context> context::mutual(const mutual_options& options) {
   auto ctx = make(TLS_method());
   if (auto ok = use_identity(ctx.get(), options.certificate_pem, options.key_pem); !ok) return failure(ok.error());
   if (auto ok = trust(ctx.get(), options.ca_pem, true); !ok) return failure(ok.error());

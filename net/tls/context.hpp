@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <ctime>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 struct ssl_ctx_st;
@@ -42,10 +42,10 @@ struct mutual_options {
 class context {
 public:
   /// The error is a sentence that names the item that could not be read.
-  [[nodiscard]] static tl::expected<context, std::string> server(const server_options& options);
-  [[nodiscard]] static tl::expected<context, std::string> client(const client_options& options);
+  [[nodiscard]] static error_or<context> server(const server_options& options);
+  [[nodiscard]] static error_or<context> client(const client_options& options);
   /// TLS 1.3 alone. The peer must have a certificate of the CA, with whatever name; connections keep their buffers.
-  [[nodiscard]] static tl::expected<context, std::string> mutual(const mutual_options& options);
+  [[nodiscard]] static error_or<context> mutual(const mutual_options& options);
 
   [[nodiscard]] ssl_ctx_st* native() const noexcept { return ctx_.get(); }
   /// Whether a client looks at the server's name.

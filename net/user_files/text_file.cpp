@@ -11,7 +11,7 @@ namespace troupe::net::user_files {
 
 namespace {
 
-template <class Decode> tl::expected<std::string, std::string> read_as(const std::string& path, Decode decode) {
+template <class Decode> error_or<std::string> read_as(const std::string& path, Decode decode) {
   auto bytes = read_bytes(path);
   if (!bytes) return bytes;
   auto out = decode(*bytes);
@@ -21,7 +21,7 @@ template <class Decode> tl::expected<std::string, std::string> read_as(const std
 
 } // namespace
 
-tl::expected<std::string, std::string> read_bytes(const std::string& path, std::size_t most) {
+error_or<std::string> read_bytes(const std::string& path, std::size_t most) {
   auto failed = [&] { return tl::make_unexpected(fmt::format("{}: {}", path, std::strerror(errno))); };
   const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return failed();
@@ -40,15 +40,15 @@ std::string read_or_empty(const std::string& path, std::size_t most) {
   return all.size() > most ? all.substr(all.size() - most) : all;
 }
 
-tl::expected<std::string, std::string> read_text(const std::string& path) {
+error_or<std::string> read_text(const std::string& path) {
   return read_as(path, policies::documents::to_utf8);
 }
 
-tl::expected<std::string, std::string> read_word(const std::string& path) {
+error_or<std::string> read_word(const std::string& path) {
   return read_as(path, policies::documents::to_word);
 }
 
-tl::expected<std::string, std::string> read_pem(const std::string& path) {
+error_or<std::string> read_pem(const std::string& path) {
   auto bytes = read_bytes(path);
   if (!bytes) return bytes;
   auto text = policies::documents::to_utf8(*bytes);

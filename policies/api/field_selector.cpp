@@ -1,5 +1,6 @@
 #include "policies/api/selector.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -26,7 +27,7 @@ std::vector<std::string_view> split_terms(std::string_view text) {
   return out;
 }
 
-tl::expected<std::string, std::string> unescape(std::string_view text) {
+error_or<std::string> unescape(std::string_view text) {
   constexpr std::string_view invalid = "invalid field selector: invalid escape sequence: \\";
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {

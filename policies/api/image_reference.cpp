@@ -78,7 +78,7 @@ bool is_local_registry(std::string_view domain) noexcept {
   return host == "localhost" || host.starts_with("127.");
 }
 
-tl::expected<reference, std::string> parse_reference(std::string_view text) {
+error_or<reference> parse_reference(std::string_view text) {
   const tl::unexpected<std::string> bad("invalid reference format");
   reference out;
   if (auto at = text.find('@'); at != std::string_view::npos) {

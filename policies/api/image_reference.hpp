@@ -1,7 +1,7 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::oci {
 
@@ -20,7 +20,7 @@ struct reference {
 
 /// Reads "busybox", "busybox:1.35", "reg:5000/a/b@sha256:…" (grammar of distribution/reference).
 /// The error is what a user sees: "invalid reference format".
-[[nodiscard]] tl::expected<reference, std::string> parse_reference(std::string_view text);
+[[nodiscard]] error_or<reference> parse_reference(std::string_view text);
 
 /// True for "sha256:" and 64 lower-case hexadecimal digits.
 [[nodiscard]] bool is_digest(std::string_view text) noexcept;

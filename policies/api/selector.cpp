@@ -1,5 +1,6 @@
 #include "policies/api/selector.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -107,8 +108,6 @@ std::vector<item> scan(std::string_view text) {
   return out;
 }
 
-using parsed = tl::expected<requirement, std::string>;
-
 tl::unexpected<std::string> found(const item& what, std::string_view expected) {
   return tl::unexpected(fmt::format("found '{}', expected: {}", what.text, expected));
 }
@@ -118,7 +117,7 @@ class parser {
 public:
   explicit parser(std::string_view text) : items_(scan(text)) {}
 
-  tl::expected<std::vector<requirement>, std::string> all() {
+  error_or<std::vector<requirement>> all() {
     std::vector<requirement> out;
     for (;;) {
       auto& next = peek();
@@ -146,7 +145,7 @@ private:
     return taken;
   }
 
-  parsed single() {
+  error_or<requirement> single() {
     bool negated = peek().kind == token::no;
     if (negated) take();
     auto& key = take();

@@ -1,11 +1,11 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// What the cloud controller and a provider say to each other; docs/reference/cloud-providers.md has the documents.
 namespace troupe::policies::cloud {
@@ -53,6 +53,6 @@ struct provider_url {
 };
 
 /// "https://host[:port][/path]". Answers decide about addresses and delete nodes, so "http://" is for loopback alone.
-[[nodiscard]] tl::expected<provider_url, std::string> parse_provider_url(std::string_view text);
+[[nodiscard]] error_or<provider_url> parse_provider_url(std::string_view text);
 
 } // namespace troupe::policies::cloud

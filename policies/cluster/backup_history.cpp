@@ -24,7 +24,7 @@ std::string backup_lineage::encode() const {
       api::json::object{{"id", id}, {"ancestors", api::json::array(ancestors.begin(), ancestors.end())}});
 }
 
-tl::expected<backup_lineage, std::string> backup_lineage::decode(std::string_view encoded) {
+error_or<backup_lineage> backup_lineage::decode(std::string_view encoded) {
   const auto record = api::parse_or_null(encoded);
   backup_lineage lineage{std::string(api::string_at(record, {"id"})), api::strings_at(record, {"ancestors"})};
   if (lineage.id == initial_lineage || is_restored_lineage(lineage.id)) return lineage;

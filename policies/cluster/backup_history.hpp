@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/api/resource.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// The rules that cluster backups and volume backups share: their owner, their order and their retention.
@@ -25,7 +25,7 @@ struct backup_lineage {
   /// Whether `other` is this lineage or one of its ancestors.
   [[nodiscard]] bool includes(std::string_view other) const;
   [[nodiscard]] std::string encode() const;
-  [[nodiscard]] static tl::expected<backup_lineage, std::string> decode(std::string_view encoded);
+  [[nodiscard]] static error_or<backup_lineage> decode(std::string_view encoded);
 };
 [[nodiscard]] bool is_restored_lineage(std::string_view id);
 /// Returns "_ID" for the names of files. It is empty for the initial lineage.

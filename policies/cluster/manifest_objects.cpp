@@ -10,7 +10,7 @@ namespace troupe::policies::cluster {
 
 namespace {
 
-tl::expected<std::vector<api::json::value>, std::string> parse_manifest(const std::string& content) try {
+error_or<std::vector<api::json::value>> parse_manifest(const std::string& content) try {
   return kubectl::read_manifests(content);
 } catch (const kubectl::failure& error) {
   return tl::unexpected(error.message);

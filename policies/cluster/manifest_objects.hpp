@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Which objects the files in `<data-dir>/manifests` describe, and in which order they are applied.
@@ -9,7 +9,7 @@ namespace troupe::policies::cluster {
 
 struct manifest_file {
   std::string name;                               ///< Relative to the directory
-  tl::expected<std::string, std::string> content; ///< The error says why the file could not be read.
+  error_or<std::string> content; ///< The error says why the file could not be read.
 };
 
 struct manifest_object {

@@ -8,8 +8,6 @@ namespace troupe::policies::upgrade {
 
 namespace {
 
-using node_plan = tl::expected<std::vector<node>, std::string>;
-
 std::string why_not_upgradable(const node& n, const request& wanted) {
   if (!n.reachable) return "it does not respond; start it, or remove it with 'troupe node remove'";
   if (!n.supported) return "its release has no 'troupe upgrade'; install the new version on that host by hand";
@@ -19,7 +17,7 @@ std::string why_not_upgradable(const node& n, const request& wanted) {
                    : "it was not installed from a tarball, so it needs a binary";
 }
 
-node_plan select_nodes(std::vector<node> nodes, const request& wanted) {
+error_or<std::vector<node>> select_nodes(std::vector<node> nodes, const request& wanted) {
   for (const auto& name : wanted.names)
     if (std::ranges::find(nodes, name, &node::name) == nodes.end())
       return tl::make_unexpected(fmt::format("there is no node \"{}\"; see 'troupe node list'", name));
@@ -33,7 +31,7 @@ node_plan select_nodes(std::vector<node> nodes, const request& wanted) {
 }
 
 /// A rollout that stopped midway is undone only on the nodes that it reached.
-node_plan nodes_to_roll_back(const std::vector<node>& nodes) {
+error_or<std::vector<node>> nodes_to_roll_back(const std::vector<node>& nodes) {
   if (std::ranges::adjacent_find(nodes, std::not_equal_to{}, &node::tarball) != nodes.end())
     return tl::make_unexpected("only some nodes were installed from a tarball; roll back each kind with --node");
   std::set<std::string> running;
@@ -110,7 +108,7 @@ node decode_node(const api::json::object& member, const api::json::object& statu
   return out;
 }
 
-tl::expected<std::vector<node>, std::string> plan_rollout(const std::vector<node>& all, const request& wanted) {
+error_or<std::vector<node>> plan_rollout(const std::vector<node>& all, const request& wanted) {
   auto plan = select_nodes(all, wanted);
   if (plan && wanted.rollback) plan = nodes_to_roll_back(*plan);
   if (!plan) return plan;

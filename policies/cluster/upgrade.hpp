@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// The decisions of `troupe upgrade`.
@@ -52,7 +52,7 @@ struct request {
 
 /// Returns the nodes to restart, in order. An upgrade starts with the control plane and a rollback with the workers,
 /// so that no worker is newer than the control plane. The store's leader is the last control-plane node.
-[[nodiscard]] tl::expected<std::vector<node>, std::string> plan_rollout(const std::vector<node>& all,
+[[nodiscard]] error_or<std::vector<node>> plan_rollout(const std::vector<node>& all,
                                                                         const request& wanted);
 
 /// Returns a format that `target` may write on the node and its running build cannot read, or an empty string.

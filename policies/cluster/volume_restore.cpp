@@ -66,7 +66,7 @@ api::json::object restored_claim(const api::json::object& saved, const restore_t
   return body;
 }
 
-tl::expected<std::string, std::string> choose_existing_data(const backup_entry& backup,
+error_or<std::string> choose_existing_data(const backup_entry& backup,
                                                             const std::vector<std::string>& holders,
                                                             std::string_view chosen_node) {
   if (holders.empty()) return std::string();

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/volume_backup.hpp"
+#include "policies/text/error.hpp"
 
 /// Which data a restore of a volume uses, and the objects that it creates.
 namespace troupe::policies::cluster {
@@ -21,7 +22,7 @@ struct restore_target {
 /// `holders` are the nodes that still have the directory of a volume that seems lost. Returns the one whose directory
 /// to use, or an empty string to use the backup. A directory can be newer or older than the backup, so it is an error
 /// unless the user has chosen its node.
-[[nodiscard]] tl::expected<std::string, std::string>
+[[nodiscard]] error_or<std::string>
 choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders, std::string_view chosen_node);
 
 /// Returns the warnings that follow from `saved`, the backup's file in the index.

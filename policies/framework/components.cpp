@@ -86,7 +86,7 @@ std::span<const component_info> component_table() { return table; }
 
 const component_info& info_of(component id) { return table[static_cast<std::size_t>(id)]; }
 
-tl::expected<component_set, std::string> parse_components(std::string_view list, component_set allowed) {
+error_or<component_set> parse_components(std::string_view list, component_set allowed) {
   component_set out;
   for (const auto item : text::split(list, ',')) {
     const auto name = text::trim(item);

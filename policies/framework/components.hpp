@@ -1,10 +1,10 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <initializer_list>
 #include <span>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// The components that a host can run, and what each of them needs.
 namespace troupe::policies::cluster {
@@ -100,7 +100,7 @@ struct component_info {
 }
 
 /// Parses a comma-separated list of names in `allowed`. A role stands for its components if they are all allowed.
-[[nodiscard]] tl::expected<component_set, std::string> parse_components(std::string_view list,
+[[nodiscard]] error_or<component_set> parse_components(std::string_view list,
                                                                         component_set allowed = placeable_components);
 /// Parses a stored list. Names that a later release added are skipped.
 [[nodiscard]] component_set known_components(std::string_view list);

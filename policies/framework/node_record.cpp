@@ -43,7 +43,7 @@ json::object document_of(const node_record& r) {
   return out;
 }
 
-tl::expected<node_record, std::string> read(const json::value& value) {
+error_or<node_record> read(const json::value& value) {
   auto bad = [](std::string_view what) { return tl::make_unexpected(fmt::format("node record: {}", what)); };
   auto* o = value.if_object();
   if (!o) return bad("not an object");
@@ -85,7 +85,7 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   return r;
 }
 
-tl::expected<json::value, std::string> parse(std::string_view text) {
+error_or<json::value> parse(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 4});
   if (error) return tl::make_unexpected("node record: invalid JSON: " + error.message());
@@ -152,7 +152,7 @@ std::string node_record_key(std::uint64_t id) { return fmt::format("{}{:020}", n
 
 std::string encode(const node_record& record) { return json::serialize(document_of(record)); }
 
-tl::expected<node_record, std::string> decode_node_record(std::string_view text) {
+error_or<node_record> decode_node_record(std::string_view text) {
   auto value = parse(text);
   if (!value) return tl::make_unexpected(value.error());
   return read(*value);
@@ -165,7 +165,7 @@ std::string encode(const std::vector<node_record>& nodes) {
   return json::serialize(all);
 }
 
-tl::expected<std::vector<node_record>, std::string> decode_nodes(std::string_view text) {
+error_or<std::vector<node_record>> decode_nodes(std::string_view text) {
   auto value = parse(text);
   if (!value) return tl::make_unexpected(value.error());
   auto* all = value->if_array();

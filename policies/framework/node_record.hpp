@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/framework/components.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::cluster {
@@ -95,10 +95,10 @@ inline constexpr std::string_view node_records_prefix = "/troupe/nodes/";
 /// JSON with a format version.
 [[nodiscard]] std::string encode(const node_record& record);
 /// Takes any input; the error is a sentence.
-[[nodiscard]] tl::expected<node_record, std::string> decode_node_record(std::string_view text);
+[[nodiscard]] error_or<node_record> decode_node_record(std::string_view text);
 
 /// Several records as one JSON array, for the file that tells a restarted node whom to ask.
 [[nodiscard]] std::string encode(const std::vector<node_record>& nodes);
-[[nodiscard]] tl::expected<std::vector<node_record>, std::string> decode_nodes(std::string_view text);
+[[nodiscard]] error_or<std::vector<node_record>> decode_nodes(std::string_view text);
 
 } // namespace troupe::policies::cluster

@@ -35,7 +35,7 @@ std::string_view default_app_armor_text() noexcept {
 )";
 }
 
-tl::expected<std::string, std::string> app_armor_profile_for(const security& secure, bool enabled, bool can_load) {
+error_or<std::string> app_armor_profile_for(const security& secure, bool enabled, bool can_load) {
   constexpr std::string_view on_node = "localhost/";
   auto& wanted = secure.app_armor;
   if (wanted == "unconfined" || (wanted.empty() && !can_load)) return std::string();

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::oci {
 
@@ -14,7 +14,7 @@ inline constexpr std::string_view default_app_armor = "troupe-default";
 
 /// The name of a container's profile; empty for none. `enabled` says whether the kernel enforces profiles, `can_load`
 /// whether the node can also load the default one. Fails if the container asks for a profile and AppArmor is disabled.
-[[nodiscard]] tl::expected<std::string, std::string> app_armor_profile_for(const security& secure, bool enabled,
+[[nodiscard]] error_or<std::string> app_armor_profile_for(const security& secure, bool enabled,
                                                                            bool can_load);
 
 /// Whether the kernel's list (/sys/kernel/security/apparmor/profiles) has a profile of that name.

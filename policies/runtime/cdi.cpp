@@ -47,7 +47,7 @@ described look_up(std::string_view name, std::span<const json::value> descriptio
 }
 
 /// A node that states its own type and numbers need not exist on the host.
-tl::expected<device_node, std::string> resolve_node(const json::value& node, const device_finder& find) {
+error_or<device_node> resolve_node(const json::value& node, const device_finder& find) {
   const std::string path(api::string_at(node, {"path"})), host(api::string_at(node, {"hostPath"}));
   std::string permissions(api::string_at(node, {"permissions"}));
   if (permissions.empty()) permissions = "rwm";
@@ -73,7 +73,7 @@ void add_mount(json::array& mounts, json::object entry) {
     mounts.emplace(at, std::move(entry));
 }
 
-tl::expected<void, std::string> add_node(json::object& spec, const json::value& node, const device_finder& find) {
+error_or<> add_node(json::object& spec, const json::value& node, const device_finder& find) {
   const auto path = api::string_at(node, {"path"});
   const auto found = resolve_node(node, find);
   if (!found) return tl::unexpected(found.error());
@@ -101,7 +101,7 @@ tl::expected<void, std::string> add_node(json::object& spec, const json::value& 
   return {};
 }
 
-tl::expected<void, std::string> add_edits(json::object& spec, const json::value* edits, const device_finder& find) {
+error_or<> add_edits(json::object& spec, const json::value* edits, const device_finder& find) {
   if (!edits) return {};
   auto each = [&](std::string_view list, auto act) {
     for (auto& entry : api::list_at(*edits, {list}))
@@ -109,7 +109,7 @@ tl::expected<void, std::string> add_edits(json::object& spec, const json::value*
   };
   auto process = [&]() -> json::object& { return object_in(spec, "process"); }; // Other members come meanwhile.
   each("env", [&](auto& variable) { replace_or_add(api::ensure_array(process(), "env"), variable, variable_name); });
-  tl::expected<void, std::string> out;
+  error_or<> out;
   each("deviceNodes", [&](auto& node) {
     if (out) out = add_node(spec, node, find);
   });
@@ -136,7 +136,7 @@ tl::expected<void, std::string> add_edits(json::object& spec, const json::value*
 
 } // namespace
 
-tl::expected<void, std::string> add_cdi(json::object& spec, const std::vector<std::string>& names,
+error_or<> add_cdi(json::object& spec, const std::vector<std::string>& names,
                                         std::span<const json::value> descriptions, const device_finder& find) {
   std::vector<described> all;
   std::vector<std::string> missing;

@@ -49,7 +49,7 @@ std::vector<std::uint32_t> groups_of(std::string_view groups, std::string_view u
 
 } // namespace
 
-tl::expected<identity, std::string> resolve_identity(std::string_view image_user, const security& secure,
+error_or<identity> resolve_identity(std::string_view image_user, const security& secure,
                                                      std::string_view passwd, std::string_view group) {
   identity out;
   std::string_view user_text = image_user, group_text;

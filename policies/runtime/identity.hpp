@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::oci {
@@ -17,7 +17,7 @@ struct identity {
 /// Works out the user: the security context goes before the image's `user` ("name", "uid", either with ":group").
 /// `passwd` and `group` are the contents of the image's files, empty where there are none. Groups that the image lists
 /// for the user are added unless the security context forbids it. Fails for a name that the files do not have.
-[[nodiscard]] tl::expected<identity, std::string> resolve_identity(std::string_view image_user, const security& secure,
+[[nodiscard]] error_or<identity> resolve_identity(std::string_view image_user, const security& secure,
                                                                    std::string_view passwd, std::string_view group);
 
 } // namespace troupe::policies::oci

@@ -12,7 +12,7 @@ namespace json = api::json;
 
 namespace {
 
-tl::expected<json::value, std::string> document(std::string_view text, std::string_view what) {
+error_or<json::value> document(std::string_view text, std::string_view what) {
   auto value = api::parse_or_null(text);
   if (!value.is_object()) return tl::unexpected("the " + std::string(what) + " is not a JSON object");
   // Otherwise the registry's Content-Type would decide which image a digest names.
@@ -31,7 +31,7 @@ const json::value& member_in_any_case(const json::value& parent, std::string_vie
   return *found;
 }
 
-tl::expected<descriptor, std::string> read_descriptor(const json::value& v) {
+error_or<descriptor> read_descriptor(const json::value& v) {
   descriptor out;
   out.media_type = api::string_at(v, {"mediaType"});
   out.digest = api::string_at(v, {"digest"});
@@ -52,7 +52,7 @@ bool is_index(std::string_view media_type) noexcept {
          media_type == "application/vnd.docker.distribution.manifest.list.v2+json";
 }
 
-tl::expected<index_document, std::string> parse_index(std::string_view text) {
+error_or<index_document> parse_index(std::string_view text) {
   auto doc = document(text, "image index");
   if (!doc) return tl::unexpected(doc.error());
   index_document out;
@@ -66,7 +66,7 @@ tl::expected<index_document, std::string> parse_index(std::string_view text) {
   return out;
 }
 
-tl::expected<manifest_document, std::string> parse_manifest(std::string_view text) {
+error_or<manifest_document> parse_manifest(std::string_view text) {
   auto doc = document(text, "image manifest");
   if (!doc) return tl::unexpected(doc.error());
   manifest_document out;
@@ -87,7 +87,7 @@ tl::expected<manifest_document, std::string> parse_manifest(std::string_view tex
   return out;
 }
 
-tl::expected<config_document, std::string> parse_config(std::string_view text) {
+error_or<config_document> parse_config(std::string_view text) {
   auto doc = document(text, "image configuration");
   if (!doc) return tl::unexpected(doc.error());
   config_document out;
@@ -107,7 +107,7 @@ tl::expected<config_document, std::string> parse_config(std::string_view text) {
   return out;
 }
 
-tl::expected<std::vector<saved_image>, std::string> parse_saved(std::string_view text) {
+error_or<std::vector<saved_image>> parse_saved(std::string_view text) {
   auto doc = api::parse_or_null(text);
   if (!doc.is_array()) return tl::unexpected(std::string("manifest.json of the archive is not a JSON list"));
   std::vector<saved_image> out;

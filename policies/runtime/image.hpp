@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// The documents of an image (OCI image specification 1.0, docker's schema 2 and its save format).
@@ -37,10 +37,10 @@ struct saved_image {
 };
 
 /// All refuse documents whose digests or paths do not have the right form. Errors are sentences.
-[[nodiscard]] tl::expected<index_document, std::string> parse_index(std::string_view text);
-[[nodiscard]] tl::expected<manifest_document, std::string> parse_manifest(std::string_view text);
-[[nodiscard]] tl::expected<config_document, std::string> parse_config(std::string_view text);
-[[nodiscard]] tl::expected<std::vector<saved_image>, std::string> parse_saved(std::string_view text);
+[[nodiscard]] error_or<index_document> parse_index(std::string_view text);
+[[nodiscard]] error_or<manifest_document> parse_manifest(std::string_view text);
+[[nodiscard]] error_or<config_document> parse_config(std::string_view text);
+[[nodiscard]] error_or<std::vector<saved_image>> parse_saved(std::string_view text);
 
 [[nodiscard]] bool is_index(std::string_view media_type) noexcept;
 

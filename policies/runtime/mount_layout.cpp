@@ -50,7 +50,7 @@ mount_layout::location mount_layout::child_of(const location& parent, const std:
   return {path, parent.host_path.empty() ? "" : parent.host_path + "/" + name};
 }
 
-tl::expected<mount_layout::location, std::string> mount_layout::resolve(std::string_view path) const {
+error_or<mount_layout::location> mount_layout::resolve(std::string_view path) const {
   int links_left = 40;
   std::vector<location> visited{{"", root_}};
   std::vector<std::string> pending;
@@ -80,7 +80,7 @@ tl::expected<mount_layout::location, std::string> mount_layout::resolve(std::str
   return visited.size() == 1 ? location{"/", root_} : visited.back();
 }
 
-tl::expected<void, std::string> mount_layout::add(const api::json::value& mount) {
+error_or<> mount_layout::add(const api::json::value& mount) {
   const std::string destination(api::string_at(mount, {"destination"})), source(api::string_at(mount, {"source"}));
   const auto found = resolve(destination);
   if (!found) return tl::unexpected(found.error());

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <map>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::oci {
@@ -29,9 +29,9 @@ public:
   mount_layout(std::string root, link_reader read_link) : root_(std::move(root)), read_link_(std::move(read_link)) {}
 
   /// Adds the next entry of the configuration's `mounts`. Fails if an unprivileged container must not have it.
-  [[nodiscard]] tl::expected<void, std::string> add(const api::json::value& mount);
+  [[nodiscard]] error_or<> add(const api::json::value& mount);
   /// The path need not exist.
-  [[nodiscard]] tl::expected<location, std::string> resolve(std::string_view path) const;
+  [[nodiscard]] error_or<location> resolve(std::string_view path) const;
   /// A pod can change the links in a volume after they were checked. So each volume with mount points in it becomes a
   /// tree below `directory`, which the OCI runtime mounts as a whole.
   [[nodiscard]] mount_plan plan(const std::string& directory) const;

@@ -60,7 +60,7 @@ std::optional<unsigned> platform_distance(const platform& node, const platform& 
   return static_cast<unsigned>(found - all.begin());
 }
 
-tl::expected<descriptor, std::string> manifest_for(const platform& node, const index_document& index) {
+error_or<descriptor> manifest_for(const platform& node, const index_document& index) {
   constexpr unsigned unnamed = 1000;
   const descriptor* best = nullptr;
   unsigned least = unnamed + 1;
@@ -79,7 +79,7 @@ tl::expected<descriptor, std::string> manifest_for(const platform& node, const i
                                     platform_text(node), others.empty() ? "none" : others));
 }
 
-tl::expected<std::vector<descriptor>, std::string> images_for(const platform& node, const index_document& index) {
+error_or<std::vector<descriptor>> images_for(const platform& node, const index_document& index) {
   std::vector<descriptor> out;
   std::map<std::string, index_document> variants; // By name, in the place of the first.
   for (auto& d : index.manifests) {

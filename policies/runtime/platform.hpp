@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/runtime/image.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// For which machines an image is, and which of several images a node takes (as containerd's `platforms` package).
@@ -26,10 +26,10 @@ struct platform {
 
 /// The entry of an index that suits the node best, the first of equals. One that names no platform is taken if there is
 /// no better one. The error says what the index has.
-[[nodiscard]] tl::expected<descriptor, std::string> manifest_for(const platform& node, const index_document& index);
+[[nodiscard]] error_or<descriptor> manifest_for(const platform& node, const index_document& index);
 
 /// The images in the index of an archive. Entries of one name that say for which platform they are, are one image.
-[[nodiscard]] tl::expected<std::vector<descriptor>, std::string> images_for(const platform& node,
+[[nodiscard]] error_or<std::vector<descriptor>> images_for(const platform& node,
                                                                             const index_document& index);
 
 } // namespace troupe::policies::oci

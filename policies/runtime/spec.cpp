@@ -177,7 +177,7 @@ const std::vector<std::string>& read_only_paths() {
   return all;
 }
 
-tl::expected<std::vector<std::string>, std::string> arguments(const container_config& container,
+error_or<std::vector<std::string>> arguments(const container_config& container,
                                                               const image_config& image) {
   auto out = !container.command.empty() ? container.command : image.entrypoint;
   // ENTRYPOINT [""] clears the entry point of a base image.
@@ -188,7 +188,7 @@ tl::expected<std::vector<std::string>, std::string> arguments(const container_co
   return out;
 }
 
-tl::expected<json::object, std::string> container_spec(const spec_input& in) {
+error_or<json::object> container_spec(const spec_input& in) {
   auto args = arguments(in.container, in.image);
   if (!args) return tl::unexpected(args.error());
   for (auto& m : in.container.mounts)

@@ -3,9 +3,9 @@
 #include "policies/runtime/identity.hpp"
 #include "policies/runtime/interface/config.hpp"
 #include "policies/runtime/mounts.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::oci {
@@ -57,12 +57,12 @@ struct spec_input {
 
 /// The process's argument list: command replaces the entry point and drops the image's arguments, args replaces those
 /// only. Fails with "no command specified".
-[[nodiscard]] tl::expected<std::vector<std::string>, std::string> arguments(const container_config& container,
+[[nodiscard]] error_or<std::vector<std::string>> arguments(const container_config& container,
                                                                             const image_config& image);
 
 /// The OCI runtime configuration (config.json, version 1.0.2) of a container. A privileged one has no seccomp filter,
 /// whatever it asks for.
-[[nodiscard]] tl::expected<api::json::object, std::string> container_spec(const spec_input& in);
+[[nodiscard]] error_or<api::json::object> container_spec(const spec_input& in);
 
 /// The process description of a command in a running container, from the container's own one.
 [[nodiscard]] api::json::object exec_process(const api::json::object& spec, const std::vector<std::string>& command,

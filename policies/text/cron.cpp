@@ -71,7 +71,7 @@ chrono::seconds utc_offset(absl::TimeZone zone, chrono::sys_seconds time) {
   return chrono::seconds(zone.At(absl::FromUnixSeconds(time.time_since_epoch().count())).offset);
 }
 
-tl::expected<cron_expression, std::string> cron_expression::parse(std::string_view input) {
+error_or<cron_expression> cron_expression::parse(std::string_view input) {
   cron_expression out;
   if (constexpr std::string_view every = "@every "; input.starts_with(every)) {
     const auto argument = input.substr(every.size());

@@ -1,11 +1,11 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <absl/time/time.h>
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::text {
 
@@ -17,7 +17,7 @@ namespace troupe::text {
 class cron_expression {
 public:
   /// The errors are those that Kubernetes returns for an invalid schedule.
-  [[nodiscard]] static tl::expected<cron_expression, std::string> parse(std::string_view input);
+  [[nodiscard]] static error_or<cron_expression> parse(std::string_view input);
 
   /// Returns the first start after `time`. A local time that the zone skips has no start, and one that it repeats has
   /// two. The result is empty if there is no start within five years, as for February 31.

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "storage/backup/digest.hpp"
 #include "storage/backup/error.hpp"
 #include "storage/backup/records.hpp"
@@ -15,7 +16,7 @@ using entry = std::variant<shard, lease, mvcc::key_value>;
 class reader {
 public:
   /// Fills up to `max` bytes and says how many; 0 = the end. The error says why the file can't be read.
-  using source = std::function<tl::expected<std::size_t, std::string>(char* to, std::size_t max)>;
+  using source = std::function<error_or<std::size_t>(char* to, std::size_t max)>;
   explicit reader(source from);
 
   /// First. Errors: `foreign`, `newer_format`, `cut`, `damaged`, `io`.

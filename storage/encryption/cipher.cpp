@@ -149,7 +149,7 @@ std::string cipher::seal(std::string_view id, std::string_view place, std::strin
   return out;
 }
 
-tl::expected<std::string, std::string> cipher::open(std::string_view place, std::string_view value) const {
+error_or<std::string> cipher::open(std::string_view place, std::string_view value) const {
   const auto id = key_of(value);
   if (id.empty()) return tl::make_unexpected(std::string("the value is not encrypted"));
   const auto with = keys_of(id);

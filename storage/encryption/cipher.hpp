@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <array>
 #include <cstdint>
 #include <map>
@@ -6,7 +7,6 @@
 #include <shared_mutex>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Values that lie encrypted in the store (docs/reference/formats/storage.md).
@@ -45,7 +45,7 @@ public:
   /// `place` is the value's key in the store; the value can be read nowhere else. The same input gives the same output.
   [[nodiscard]] std::string seal(std::string_view id, std::string_view place, std::string_view plain) const;
   /// Of an encrypted value. Fails where the secret or the place is another one, or the value was changed.
-  [[nodiscard]] tl::expected<std::string, std::string> open(std::string_view place, std::string_view value) const;
+  [[nodiscard]] error_or<std::string> open(std::string_view place, std::string_view value) const;
 
 private:
   struct keys {

@@ -94,7 +94,7 @@ result sync(const fs::path& path) {
   return outcome;
 }
 
-tl::expected<void, std::string> with_message(const result& outcome) {
+error_or<> with_message(const result& outcome) {
   if (!outcome) return tl::unexpected(outcome.error().message);
   return {};
 }

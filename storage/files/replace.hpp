@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -57,6 +58,6 @@ struct options {
 [[nodiscard]] result sync(const std::filesystem::path& path);
 
 /// For callers that report errors as text.
-[[nodiscard]] tl::expected<void, std::string> with_message(const result& outcome);
+[[nodiscard]] error_or<> with_message(const result& outcome);
 
 } // namespace troupe::storage::files

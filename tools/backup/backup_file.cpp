@@ -3,7 +3,7 @@
 
 namespace troupe::tools::backup {
 
-tl::expected<storage::backup::summary, std::string>
+error_or<storage::backup::summary>
 verify(const std::string& path, const std::function<void(const storage::backup::entry&)>& look) {
   auto source = read_from(path);
   if (!source) return tl::unexpected(source.error());

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/backup/whole_file.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
 #include <cstdint>
 #include <fmt/format.h>
@@ -12,7 +13,7 @@ using actors::backup::whole_file;
 
 /// Reads a backup from its first to its last byte and compares all checksums. `look` sees each entry and may be null.
 /// The error is a sentence with the name of the file.
-[[nodiscard]] tl::expected<storage::backup::summary, std::string>
+[[nodiscard]] error_or<storage::backup::summary>
 verify(const std::string& path, const std::function<void(const storage::backup::entry&)>& look = {});
 
 /// Tells on a terminal how far a walk over many keys is.

@@ -37,7 +37,7 @@ std::string newest_files_table(const file_histories& histories) {
 
 } // namespace
 
-tl::expected<std::string, std::string> choose_backup_file(const std::vector<std::string>& names,
+error_or<std::string> choose_backup_file(const std::vector<std::string>& names,
                                                           std::string_view lineage,
                                                           const std::function<bool(const std::string&)>& is_intact) {
   const auto all = group_backup_files(names);

@@ -168,13 +168,13 @@ void discard_history(const std::string& path, std::uint64_t own) {
 
 } // namespace
 
-tl::expected<survivor, std::string> look_at_survivor(const std::string& store, std::uint64_t own) try {
+error_or<survivor> look_at_survivor(const std::string& store, std::uint64_t own) try {
   return read_content(store, own).found;
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
 
-tl::expected<survivor, std::string> recover_store(const std::string& store, std::uint64_t own) try {
+error_or<survivor> recover_store(const std::string& store, std::uint64_t own) try {
   // The first read checks that all shards are present before anything is changed.
   const auto before = read_content(store, own);
   for (auto& s : before.map.shards)

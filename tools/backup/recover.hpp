@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "storage/mvcc/types.hpp"
 #include <cstdint>
 #include <iosfwd>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// `troupe store recover`: the way out when most voters of a cluster's store are lost for good.
@@ -17,12 +17,12 @@ struct survivor {
 
 /// What there is to keep; changes nothing that counts. `store` is the directory of shard 0, `own` the id of its member.
 /// The error is a sentence.
-[[nodiscard]] tl::expected<survivor, std::string> look_at_survivor(const std::string& store, std::uint64_t own);
+[[nodiscard]] error_or<survivor> look_at_survivor(const std::string& store, std::uint64_t own);
 
 /// Makes this member the only voter of every shard. All that is in its logs counts from now on, also what no majority
 /// had confirmed yet; the other nodes with the store are removed from the cluster, and this node gets the cluster-wide
 /// components that only they had. All other nodes stay. Done again after a crash it comes to its end.
-[[nodiscard]] tl::expected<survivor, std::string> recover_store(const std::string& store, std::uint64_t own);
+[[nodiscard]] error_or<survivor> recover_store(const std::string& store, std::uint64_t own);
 
 struct recover_settings {
   std::string data_dir;

@@ -295,7 +295,7 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
 
 } // namespace
 
-tl::expected<restored_cluster, std::string>
+error_or<restored_cluster>
 restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds) try {
   if (!stores_in(s.data_dir).empty() && !s.replace)
     throw command_error(

@@ -10,7 +10,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-tl::expected<storage::mvcc::revision, std::string> fill_store(storage::backup::reader& from, const std::string& target,
+error_or<storage::mvcc::revision> fill_store(storage::backup::reader& from, const std::string& target,
                                                               const storage::backup::restore_config& config) {
   auto to = actors::cluster::restored_store::create(target, config);
   if (!to) return tl::unexpected(to.error());
@@ -25,7 +25,7 @@ tl::expected<storage::mvcc::revision, std::string> fill_store(storage::backup::r
 
 } // namespace
 
-tl::expected<storage::mvcc::revision, std::string> restore_directory(storage::backup::reader& from,
+error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from,
                                                                      const std::string& target,
                                                                      const storage::backup::restore_config& config) {
   std::error_code error;

@@ -5,6 +5,7 @@
 #include "actors/cluster/process/stopped_store.hpp"
 #include "actors/cluster/process/version.hpp"
 #include "net/etcd/client.hpp"
+#include "policies/text/error.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/bench/interrupt.hpp"
@@ -28,7 +29,6 @@ namespace {
 
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
-using failure = tl::unexpected<std::string>;
 using net::etcd::piece_sink;
 
 /// What the connection's thread tells the one that waits.
@@ -52,7 +52,7 @@ std::string in_words(const api_error& why) {
   return why.message;
 }
 
-tl::expected<void, std::string> wait_for_download(progress_of& p) {
+error_or<> wait_for_download(progress_of& p) {
   constexpr auto poll_interval = std::chrono::milliseconds(200);
   constexpr auto idle_timeout = std::chrono::seconds(60);
   std::unique_lock lock(p.mutex);
@@ -71,7 +71,7 @@ tl::expected<void, std::string> wait_for_download(progress_of& p) {
 }
 
 /// `sink` runs on the connection's thread. It slows the node down, and is never called after this function returns.
-tl::expected<void, std::string> from_running(const snapshot_settings& s, const piece_sink& sink) {
+error_or<> from_running(const snapshot_settings& s, const piece_sink& sink) {
   auto cluster = connect_cluster({s.kubeconfig, s.context, s.data_dir});
   progress_of p;
   bool failed = false; // The connection's thread alone knows it.
@@ -92,7 +92,7 @@ tl::expected<void, std::string> from_running(const snapshot_settings& s, const p
   return done;
 }
 
-tl::expected<void, std::string> from_endpoint(const snapshot_settings& s, const piece_sink& sink) {
+error_or<> from_endpoint(const snapshot_settings& s, const piece_sink& sink) {
   net::etcd::client_config c{s.endpoint, {}};
   if (!s.ca.empty())
     c.tls = unwrap(store::read_client_tls(s.ca, s.certificate, s.key));
@@ -117,7 +117,7 @@ joining::cluster_identity identity_in(const actors::cluster::cluster_config& con
   return out;
 }
 
-tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::int64_t now_seconds,
+error_or<> from_stopped(const snapshot_settings& s, std::int64_t now_seconds,
                                              const piece_sink& sink) {
   storage::backup::header head{now_seconds, {}};
   std::optional<joining::cluster_identity> identity;
@@ -149,7 +149,7 @@ tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::in
 }
 
 /// From wherever the settings say: an endpoint, a directory that nobody uses, or a cluster that runs.
-tl::expected<void, std::string> fetch(const snapshot_settings& s, std::int64_t now_seconds, const piece_sink& sink) {
+error_or<> fetch(const snapshot_settings& s, std::int64_t now_seconds, const piece_sink& sink) {
   if (!s.endpoint.empty()) return from_endpoint(s, sink);
   bool stopped = !s.data_dir.empty() && s.kubeconfig.empty() &&
                  !(fs::exists(fs::path(s.data_dir) / "cluster.json") && running_in(s.data_dir));
@@ -165,7 +165,7 @@ int save_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::ost
   auto file = unwrap(whole_file::create(s.file));
   bench::progress line;
   std::uint64_t written = 0;
-  unwrap(fetch(s, now_seconds, [&](std::string_view piece) -> tl::expected<void, std::string> {
+  unwrap(fetch(s, now_seconds, [&](std::string_view piece) -> error_or<> {
     if (bench::interrupted()) return failure("interrupted");
     written += piece.size();
     line.say(fmt::format("{:.1f} MiB saved", static_cast<double>(written) / (1 << 20)));

@@ -1,4 +1,5 @@
 #include "tools/bench/bench_namespace.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/watch_loop.hpp"
 #include <algorithm>
@@ -8,15 +9,13 @@ namespace troupe::tools::bench {
 
 namespace {
 
-using measured = tl::expected<section, std::string>;
-
 class api_session {
 public:
   api_session(const api_options& options, api_client& api, bench_namespace& where, report& out)
       : options_(options), api_(api), where_(where), report_(out), run_(new_run_name()),
         path_(api.to().path + collection("configmaps", where.name())), name_(object_name(run_)) {}
 
-  done measure(const std::vector<api_mode>& modes) {
+  error_or<> measure(const std::vector<api_mode>& modes) {
     for (const auto mode : modes) {
       if (interrupted()) break;
       auto got = measure(mode);
@@ -27,7 +26,7 @@ public:
     return {};
   }
 
-  done clean_up() {
+  error_or<> clean_up() {
     progress_.say("deleting the benchmark's objects");
     auto result = where_.clean_up(api_, run_, {"configmaps"});
     progress_.clear();
@@ -41,7 +40,7 @@ private:
     return {origin(), "POST", path_, config_map(name_, run_, options_.object_bytes)};
   }
 
-  measured measure(api_mode mode) {
+  error_or<section> measure(api_mode mode) {
     if (mode == api_mode::watch) return watch();
     if (mode == api_mode::create) return loop("create", create_pattern(), 0);
     if (auto ok = fill(); !ok) return failure(ok.error());
@@ -52,7 +51,7 @@ private:
   }
 
   /// Objects to read: what a create run left, or as many as are missing.
-  done fill() {
+  error_or<> fill() {
     if (made_ >= options_.objects) return {};
     auto plan = options_.plan(how(), 0);
     plan.first = made_;
@@ -70,7 +69,7 @@ private:
     return {};
   }
 
-  measured loop(std::string_view name, const request_pattern& what, std::uint64_t objects) {
+  error_or<section> loop(std::string_view name, const request_pattern& what, std::uint64_t objects) {
     const auto to = dialer::make(api_.to(), protocols_of(how()));
     if (!to) return failure(to.error());
     auto plan = options_.plan(how(), objects);
@@ -93,7 +92,7 @@ private:
     return fmt::format("HTTP/{}{}", options_.http1 ? "1.1" : "2", api_.to().tls ? " over TLS" : "");
   }
 
-  measured watch() {
+  error_or<section> watch() {
     const auto from = api_.get(collection("configmaps", where_.name()) + "?limit=1");
     if (!from) return failure(from.error().message);
     const auto revision = api::string_at(*from, {"metadata", "resourceVersion"});

@@ -1,4 +1,5 @@
 #include "tools/bench/bench.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/options/output.hpp"
 #include <CLI/CLI.hpp>
@@ -181,8 +182,8 @@ void print_report(const report& out, const std::string& output) {
   if (!out.sections.empty()) fmt::print("{}", render(out, parse_format(output).value_or(format::text)));
 }
 
-int finish(const load_options& options, const report& out, const done& measured,
-           const std::function<done()>& clean_up) {
+int finish(const load_options& options, const report& out, const error_or<>& measured,
+           const std::function<error_or<>()>& clean_up) {
   int code = measured || interrupted() ? 0 : complain(measured.error());
   if (!options.keep)
     if (auto ok = clean_up(); !ok) code = complain(ok.error());

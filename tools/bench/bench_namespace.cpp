@@ -6,7 +6,6 @@
 namespace troupe::tools::bench {
 
 namespace json = api::json;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 
@@ -16,7 +15,7 @@ constexpr auto removal_limit = std::chrono::seconds(60);
 constexpr auto patience = std::chrono::seconds(5);
 
 /// Removes a collection in pages, because servers bound the time of one request.
-tl::expected<void, std::string> empty(api_client& api, const std::string& path, const std::string& selector) {
+error_or<> empty(api_client& api, const std::string& path, const std::string& selector) {
   const auto limit = std::chrono::steady_clock::now() + removal_limit;
   for (;;) {
     const auto left = api.get(fmt::format("{}?limit=1&labelSelector={}", path, selector));
@@ -29,7 +28,7 @@ tl::expected<void, std::string> empty(api_client& api, const std::string& path, 
   }
 }
 
-tl::expected<void, std::string> remove_namespace(api_client& api, const std::string& name) {
+error_or<> remove_namespace(api_client& api, const std::string& name) {
   const auto path = "/api/v1/namespaces/" + name;
   if (const auto gone = api.remove(path); !gone && gone.error().code != 404) return failure(gone.error().message);
   const auto begin = std::chrono::steady_clock::now();
@@ -58,7 +57,7 @@ std::string collection(const std::string& resource, const std::string& name_spac
   return fmt::format("/apis/{}/v1/namespaces/{}/{}", resource.substr(0, slash), name_space, resource.substr(slash + 1));
 }
 
-tl::expected<bench_namespace, std::string> bench_namespace::open(api_client& api, const std::string& name) {
+error_or<bench_namespace> bench_namespace::open(api_client& api, const std::string& name) {
   const auto there = api.get("/api/v1/namespaces/" + name);
   if (there) {
     if (api::string_at(*there, {"status", "phase"}) == "Terminating")
@@ -73,7 +72,7 @@ tl::expected<bench_namespace, std::string> bench_namespace::open(api_client& api
   return bench_namespace(name, true);
 }
 
-tl::expected<void, std::string> bench_namespace::clean_up(api_client& api, const std::string& run,
+error_or<> bench_namespace::clean_up(api_client& api, const std::string& run,
                                                           const std::vector<std::string>& resources) {
   for (const auto& each : resources)
     if (auto ok = empty(api, collection(each, name_), "app.kubernetes.io%2Finstance%3D" + run); !ok)

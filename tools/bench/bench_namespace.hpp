@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/client/api_client.hpp"
 
 namespace troupe::tools::bench {
@@ -6,11 +7,11 @@ namespace troupe::tools::bench {
 /// A namespace for a measurement: made if it is missing, and then removed at the end.
 class bench_namespace {
 public:
-  [[nodiscard]] static tl::expected<bench_namespace, std::string> open(api_client& api, const std::string& name);
+  [[nodiscard]] static error_or<bench_namespace> open(api_client& api, const std::string& name);
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   /// Removes what the run made (objects of `resources`, like "configmaps" or "apps/deployments", with the run's label),
   /// and the namespace if it was made here. The error is a sentence.
-  [[nodiscard]] tl::expected<void, std::string> clean_up(api_client& api, const std::string& run,
+  [[nodiscard]] error_or<> clean_up(api_client& api, const std::string& run,
                                                          const std::vector<std::string>& resources);
 
 private:

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/bench/closed_loop.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/machine.hpp"
@@ -8,8 +9,6 @@
 namespace troupe::tools::bench {
 
 using clock = std::chrono::steady_clock;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 /// The options that `troupe bench api` and `troupe bench etcd` share.
 struct load_options {
@@ -91,8 +90,8 @@ struct startup_options {
 /// Prints the report, unless it has no sections.
 void print_report(const report& out, const std::string& output);
 /// Runs `clean_up` unless --keep is set, prints the report and any errors, and returns the exit status.
-[[nodiscard]] int finish(const load_options& options, const report& out, const done& measured,
-                         const std::function<done()>& clean_up);
+[[nodiscard]] int finish(const load_options& options, const report& out, const error_or<>& measured,
+                         const std::function<error_or<>()>& clean_up);
 
 [[nodiscard]] inline double in_seconds(std::chrono::duration<double> time) { return time.count(); }
 [[nodiscard]] inline std::chrono::milliseconds from_seconds(double seconds) {

@@ -1,4 +1,5 @@
 #include "tools/bench/benchmarks.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/etcd_requests.hpp"
 #include "tools/bench/h2_lane.hpp"
 #include "tools/bench/procfs.hpp"
@@ -118,15 +119,13 @@ private:
   std::vector<std::unique_ptr<lane>> lanes_; ///< last, so that they end before their calls
 };
 
-using etcd_result = tl::expected<section, std::string>;
-
 class etcd_session {
 public:
   etcd_session(const etcd_options& options, dialer to, report& out)
       : options_(options), to_(std::move(to)), report_(out), prefix_("troupe-bench/" + new_run_name() + "/"),
         key_(prefix_ + std::string(numbered_text::place)) {}
 
-  done measure() {
+  error_or<> measure() {
     for (std::string_view mode : {"put", "get", "watch"}) {
       if (interrupted() || (options_.mode != "all" && options_.mode != mode)) continue;
       auto got = mode == "put" ? loop("put", put_request()) : mode == "get" ? get() : watch();
@@ -137,7 +136,7 @@ public:
     return {};
   }
 
-  done clean_up() {
+  error_or<> clean_up() {
     progress_.say("deleting the benchmark's keys");
     const auto got = once(etcd::delete_path, etcd::remove_prefix(prefix_));
     progress_.clear();
@@ -146,7 +145,7 @@ public:
   }
 
   /// Shows a wrong address or protocol at once.
-  done greet() {
+  error_or<> greet() {
     const auto got = once(etcd::status_path, etcd::status());
     if (got.latencies.count() == 1) return {};
     if (!got.fatal.empty()) return failure(got.fatal);
@@ -166,7 +165,7 @@ private:
     return run_closed_loop(to_, request(path, body), {wire::h2, spread(1, 1, wire::h2, 1, 1), {.count = 1}}, {});
   }
 
-  etcd_result loop(std::string_view name, const request_pattern& what) {
+  error_or<section> loop(std::string_view name, const request_pattern& what) {
     const auto plan = options_.plan(wire::h2, options_.keys);
     const server_processes server(options_.pids);
     const auto got = run_closed_loop(to_, what, plan, show_rate(progress_, name));
@@ -179,7 +178,7 @@ private:
     return out;
   }
 
-  etcd_result get() {
+  error_or<section> get() {
     auto fill = options_.plan(wire::h2, options_.keys);
     fill.limit = {options_.keys, {}};
     const auto got = run_closed_loop(to_, put_request(), fill, show_rate(progress_, "keys to read"));
@@ -189,7 +188,7 @@ private:
     return loop("get", request(etcd::range_path, etcd::get(key_, options_.serializable)));
   }
 
-  etcd_result watch() {
+  error_or<section> watch() {
     const auto cold = read_memory(options_.pids);
     auto got = opener(to_, prefix_, options_.watchers, options_.connections)(options_.pids, [&](std::uint64_t n) {
       progress_.say(fmt::format("{} of {} watches are open", n, options_.watchers));

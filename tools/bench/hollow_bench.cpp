@@ -1,4 +1,5 @@
 #include "policies/api/pod.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/api_probe.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
@@ -22,7 +23,7 @@ public:
   hollow_session(const hollow_options& options, own_cluster& cluster, section& out)
       : options_(options), cluster_(cluster), out_(out), limit_(clock::now() + from_seconds(options.timeout_s)) {}
 
-  done run() {
+  error_or<> run() {
     const auto ready = cluster_.start();
     if (!ready) return failure(ready.error());
     add("ready_seconds", "API ready", in_seconds(*ready), "s");
@@ -46,7 +47,7 @@ private:
     out_.figures.push_back({std::move(key), std::move(label), value, std::move(unit), digits});
   }
 
-  done await_nodes() {
+  error_or<> await_nodes() {
     event_feed feed(*api_, "/api/v1/nodes");
     std::set<std::string, std::less<>> ready;
     while (ready.size() < options_.nodes) {
@@ -59,7 +60,7 @@ private:
     return {};
   }
 
-  done fill() {
+  error_or<> fill() {
     // Pods that are not running yet are none of our business: the watch stays small.
     event_feed feed(*api_, collection("pods", std::string(place)) + "?fieldSelector=status.phase%3DRunning");
     const auto begin = clock::now();
@@ -97,7 +98,7 @@ private:
     return run_closed_loop(*to, what, plan, {});
   }
 
-  done count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent, const loop_result& created) {
+  error_or<> count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent, const loop_result& created) {
     const auto wanted = options_.bare ? options_.pods
                                       : options_.pods / std::min(options_.deployments, options_.pods) *
                                             std::min(options_.deployments, options_.pods);
@@ -133,7 +134,7 @@ private:
     add("cpu_seconds", "CPU time", p->cpu_seconds, "s");
   }
 
-  done go_on(const std::string& what) {
+  error_or<> go_on(const std::string& what) {
     progress_.say(what);
     if (interrupted()) return failure("interrupted");
     if (clock::now() > limit_) return failure("timed out: " + what);

@@ -1,5 +1,6 @@
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/procfs.hpp"
 #include "tools/options/text_file.hpp"
@@ -15,7 +16,7 @@ namespace troupe::tools::bench {
 namespace {
 
 /// The program that runs in a data directory, which `troupe status` knows.
-tl::expected<pid_t, std::string> pid_in(const std::string& data_dir) {
+error_or<pid_t> pid_in(const std::string& data_dir) {
   const auto got = net::process::run({.argv = {"/proc/self/exe", "status", "--data-dir", data_dir}});
   const auto at = got.out.find("(process ");
   if (!got.ok() || at == std::string::npos) return failure(fmt::format("no cluster is running in {}", data_dir));

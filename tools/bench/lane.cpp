@@ -85,7 +85,7 @@ void lane::watch_writable() {
 
 std::vector<std::string> protocols_of(wire how) { return {how == wire::h2 ? "h2" : "http/1.1"}; }
 
-tl::expected<std::unique_ptr<lane>, std::string> open_lane(const dialer& to, wire how, poller& events) {
+error_or<std::unique_ptr<lane>> open_lane(const dialer& to, wire how, poller& events) {
   auto opened = to.open();
   if (!opened) return tl::unexpected(opened.error());
   if (how == wire::h1) return std::make_unique<h1_lane>(std::move(*opened), events);

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/bench/link.hpp"
 #include "tools/bench/load_plan.hpp"
 #include "tools/bench/request_pattern.hpp"
@@ -43,7 +44,7 @@ private:
 };
 
 /// Opens a connection for that protocol and registers it. The error is a sentence.
-[[nodiscard]] tl::expected<std::unique_ptr<lane>, std::string> open_lane(const dialer& to, wire how, poller& events);
+[[nodiscard]] error_or<std::unique_ptr<lane>> open_lane(const dialer& to, wire how, poller& events);
 /// The protocols to offer by ALPN for `how`.
 [[nodiscard]] std::vector<std::string> protocols_of(wire how);
 

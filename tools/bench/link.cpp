@@ -15,7 +15,6 @@
 namespace troupe::tools::bench {
 
 namespace tls = net::tls;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 
@@ -47,7 +46,7 @@ int connect_to(const addrinfo& where, int& error) {
   return -1;
 }
 
-tl::expected<int, std::string> connect_to(const endpoint& to) {
+error_or<int> connect_to(const endpoint& to) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_socktype = SOCK_STREAM;
   if (const int code = ::getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &hints, &found); code != 0)
@@ -62,7 +61,7 @@ tl::expected<int, std::string> connect_to(const endpoint& to) {
   return fd;
 }
 
-tl::expected<void, std::string> shake_hands(tls::channel& channel, int fd) {
+error_or<> shake_hands(tls::channel& channel, int fd) {
   for (;;) {
     const auto state = channel.handshake();
     if (state == tls::progress::done) return {};
@@ -79,14 +78,14 @@ link::~link() {
   ::close(descriptor_);
 }
 
-tl::expected<dialer, std::string> dialer::make(endpoint to, const std::vector<std::string>& alpn) {
+error_or<dialer> dialer::make(endpoint to, const std::vector<std::string>& alpn) {
   if (!to.tls) return dialer(std::move(to), std::nullopt);
   auto settings = tls::context::client({to.ca_pem, to.certificate_pem, to.key_pem, to.verify, alpn});
   if (!settings) return failure(settings.error());
   return dialer(std::move(to), std::move(*settings));
 }
 
-tl::expected<std::unique_ptr<link>, std::string> dialer::open() const {
+error_or<std::unique_ptr<link>> dialer::open() const {
   const auto fd = connect_to(to_);
   if (!fd) return failure(fd.error());
   std::unique_ptr<link> made(new link(*fd));

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/tls/channel.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/endpoint.hpp"
 #include <cstdint>
 #include <memory>
@@ -21,9 +22,9 @@ class link;
 class dialer {
 public:
   /// `alpn` may be empty. The error is a sentence.
-  [[nodiscard]] static tl::expected<dialer, std::string> make(endpoint to, const std::vector<std::string>& alpn);
+  [[nodiscard]] static error_or<dialer> make(endpoint to, const std::vector<std::string>& alpn);
   /// Connects and shakes hands, blocking for at most ten seconds. From any thread. The error is a sentence.
-  [[nodiscard]] tl::expected<std::unique_ptr<link>, std::string> open() const;
+  [[nodiscard]] error_or<std::unique_ptr<link>> open() const;
   [[nodiscard]] const endpoint& to() const noexcept { return to_; }
 
 private:

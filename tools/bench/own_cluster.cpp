@@ -21,7 +21,6 @@
 namespace troupe::tools::bench {
 
 namespace process = net::process;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 
@@ -80,7 +79,7 @@ int ask(link& over, std::string_view request) {
 
 } // namespace
 
-tl::expected<std::unique_ptr<own_cluster>, std::string> own_cluster::prepare(own_cluster_options options) {
+error_or<std::unique_ptr<own_cluster>> own_cluster::prepare(own_cluster_options options) {
   if (options.root.empty()) {
     const auto* named = std::getenv("TMPDIR");
     options.root = named != nullptr && *named != '\0' ? named : "/tmp";
@@ -106,7 +105,7 @@ own_cluster::~own_cluster() {
   (void)net::owned::directory(folder_).remove_self();
 }
 
-tl::expected<void, std::string> own_cluster::spawn() {
+error_or<> own_cluster::spawn() {
   const auto log = folder_ + "/log";
   const process::fd out(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   process::launch what;
@@ -134,7 +133,7 @@ bool own_cluster::has_ended() const {
 
 std::string own_cluster::last_words() const { return read_or_empty(folder_ + "/log", 1000); }
 
-tl::expected<void, std::string> own_cluster::await_ready() {
+error_or<> own_cluster::await_ready() {
   const endpoint to{.host = "127.0.0.1", .port = port_, .tls = true, .verify = false};
   const auto dial = dialer::make(to, {"http/1.1"});
   if (!dial) return failure(dial.error());
@@ -155,13 +154,13 @@ tl::expected<void, std::string> own_cluster::await_ready() {
   return failure("the cluster was not ready within a minute: " + last_words());
 }
 
-tl::expected<std::chrono::nanoseconds, std::string> own_cluster::start() {
+error_or<std::chrono::nanoseconds> own_cluster::start() {
   if (auto ok = spawn(); !ok) return failure(ok.error());
   if (auto ok = await_ready(); !ok) return failure(ok.error());
   return clock::now() - started_;
 }
 
-tl::expected<std::unique_ptr<api_client>, std::string> own_cluster::connect() const {
+error_or<std::unique_ptr<api_client>> own_cluster::connect() const {
   // The file is written at about the time when the server answers first.
   const auto limit = clock::now() + std::chrono::seconds(5);
   while (!std::filesystem::exists(kubeconfig()) && clock::now() < limit)
@@ -171,7 +170,7 @@ tl::expected<std::unique_ptr<api_client>, std::string> own_cluster::connect() co
   return api_client::connect(*to);
 }
 
-tl::expected<void, std::string> own_cluster::stop() {
+error_or<> own_cluster::stop() {
   if (child_.pid < 0) return {};
   net::owned::signal_child(child_, SIGTERM);
   pollfd p{child_.handle.number(), POLLIN, 0};
@@ -183,7 +182,7 @@ tl::expected<void, std::string> own_cluster::stop() {
   return {};
 }
 
-tl::expected<void, std::string> own_cluster::run(std::vector<std::string> words) const {
+error_or<> own_cluster::run(std::vector<std::string> words) const {
   words.insert(words.begin(), options_.program);
   words.insert(words.end(), {"--data-dir", data_dir()});
   const auto got = process::run(

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/process.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/api_client.hpp"
 #include <chrono>
 #include <cstdint>
@@ -22,18 +23,18 @@ class own_cluster {
 public:
   using clock = std::chrono::steady_clock;
 
-  [[nodiscard]] static tl::expected<std::unique_ptr<own_cluster>, std::string> prepare(own_cluster_options options);
+  [[nodiscard]] static error_or<std::unique_ptr<own_cluster>> prepare(own_cluster_options options);
   ~own_cluster();
   own_cluster(own_cluster&&) = delete;
 
   /// Starts the process and waits until `/readyz` says ok: the time that took, from before the process existed.
-  [[nodiscard]] tl::expected<std::chrono::nanoseconds, std::string> start();
+  [[nodiscard]] error_or<std::chrono::nanoseconds> start();
   /// A client for it, once it has started.
-  [[nodiscard]] tl::expected<std::unique_ptr<api_client>, std::string> connect() const;
+  [[nodiscard]] error_or<std::unique_ptr<api_client>> connect() const;
   /// Ends the process; data and containers stay.
-  [[nodiscard]] tl::expected<void, std::string> stop();
+  [[nodiscard]] error_or<> stop();
   /// Runs another `troupe` command on the cluster's data directory; the error is what it said.
-  [[nodiscard]] tl::expected<void, std::string> run(std::vector<std::string> words) const;
+  [[nodiscard]] error_or<> run(std::vector<std::string> words) const;
 
   [[nodiscard]] int pid() const noexcept { return child_.pid; }
   [[nodiscard]] clock::time_point started() const noexcept { return started_; }
@@ -43,8 +44,8 @@ public:
 private:
   own_cluster(own_cluster_options options, std::string folder)
       : options_(std::move(options)), folder_(std::move(folder)) {}
-  [[nodiscard]] tl::expected<void, std::string> spawn();
-  [[nodiscard]] tl::expected<void, std::string> await_ready();
+  [[nodiscard]] error_or<> spawn();
+  [[nodiscard]] error_or<> await_ready();
   [[nodiscard]] std::string last_words() const;
   [[nodiscard]] bool has_ended() const;
 

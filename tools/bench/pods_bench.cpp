@@ -1,4 +1,5 @@
 #include "tools/bench/bench_namespace.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
 #include "tools/bench/pod_phases.hpp"
@@ -17,9 +18,9 @@ public:
       : options_(options), api_(api), run_(run), out_(out), path_(collection("pods", options.name_space)),
         feed_(api, path_ + "?labelSelector=app.kubernetes.io%2Finstance%3D" + run) {}
 
-  done measure() {
+  error_or<> measure() {
     if (auto ok = await_account(); !ok) return ok;
-    done ok;
+    error_or<> ok;
     while (ok && finished_ < options_.count) {
       while (ok && pods_.size() < options_.parallel && sent_ < options_.count)
         ok = create();
@@ -36,7 +37,7 @@ private:
   };
 
   /// Controllers give a new namespace its service account, without which it takes no pods.
-  done await_account() {
+  error_or<> await_account() {
     const auto limit = clock::now() + std::chrono::seconds(30);
     for (;;) {
       const auto got = api_.get(collection("serviceaccounts", options_.name_space) + "/default");
@@ -50,7 +51,7 @@ private:
     }
   }
 
-  done create() {
+  error_or<> create() {
     const auto name = fmt::format("pod-{}-{:04}", run_, sent_++);
     auto body = bare_pod(name, run_, options_.image, options_.grace_s);
     pods_[name].sent = clock::now();
@@ -59,7 +60,7 @@ private:
     return {};
   }
 
-  done step() {
+  error_or<> step() {
     progress_.say(fmt::format("{} of {} pods", finished_, options_.count));
     if (interrupted()) return failure("interrupted");
     if (const auto event = feed_.next(clock::now() + event_feed::look)) return take(*event);
@@ -72,7 +73,7 @@ private:
     return {};
   }
 
-  done take(const event_feed::event& event) {
+  error_or<> take(const event_feed::event& event) {
     const auto it = pods_.find(std::string(api::string_at(event.object, {"metadata", "name"})));
     if (it == pods_.end()) return {};
     auto& p = it->second;

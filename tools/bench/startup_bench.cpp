@@ -1,5 +1,6 @@
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
@@ -17,7 +18,7 @@ constexpr std::string_view sample_image = "docker.io/library/troupe-sample:1";
 constexpr auto sample_limit = std::chrono::seconds(60);
 constexpr int replicas = 3;
 
-done create(api_client& api, const std::string& resource, std::string body) {
+error_or<> create(api_client& api, const std::string& resource, std::string body) {
   const auto path = collection(resource, "default");
   // The service account of a new cluster comes from a controller, a moment after the API answers.
   const auto limit = clock::now() + std::chrono::seconds(10);
@@ -32,7 +33,7 @@ done create(api_client& api, const std::string& resource, std::string body) {
 
 /// Goes through the events of one object until `met`; the error says what the object looked like in the end.
 template <class Condition>
-done await(api_client& api, const std::string& resource, const std::string& name, const Condition& met) {
+error_or<> await(api_client& api, const std::string& resource, const std::string& name, const Condition& met) {
   event_feed feed(api, collection(resource, "default") + "?fieldSelector=metadata.name%3D" + name);
   const auto limit = clock::now() + sample_limit;
   std::string last = "never seen";
@@ -48,7 +49,7 @@ done await(api_client& api, const std::string& resource, const std::string& name
 }
 
 /// Creates the sample's Deployment and Service in the namespace "default".
-done apply_sample(api_client& api) {
+error_or<> apply_sample(api_client& api) {
   if (auto ok = create(
           api, "apps/deployments",
           fmt::format(
@@ -66,7 +67,7 @@ done apply_sample(api_client& api) {
 }
 
 /// Creates a pod that succeeds once the Service responds by its DNS name.
-done ask_by_name(api_client& api, const std::string& pod) {
+error_or<> ask_by_name(api_client& api, const std::string& pod) {
   return create(
       api, "pods",
       fmt::format(
@@ -76,7 +77,7 @@ done ask_by_name(api_client& api, const std::string& pod) {
           pod, sample_image));
 }
 
-done await_sample(api_client& api, const std::string& pod) {
+error_or<> await_sample(api_client& api, const std::string& pod) {
   const auto ready = [](appsv1::deployment web) {
     return web.status().ready_replicas() == replicas && web.status().observed_generation() >= web.generation();
   };
@@ -88,7 +89,7 @@ class startup_session {
 public:
   explicit startup_session(const startup_options& options) : options_(options) {}
 
-  done run() {
+  error_or<> run() {
     for (std::size_t i = 0; i < options_.runs; ++i)
       if (auto ok = once(i); !ok) return failure(interrupted() ? "interrupted" : ok.error());
     return {};
@@ -103,7 +104,7 @@ public:
   }
 
 private:
-  done once(std::size_t number) {
+  error_or<> once(std::size_t number) {
     const auto say = [&](std::string_view what) {
       progress_.say(fmt::format("run {} of {}: {}", number + 1, options_.runs, what));
     };
@@ -120,7 +121,7 @@ private:
     return start(**cluster, again_, sample_again_, "ask-again", false);
   }
 
-  done start(own_cluster& cluster, histogram& ready, histogram& sample, const std::string& pod, bool first) {
+  error_or<> start(own_cluster& cluster, histogram& ready, histogram& sample, const std::string& pod, bool first) {
     const auto took = cluster.start();
     if (!took) return failure(took.error());
     ready.record(static_cast<std::uint64_t>(took->count()));

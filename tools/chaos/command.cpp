@@ -1,5 +1,6 @@
 #include "tools/chaos/command.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/app_command.hpp"
 #include "tools/chaos/app/disturb_pod.hpp"
@@ -59,14 +60,14 @@ std::string smaller(const run_settings& s, const policies::chaos::scenario& scen
   return fmt::format("troupe chaos run {} --engine sim --seed {}", file, seed);
 }
 
-tl::expected<report, std::string> run_once(const run_settings& s, const policies::chaos::scenario& scenario,
+error_or<report> run_once(const run_settings& s, const policies::chaos::scenario& scenario,
                                            std::uint64_t seed) {
   if (s.engine == "live") return live::live_run(scenario, seed, {s.image, s.kubeconfig, s.context}).run();
   return simulated_run(scenario, seed).run();
 }
 
 /// The file's scenario, with what flags say instead.
-tl::expected<policies::chaos::scenario, std::string> scenario_of(const run_settings& s,
+error_or<policies::chaos::scenario> scenario_of(const run_settings& s,
                                                                  const policies::documents::document& document) {
   if (s.keep || !s.cluster.empty())
     return tl::make_unexpected(s.file + " lacks the key 'app', which --keep and --cluster need");

@@ -1,6 +1,7 @@
 #include "tools/chaos/orders.hpp"
 #include "net/http/target.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/text/error.hpp"
 #include "tools/chaos/app/fault_run.hpp"
 #include "tools/chaos/live/given.hpp"
 #include "tools/chaos/live/keeper.hpp"
@@ -25,7 +26,7 @@ std::string at_node(std::string_view what, const std::string& node) {
 }
 
 /// The request that begins a fault; the error is a sentence.
-tl::expected<std::string, std::string> path_of(const injection& what) {
+error_or<std::string> path_of(const injection& what) {
   auto time = rules::read_duration(what.time);
   if (!time) return tl::make_unexpected("--for: " + time.error());
   if (what.fault == rules::text(rules::fault_kind::loss)) {
@@ -33,7 +34,7 @@ tl::expected<std::string, std::string> path_of(const injection& what) {
     if (!share) return tl::make_unexpected("--by: " + share.error());
     return live::order_path({what.fault, what.node, *time, *share, {}, what.other});
   }
-  auto by = what.by.empty() ? tl::expected<std::int64_t, std::string>(0) : rules::read_signed_duration(what.by);
+  auto by = what.by.empty() ? error_or<std::int64_t>(0) : rules::read_signed_duration(what.by);
   if (!by) return tl::make_unexpected("--by: " + by.error());
   return live::order_path({what.fault, what.node, *time, *by, what.actor, what.other});
 }

@@ -5,19 +5,19 @@
 
 namespace troupe::tools::chaos {
 
-tl::expected<policies::documents::document, std::string> load_document(const std::string& file) {
+error_or<policies::documents::document> load_document(const std::string& file) {
   return read_bytes(file).and_then([&](const std::string& bytes) {
     return policies::documents::document::read(bytes).map_error([&](const auto& error) { return error.text(file); });
   });
 }
 
-tl::expected<policies::chaos::scenario, std::string> load_scenario(const std::string& file) {
+error_or<policies::chaos::scenario> load_scenario(const std::string& file) {
   const auto document = load_document(file);
   if (!document) return tl::make_unexpected(document.error());
   return scenario_in(*document, file);
 }
 
-tl::expected<policies::chaos::scenario, std::string> scenario_in(const policies::documents::document& document,
+error_or<policies::chaos::scenario> scenario_in(const policies::documents::document& document,
                                                                  const std::string& file) {
   auto out = policies::chaos::read_scenario(document);
   if (!out) return tl::make_unexpected(fmt::format("{}: {}", file, out.error()));

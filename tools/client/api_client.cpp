@@ -54,7 +54,7 @@ std::function<void(std::string_view)> split_lines(std::function<void(std::string
 api_client::api_client(std::unique_ptr<kubectl::connection> connection) : connection_(std::move(connection)) {}
 api_client::~api_client() = default;
 
-api_client::opened api_client::open(const endpoint& to, std::chrono::milliseconds timeout) {
+error_or<std::unique_ptr<api_client>> api_client::open(const endpoint& to, std::chrono::milliseconds timeout) {
   timeout = std::max(timeout, std::chrono::milliseconds(1)); // The connection would treat 0 as unlimited.
   try {
     return std::unique_ptr<api_client>(
@@ -64,7 +64,7 @@ api_client::opened api_client::open(const endpoint& to, std::chrono::millisecond
   }
 }
 
-api_client::opened api_client::connect(const endpoint& to, std::chrono::milliseconds timeout) {
+error_or<std::unique_ptr<api_client>> api_client::connect(const endpoint& to, std::chrono::milliseconds timeout) {
   auto out = open(to, timeout);
   if (!out) return out;
   const auto version = (*out)->get("/version");

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/endpoint.hpp"
 #include <chrono>
 #include <functional>
@@ -27,11 +28,10 @@ template <class T> using api_result = tl::expected<T, api_error>;
 /// It is thread-safe. Requests block, and stream callbacks run on the connection's thread.
 class api_client {
 public:
-  using opened = tl::expected<std::unique_ptr<api_client>, std::string>;
   /// Sends no request. `timeout` applies to each response.
-  [[nodiscard]] static opened open(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
+  [[nodiscard]] static error_or<std::unique_ptr<api_client>> open(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
   /// Also checks the address and the credentials.
-  [[nodiscard]] static opened connect(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
+  [[nodiscard]] static error_or<std::unique_ptr<api_client>> connect(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
   ~api_client();
 
   [[nodiscard]] const endpoint& to() const noexcept;

@@ -10,7 +10,7 @@ namespace troupe::tools {
 
 namespace {
 
-tl::expected<endpoint, std::string> resolve_flags(const server_options& from) {
+error_or<endpoint> resolve_flags(const server_options& from) {
   auto out = parse_server(from.server);
   if (!out) return out;
   out->verify = !from.insecure;
@@ -77,7 +77,7 @@ net::http::headers endpoint::user_headers() const {
   return out;
 }
 
-tl::expected<net::http::client_config, std::string> endpoint::http_config() const {
+error_or<net::http::client_config> endpoint::http_config() const {
   constexpr std::size_t connections_max = 1024; // Every watch and every log stream needs its own connection.
   net::http::client_config out{host, port, std::nullopt, server_name, connections_max, response_bytes_max};
   if (!tls) return out;
@@ -87,7 +87,7 @@ tl::expected<net::http::client_config, std::string> endpoint::http_config() cons
   return out;
 }
 
-tl::expected<endpoint, std::string> parse_server(std::string_view url) {
+error_or<endpoint> parse_server(std::string_view url) {
   const auto parts = net::http::parse_url(url);
   if (!parts) return tl::unexpected(fmt::format("\"{}\" is not an http or https URL", url));
   endpoint out{.server = std::string(url), .host = parts->host, .port = parts->port, .tls = parts->tls};
@@ -97,7 +97,7 @@ tl::expected<endpoint, std::string> parse_server(std::string_view url) {
   return out;
 }
 
-tl::expected<endpoint, std::string> resolve(const server_options& from) {
+error_or<endpoint> resolve(const server_options& from) {
   try {
     auto out = from.server.empty() ? resolve_kubeconfig(from) : resolve_flags(from);
     // Unlike a token in a kubeconfig, an explicit token is also sent over plain HTTP.

@@ -1,9 +1,9 @@
 #pragma once
 #include "net/http/client.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::tools {
 
@@ -30,11 +30,11 @@ struct endpoint {
   /// The headers that identify the user in every request.
   [[nodiscard]] net::http::headers user_headers() const;
   /// Fails if a certificate or key is invalid.
-  [[nodiscard]] tl::expected<net::http::client_config, std::string> http_config() const;
+  [[nodiscard]] error_or<net::http::client_config> http_config() const;
 };
 
 /// Fills the address from an http or https URL.
-[[nodiscard]] tl::expected<endpoint, std::string> parse_server(std::string_view url);
+[[nodiscard]] error_or<endpoint> parse_server(std::string_view url);
 
 /// The flags that select a server. If `server` is set, no kubeconfig is read.
 struct server_options {
@@ -46,6 +46,6 @@ struct server_options {
 };
 
 /// Selects a server by kubectl's rules, reads the credential files and runs the credential plugin.
-[[nodiscard]] tl::expected<endpoint, std::string> resolve(const server_options& from);
+[[nodiscard]] error_or<endpoint> resolve(const server_options& from);
 
 } // namespace troupe::tools

@@ -6,6 +6,7 @@
 #include "policies/diagnostics/doctor/backup_checks.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include "policies/diagnostics/doctor/component_checks.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
@@ -30,7 +31,7 @@ auto fetch_cluster_info(const joining::address& server, const std::string& ca_ha
 }
 
 /// A kubelet has the time in its statistics, and an API server in the response that joining nodes read.
-tl::expected<api::time_point, std::string> node_time(api_client& cluster, const api::json::value& member) {
+error_or<api::time_point> node_time(api_client& cluster, const api::json::value& member) {
   if (api::has_text(member, {"components"}, "apiserver") && !api::has_text(member, {"components"}, "kubelet")) {
     const joining::address server{std::string(api::string_at(member, {"address"})),
                                   static_cast<std::uint16_t>(api::int_at(member, {"apiPort"}))};

@@ -10,6 +10,7 @@
 #include "net/process/process.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/rootless.hpp"
 #include "tools/options/output.hpp"
@@ -35,35 +36,34 @@ using actors::runtime::pull_request;
 /// Where a node has its images.
 class place {
 public:
-  template <class T> using outcome = tl::expected<T, std::string>;
   virtual ~place() = default;
-  virtual outcome<std::vector<std::string>> load(const std::string& path) = 0;
-  virtual outcome<std::vector<image_info>> list() = 0;
-  virtual outcome<image_info> pull(const pull_request& wanted) = 0;
+  virtual error_or<std::vector<std::string>> load(const std::string& path) = 0;
+  virtual error_or<std::vector<image_info>> list() = 0;
+  virtual error_or<image_info> pull(const pull_request& wanted) = 0;
   /// Returns false if the runtime cannot tag images.
-  virtual outcome<bool> add_tag(const std::string& /*image*/, const std::string& /*tag*/) { return false; }
+  virtual error_or<bool> add_tag(const std::string& /*image*/, const std::string& /*tag*/) { return false; }
   virtual bool has(const std::string& name) = 0;
-  virtual outcome<void> remove(const std::string& name) = 0;
+  virtual error_or<> remove(const std::string& name) = 0;
 };
 
 class own_place final : public place {
 public:
   explicit own_place(const std::string& data_dir) : store_(data_dir + "/images") {}
-  outcome<std::vector<std::string>> load(const std::string& path) override { return store_.load(path); }
-  outcome<std::vector<image_info>> list() override {
+  error_or<std::vector<std::string>> load(const std::string& path) override { return store_.load(path); }
+  error_or<std::vector<image_info>> list() override {
     std::vector<image_info> out;
     for (auto& image : store_.list())
       out.push_back(image.info());
     return out;
   }
-  outcome<image_info> pull(const pull_request& wanted) override {
+  error_or<image_info> pull(const pull_request& wanted) override {
     return store_.pull(wanted).map([](const auto& image) { return image.info(); });
   }
-  outcome<bool> add_tag(const std::string& image, const std::string& tag) override {
+  error_or<bool> add_tag(const std::string& image, const std::string& tag) override {
     return store_.add_tag(image, tag).map([] { return true; });
   }
   bool has(const std::string& name) override { return store_.find(name).has_value(); }
-  outcome<void> remove(const std::string& name) override { return store_.remove(name); }
+  error_or<> remove(const std::string& name) override { return store_.remove(name); }
 
 private:
   actors::runtime::image_store store_;
@@ -72,11 +72,11 @@ private:
 class runtime_place final : public place {
 public:
   explicit runtime_place(std::string endpoint) : endpoint_(std::move(endpoint)), client_(endpoint_) {}
-  outcome<std::vector<std::string>> load(const std::string& path) override {
+  error_or<std::vector<std::string>> load(const std::string& path) override {
     return cri::import_image(endpoint_, path);
   }
-  outcome<std::vector<image_info>> list() override { return cri::list_images(client_); }
-  outcome<image_info> pull(const pull_request& wanted) override {
+  error_or<std::vector<image_info>> list() override { return cri::list_images(client_); }
+  error_or<image_info> pull(const pull_request& wanted) override {
     auto found = cri::pull_image(client_, wanted);
     if (!found) return tl::unexpected(found.error());
     if (!*found) return tl::unexpected("the runtime does not list " + wanted.image + " after pulling it");
@@ -86,7 +86,7 @@ public:
     auto found = cri::find_image(client_, name);
     return found && *found;
   }
-  outcome<void> remove(const std::string& name) override { return cri::remove_image(client_, name); }
+  error_or<> remove(const std::string& name) override { return cri::remove_image(client_, name); }
 
 private:
   std::string endpoint_;
@@ -120,7 +120,7 @@ std::string human_size(std::uint64_t bytes) {
 }
 
 /// Copies standard input ("-") or a pipe to a file, which can be read several times and by containerd's `ctr`.
-place::outcome<std::string> save_stream(const std::string& path, const std::string& file) {
+error_or<std::string> save_stream(const std::string& path, const std::string& file) {
   namespace files = actors::runtime::files;
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) return files::failure("open");
@@ -137,7 +137,7 @@ place::outcome<std::string> save_stream(const std::string& path, const std::stri
 }
 
 /// Exports an image from Docker, or else from Podman.
-place::outcome<std::string> save_from_engine(const std::string& name, const std::string& file) {
+error_or<std::string> save_from_engine(const std::string& name, const std::string& file) {
   std::string error = "there is no such file";
   for (const auto* engine : {"docker", "podman"}) {
     // `env` searches the PATH, and exits with 127 if the engine is not installed.
@@ -153,7 +153,7 @@ place::outcome<std::string> save_from_engine(const std::string& name, const std:
 }
 
 /// Returns the path of an archive or layout for the source. It creates `scratch_file` if the source has none.
-place::outcome<std::string> file_for(const std::string& source, const std::string& scratch_file) {
+error_or<std::string> file_for(const std::string& source, const std::string& scratch_file) {
   std::error_code ignored;
   if (source == "-" || source == "/dev/stdin") return save_stream("-", scratch_file);
   if (std::filesystem::is_other(source, ignored)) return save_stream(source, scratch_file);
@@ -162,7 +162,7 @@ place::outcome<std::string> file_for(const std::string& source, const std::strin
 }
 
 /// Only the unpacking runs in the user namespace, because Podman would take the user for root there.
-place::outcome<std::vector<std::string>> load_without_root(const std::string& data_dir, const std::string& path) {
+error_or<std::vector<std::string>> load_without_root(const std::string& data_dir, const std::string& path) {
   const auto result = net::process::run(
       {.argv = net::process::command_line::trusted(
            local_cluster::in_new_user_namespace({"image", "load", "--data-dir", data_dir, "--", path})),
@@ -176,7 +176,7 @@ place::outcome<std::vector<std::string>> load_without_root(const std::string& da
 
 /// Podman stores shop:1 as localhost/shop:1, but in a pod it means docker.io/library/shop:1. This adds the name that
 /// the user typed. An archive has no such name, so a local cluster gets the name without "localhost/".
-place::outcome<std::vector<std::string>> add_short_names(place& node, const std::vector<std::string>& loaded,
+error_or<std::vector<std::string>> add_short_names(place& node, const std::vector<std::string>& loaded,
                                                          const std::string& source, bool is_local_cluster) {
   constexpr std::string_view podman_prefix = "localhost/";
   std::error_code ignored;
@@ -197,7 +197,7 @@ place::outcome<std::vector<std::string>> add_short_names(place& node, const std:
 }
 
 /// Lists each image once, with its names on all nodes.
-place::outcome<std::vector<image_info>> list_on_all(const std::vector<std::string>& data_dirs) {
+error_or<std::vector<image_info>> list_on_all(const std::vector<std::string>& data_dirs) {
   std::vector<image_info> out;
   for (const auto& data_dir : data_dirs) {
     if (::access((data_dir + "/images/index.json").c_str(), R_OK) != 0 && errno == EACCES)
@@ -216,7 +216,7 @@ place::outcome<std::vector<image_info>> list_on_all(const std::vector<std::strin
 }
 
 /// Returns a record of the archive's version and images. `last` is the record from the previous start, or null.
-place::outcome<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
+error_or<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::failure("read");
   if (!S_ISREG(status.st_mode)) return tl::unexpected<std::string>("not a regular file");
@@ -267,7 +267,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
   for (const auto& source : sources) {
     const actors::runtime::work_directory work(data_dirs.at(0) + "/images");
     const auto file = file_for(source, work.path() + "/input");
-    place::outcome<std::vector<std::string>> names;
+    error_or<std::vector<std::string>> names;
     for (const auto& data_dir : data_dirs)
       if (names)
         names = file.and_then([&](const std::string& path) {
@@ -314,7 +314,7 @@ int list(const std::vector<std::string>& data_dirs, const std::string& format, s
 int pull(const std::vector<std::string>& data_dirs, const std::string& name, const std::string& user,
          const std::string& password, std::ostream& out, std::ostream& err) {
   if (::geteuid() != 0) return report_error(err, needs_root);
-  place::outcome<image_info> image;
+  error_or<image_info> image;
   for (const auto& data_dir : data_dirs) {
     pull_request request{.image = name};
     const actors::runtime::registry_settings registries(data_dir);
@@ -341,7 +341,7 @@ int remove(const std::vector<std::string>& data_dirs, const std::vector<std::str
   int code = 0;
   for (const auto& name : names) {
     bool exists = false;
-    place::outcome<void> removed;
+    error_or<> removed;
     for (const auto& data_dir : data_dirs)
       if (const auto node = images_of(data_dir); removed && node->has(name)) {
         exists = true;

@@ -28,7 +28,7 @@ inspection::health_report cluster_health(api_client& cluster) {
   return response ? inspection::read_health_report(*response) : unknown_health("the nodes", response.error().message);
 }
 
-tl::expected<void, std::string> check_local_readiness(const std::string& data_dir) {
+error_or<> check_local_readiness(const std::string& data_dir) {
   constexpr std::chrono::seconds timeout{10};
   const auto node = load_instance(data_dir);
   if (!node) return tl::unexpected(node.error());

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/inspector/health_report.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/api_client.hpp"
 
 /// If a request fails, these functions return the error in `unchecked`.
@@ -9,6 +10,6 @@ namespace troupe::tools::inspect {
 /// Uses the link port of the node that runs in `data_dir`, so it needs no API server and no quorum.
 [[nodiscard]] policies::inspection::health_report local_health(const std::string& data_dir);
 /// Fails unless the node that runs in `data_dir` responds and has finished starting.
-[[nodiscard]] tl::expected<void, std::string> check_local_readiness(const std::string& data_dir);
+[[nodiscard]] error_or<> check_local_readiness(const std::string& data_dir);
 
 } // namespace troupe::tools::inspect

@@ -16,11 +16,10 @@ using actors::cluster::load_instance;
 namespace {
 
 namespace fs = std::filesystem;
-using failure = tl::unexpected<std::string>;
 constexpr std::uint16_t usual_port = 6440; ///< of links
 
 /// The certificate of a data directory that may ask most: the administrator's on a control-plane node, else its own.
-tl::expected<void, std::string> show_certificate_of(const std::string& data_dir, endpoint& to) {
+error_or<> show_certificate_of(const std::string& data_dir, endpoint& to) {
   auto folder = fs::path(data_dir) / "pki";
   std::error_code error;
   auto own = net::certificates::load_credential(folder, fs::exists(folder / "admin.key", error) ? "admin" : "node");
@@ -34,7 +33,7 @@ tl::expected<void, std::string> show_certificate_of(const std::string& data_dir,
 }
 
 /// The node that runs in a data directory, by the address that it listens on.
-tl::expected<endpoint, std::string> node_in(const std::string& data_dir) {
+error_or<endpoint> node_in(const std::string& data_dir) {
   auto known = load_instance(data_dir);
   if (!known) return failure(known.error());
   endpoint out;
@@ -44,7 +43,7 @@ tl::expected<endpoint, std::string> node_in(const std::string& data_dir) {
   return out;
 }
 
-tl::expected<endpoint, std::string> named(const std::string& where) {
+error_or<endpoint> named(const std::string& where) {
   auto url = net::http::parse_url("https://" + where);
   if (!url || url->host.empty()) return failure(fmt::format("--direct: \"{}\" is not in the form HOST:PORT", where));
   endpoint out;
@@ -87,7 +86,7 @@ std::string path_of(api_client& cluster, const inspect_settings& s, std::string_
   return fmt::format("/troupe/v1/inspect/actors/{}{}?node={}", selected.actor, verb, node);
 }
 
-tl::expected<endpoint, std::string> local_endpoint(const std::string& data_dir) {
+error_or<endpoint> local_endpoint(const std::string& data_dir) {
   auto to = node_in(data_dir);
   if (!to) return to;
   to->tls = true;
@@ -95,7 +94,7 @@ tl::expected<endpoint, std::string> local_endpoint(const std::string& data_dir) 
   return to;
 }
 
-tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s) {
+error_or<std::optional<endpoint>> direct_endpoint(const inspect_settings& s) {
   std::error_code error;
   auto& dir = s.where.data_dir;
   bool own = !dir.empty() && s.where.kubeconfig.empty();
@@ -120,14 +119,14 @@ tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect
   return std::move(*to);
 }
 
-api_client::opened open_inspector(const inspect_settings& s, std::chrono::milliseconds patience) {
+error_or<std::unique_ptr<api_client>> open_inspector(const inspect_settings& s, std::chrono::milliseconds patience) {
   auto direct = direct_endpoint(s);
   if (!direct) return failure(direct.error());
   if (*direct) return api_client::open(**direct, patience);
   return open_api(s, patience);
 }
 
-api_client::opened open_api(const inspect_settings& s, std::chrono::milliseconds patience) {
+error_or<std::unique_ptr<api_client>> open_api(const inspect_settings& s, std::chrono::milliseconds patience) {
   auto cluster = s.server ? api_client::open(*s.server, patience) : open_cluster(s.where, patience);
   if (!cluster && cluster.error().find("cannot be reached") != std::string::npos)
     return failure(in_words({0, cluster.error()}, s));

@@ -1,24 +1,24 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/inspect/settings.hpp"
-#include <tl/expected.hpp>
 
 namespace troupe::tools::inspect {
 
 /// Whom to ask, and as whom, where a user wants a node itself instead of an API server: one that --direct names, or the
 /// worker whose data directory --data-dir is. Nothing where he wants an API server. The error is a sentence.
-[[nodiscard]] tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s);
+[[nodiscard]] error_or<std::optional<endpoint>> direct_endpoint(const inspect_settings& s);
 
 /// Returns the link port of the node that runs in `data_dir`, with a certificate from that directory.
-[[nodiscard]] tl::expected<endpoint, std::string> local_endpoint(const std::string& data_dir);
+[[nodiscard]] error_or<endpoint> local_endpoint(const std::string& data_dir);
 
 /// Longer than an inspector waits for the others, so that who is silent does not take the answers of the rest along.
 inline constexpr std::chrono::seconds usual_patience{8};
 
 /// A client for `/troupe/v1/inspect/`: of an API server, or of a node's port for other nodes.
-[[nodiscard]] api_client::opened
+[[nodiscard]] error_or<std::unique_ptr<api_client>>
 open_inspector(const inspect_settings& s, std::chrono::milliseconds patience = usual_patience);
 /// The same, but always of an API server.
-[[nodiscard]] api_client::opened
+[[nodiscard]] error_or<std::unique_ptr<api_client>>
 open_api(const inspect_settings& s, std::chrono::milliseconds patience = usual_patience);
 
 /// What the user is told. Where nobody has answered: how to ask a node without an API server.

@@ -3,6 +3,7 @@
 #include "net/netlink/namespace.hpp"
 #include "net/nftables/client.hpp"
 #include "policies/diagnostics/chaos/app/pod_rules.hpp"
+#include "policies/text/error.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/options/command_error.hpp"
@@ -19,9 +20,9 @@ namespace {
 /// Requests of HTTP checks that started on a node get this long to finish before the node fails.
 constexpr std::int64_t probe_move_ms = 1000;
 
-tl::expected<std::string, std::string> run_nft(const cluster_spec& spec, std::int64_t number,
+error_or<std::string> run_nft(const cluster_spec& spec, std::int64_t number,
                                                const std::string& commands) {
-  tl::expected<std::string, std::string> result;
+  error_or<std::string> result;
   unwrap(
       net::netlink::in_network("/run/netns/" + chaos::live::namespace_of(spec.name, static_cast<std::uint64_t>(number)),
                                [&] { result = net::nftables::client().run(commands); }));

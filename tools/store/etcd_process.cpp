@@ -136,7 +136,7 @@ etcd_process::~etcd_process() = default;
 std::uint16_t etcd_process::port() const noexcept { return impl_->service->port(); }
 bool etcd_process::failed() const noexcept { return *impl_->failed; }
 
-tl::expected<std::unique_ptr<etcd_process>, std::string> etcd_process::start(const serve_settings& s) {
+error_or<std::unique_ptr<etcd_process>> etcd_process::start(const serve_settings& s) {
   auto where = parse_endpoint(s.listen);
   if (!where) return tl::make_unexpected(where.error());
   auto tls = read_server_tls(s.certificate, s.key, s.client_ca);

@@ -1,9 +1,9 @@
 #pragma once
 #include "actors/store/etcd/listener.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::tools::store {
 
@@ -29,7 +29,7 @@ using actors::etcd::endpoint, actors::etcd::parse_endpoint;
 class etcd_process {
 public:
   /// Answers when clients are served. The error is a sentence.
-  [[nodiscard]] static tl::expected<std::unique_ptr<etcd_process>, std::string> start(const serve_settings& s);
+  [[nodiscard]] static error_or<std::unique_ptr<etcd_process>> start(const serve_settings& s);
   ~etcd_process();
   [[nodiscard]] std::uint16_t port() const noexcept;
   /// The store gave up.

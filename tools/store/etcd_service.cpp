@@ -12,7 +12,7 @@ etcd_service::~etcd_service() {
     caf::anon_send_exit(worker, caf::exit_reason::user_shutdown);
 }
 
-tl::expected<std::unique_ptr<etcd_service>, std::string>
+error_or<std::unique_ptr<etcd_service>>
 etcd_service::start(caf::actor_system& system, const actors::store::local_store_actor& store,
                     const actors::environment_ptr& environment, const actors::etcd::worker_config& worker,
                     const net::etcd::server_config& server, unsigned workers) {

@@ -4,6 +4,7 @@
 #include "actors/store/etcd/listener.hpp"
 #include "actors/store/etcd/worker.hpp"
 #include "net/etcd/server.hpp"
+#include "policies/text/error.hpp"
 #include <caf/fwd.hpp>
 #include <memory>
 #include <vector>
@@ -15,7 +16,7 @@ class etcd_service {
 public:
   /// So many workers for `store`, at least one, and a server that hands them its calls in turns. They end with the
   /// store. The error is a sentence. `system` must outlive the service.
-  [[nodiscard]] static tl::expected<std::unique_ptr<etcd_service>, std::string>
+  [[nodiscard]] static error_or<std::unique_ptr<etcd_service>>
   start(caf::actor_system& system, const actors::store::local_store_actor& store,
         const actors::environment_ptr& environment, const actors::etcd::worker_config& worker,
         const net::etcd::server_config& server, unsigned workers);

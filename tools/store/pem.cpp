@@ -12,7 +12,7 @@ struct wanted {
 };
 
 /// Reads the files that have a name.
-tl::expected<void, std::string> read_files(std::initializer_list<wanted> files) {
+error_or<> read_files(std::initializer_list<wanted> files) {
   for (auto& f : files) {
     if (f.path.empty()) continue;
     auto text = read_pem(f.path);
@@ -24,7 +24,7 @@ tl::expected<void, std::string> read_files(std::initializer_list<wanted> files) 
 
 } // namespace
 
-tl::expected<std::optional<net::etcd::server_tls>, std::string>
+error_or<std::optional<net::etcd::server_tls>>
 read_server_tls(const std::string& certificate, const std::string& key, const std::string& client_ca) {
   if (certificate.empty() && key.empty() && client_ca.empty()) return std::nullopt;
   if (certificate.empty() || key.empty()) return tl::make_unexpected("TLS requires both --cert and --key");
@@ -34,7 +34,7 @@ read_server_tls(const std::string& certificate, const std::string& key, const st
   return out;
 }
 
-tl::expected<net::etcd::client_tls, std::string>
+error_or<net::etcd::client_tls>
 read_client_tls(const std::string& ca, const std::string& certificate, const std::string& key) {
   if (certificate.empty() != key.empty()) return tl::make_unexpected("--cert and --key must be used together");
   net::etcd::client_tls out;

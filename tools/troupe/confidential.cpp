@@ -40,7 +40,7 @@ void forget_variable(const char* name) {
   unsetenv(name);
 }
 
-tl::expected<std::string, std::string> read_secret_file(const std::string& flag, const std::string& file,
+error_or<std::string> read_secret_file(const std::string& flag, const std::string& file,
                                                         const std::string& danger) {
   struct stat facts{};
   // A pipe, as of a shell's <(…), has no readers but this one.
@@ -52,12 +52,12 @@ tl::expected<std::string, std::string> read_secret_file(const std::string& flag,
   return text;
 }
 
-tl::expected<std::string, std::string> read_secret_input(const std::string& flag) {
+error_or<std::string> read_secret_input(const std::string& flag) {
   std::string word;
   // Windows puts a mark before what it writes to a pipe.
   if (std::cin >> word) {
     auto out = policies::documents::to_word(word);
-    return out ? std::move(*out) : tl::expected<std::string, std::string>(tl::unexpect, out.error().text(flag));
+    return out ? std::move(*out) : error_or<std::string>(tl::unexpect, out.error().text(flag));
   }
   return tl::make_unexpected(fmt::format("{}: standard input is empty", flag));
 }

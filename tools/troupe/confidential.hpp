@@ -1,6 +1,6 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Secrets that a program is handed, and who else on the host could read them there: arguments are for everybody, the
@@ -17,10 +17,10 @@ void forget_variable(const char* name);
 
 /// The one word in a file that `flag` named. The error is a sentence; a file that everybody may read is refused, as
 /// `danger` says ("with it join the cluster").
-[[nodiscard]] tl::expected<std::string, std::string> read_secret_file(const std::string& flag, const std::string& file,
+[[nodiscard]] error_or<std::string> read_secret_file(const std::string& flag, const std::string& file,
                                                                       const std::string& danger);
 
 /// The first word on standard input.
-[[nodiscard]] tl::expected<std::string, std::string> read_secret_input(const std::string& flag);
+[[nodiscard]] error_or<std::string> read_secret_input(const std::string& flag);
 
 } // namespace troupe::tools

@@ -1,5 +1,6 @@
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/troupe/dashboard_proxy.hpp"
@@ -19,7 +20,6 @@ namespace troupe::tools {
 
 namespace {
 
-using failure = tl::unexpected<std::string>;
 using namespace std::chrono_literals;
 
 struct dashboard_settings {
@@ -37,7 +37,7 @@ void open_browser(const std::string& address) {
   posix_spawnp(&pid, program.c_str(), nullptr, nullptr, arguments.data(), environ);
 }
 
-tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
+error_or<> serve_browser(const dashboard_settings& s) {
   auto api = open_cluster(s.where, 10s);
   if (!api) return failure(api.error());
   const auto& to = (*api)->to();

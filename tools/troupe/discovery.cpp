@@ -71,7 +71,7 @@ std::string summary(const joining::cluster_sighting& found, const joining::searc
 
 } // namespace
 
-tl::expected<std::optional<discovery::keys>, std::string> discovery_keys(const start_settings& s) {
+error_or<std::optional<discovery::keys>> discovery_keys(const start_settings& s) {
   std::string text, where = variable;
   if (!s.discovery_secret_file.empty()) {
     auto there = read_secret_file("--discovery-secret-file", s.discovery_secret_file, "use it to join the cluster");
@@ -90,7 +90,7 @@ tl::expected<std::optional<discovery::keys>, std::string> discovery_keys(const s
 
 void forget_discovery_secret() { forget_variable(variable); }
 
-tl::expected<discovered, std::string> discover(const discovery::keys& keys, const discovery::search_config& how) {
+error_or<discovered> discover(const discovery::keys& keys, const discovery::search_config& how) {
   hunt h{keys};
   auto sent = discovery::search(how, [&] { return h.ask(); },
                                 [&](std::string_view datagram, const std::string&) { return h.hear(datagram); });

@@ -2,17 +2,17 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "net/discovery/search.hpp"
 #include "net/discovery/secret.hpp"
+#include "policies/text/error.hpp"
 #include "tools/troupe/settings.hpp"
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 /// `troupe node --discover`, and the control-plane nodes that it finds (docs/internals/decisions/0007).
 namespace troupe::tools {
 
 /// What `settings` and the environment say of the secret; nothing if they do not. The error is a sentence: the file
 /// cannot be read, may be read by everybody, or has no secret in it.
-[[nodiscard]] tl::expected<std::optional<net::discovery::keys>, std::string>
+[[nodiscard]] error_or<std::optional<net::discovery::keys>>
 discovery_keys(const start_settings& settings);
 
 /// Takes the secret out of the environment, so that no program that this one starts has it. Before there are threads.
@@ -23,7 +23,7 @@ struct discovered {
   std::string where; ///< which cluster, its addresses, and how many answers did not count: a sentence for the user
 };
 /// Searches this network for the cluster that knows the secret. Blocks. The error is a sentence with the remedy.
-[[nodiscard]] tl::expected<discovered, std::string> discover(const net::discovery::keys& keys,
+[[nodiscard]] error_or<discovered> discover(const net::discovery::keys& keys,
                                                              const net::discovery::search_config& how);
 
 } // namespace troupe::tools

@@ -9,6 +9,7 @@
 #include "actors/runtime/interface/host_logs.hpp"
 #include "actors/runtime/program_settings.hpp"
 #include "policies/api/documents/words.hpp"
+#include "policies/text/error.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
 #include "tools/options/output.hpp"
@@ -98,7 +99,7 @@ void print_down_result(const down_settings& s, const std::string& folder, bool w
   }
 }
 
-tl::expected<void, std::string> purge_and_report(const down_settings& s, const std::string& folder) {
+error_or<> purge_and_report(const down_settings& s, const std::string& folder) {
   std::error_code error;
   // The next start would fail on a link whose target is gone.
   const auto as_given = s.data_dir.substr(0, s.data_dir.find_last_not_of('/') + 1);
@@ -146,7 +147,7 @@ int run_down(const down_settings& s) {
       }))
     return complain("pod volumes are still mounted, so nothing was deleted; unmount them and try again");
   const auto rejoin = rejoin_command(folder); // A reset deletes the file that has the roles.
-  tl::expected<void, std::string> deleted;
+  error_or<> deleted;
   if (s.deletes == deletion::everything) deleted = purge_and_report(s, folder);
   if (s.deletes == deletion::membership && config) deleted = reset_data_dir(*config);
   if (!deleted) return complain(deleted.error());

@@ -38,7 +38,7 @@ std::string kubeconfig_of(const cluster_choice& c) {
   return std::filesystem::exists(here, error) ? here : std::string();
 }
 
-tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) try {
+error_or<endpoint> find_cluster(const cluster_choice& c) try {
   const auto file = kubeconfig_of(c);
   const auto last_resort = file.empty() && !has_kubeconfig_variable() ? local_data_dir() + "/kubeconfig" : "";
   auto found = resolve({.kubeconfig = file, .context = c.context, .last_resort = last_resort});
@@ -57,7 +57,7 @@ tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) try {
   return tl::make_unexpected(error.what());
 }
 
-api_client::opened open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {
+error_or<std::unique_ptr<api_client>> open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {
   return find_cluster(c).and_then([&](const endpoint& to) { return api_client::connect(to, timeout); });
 }
 

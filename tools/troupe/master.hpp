@@ -1,12 +1,12 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include <chrono>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace CLI {
@@ -30,9 +30,9 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
 /// Returns the kubeconfig of --kubeconfig, of --data-dir or of the local node. The result is empty if kubectl's rules
 /// apply instead: with $KUBECONFIG or --context, or without a local node.
 [[nodiscard]] std::string kubeconfig_of(const cluster_choice& c);
-[[nodiscard]] tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c);
+[[nodiscard]] error_or<endpoint> find_cluster(const cluster_choice& c);
 /// Connects to that cluster. `timeout` applies to each response.
-[[nodiscard]] api_client::opened open_cluster(const cluster_choice& c,
+[[nodiscard]] error_or<std::unique_ptr<api_client>> open_cluster(const cluster_choice& c,
                                               std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
 /// Like `open_cluster`, but throws a `command_error`.

@@ -27,6 +27,7 @@
 #include "policies/cluster/member_health.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/client/endpoint.hpp"
@@ -115,7 +116,7 @@ int exit_as_clone(const cluster_config& config, int ready_fd) {
   return status_removed;
 }
 
-tl::expected<policies::authentication::review_webhook, std::string> read_webhook(const std::string& file) {
+error_or<policies::authentication::review_webhook> read_webhook(const std::string& file) {
   const auto server = resolve({.kubeconfig = file, .credential_plugins = false});
   if (!server) return tl::make_unexpected(fmt::format("the webhook's kubeconfig {}: {}", file, server.error()));
   if (!server->tls) return tl::make_unexpected(fmt::format("the server of {} must begin with https://", file));

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace CLI {
 class App;
@@ -52,7 +52,7 @@ void read_settings_file(CLI::App& app, const start_settings& settings);
 /// "/var/lib/troupe" for root, else "~/.local/share/troupe".
 [[nodiscard]] std::string default_data_dir();
 /// The `data-dir` of a settings file; the default if `file` is empty or does not set it.
-[[nodiscard]] tl::expected<std::string, std::string> data_dir_in_file(const std::string& file);
+[[nodiscard]] error_or<std::string> data_dir_in_file(const std::string& file);
 /// The data directory for commands without --data-dir: TROUPE_DATA_DIR, else that of TROUPE_CONFIG, else the default.
 [[nodiscard]] std::string local_data_dir();
 

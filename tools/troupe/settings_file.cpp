@@ -72,7 +72,7 @@ void apply_setting(CLI::App& app, const std::string& name, const api::json::valu
 
 } // namespace
 
-tl::expected<policies::documents::document, std::string> load_settings_file(const std::string& file) {
+error_or<policies::documents::document> load_settings_file(const std::string& file) {
   const auto bytes = read_bytes(file);
   if (!bytes) return tl::make_unexpected(bytes.error());
   auto loaded = policies::documents::document::read(*bytes, {.as_written = true});
@@ -105,7 +105,7 @@ std::string default_data_dir() {
   return std::string(home ? home : "/tmp") + "/.local/share/troupe";
 }
 
-tl::expected<std::string, std::string> data_dir_in_file(const std::string& file) {
+error_or<std::string> data_dir_in_file(const std::string& file) {
   if (file.empty()) return default_data_dir();
   const auto loaded = load_settings_file(file);
   if (!loaded) return tl::make_unexpected(loaded.error());

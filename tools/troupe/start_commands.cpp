@@ -13,6 +13,7 @@
 #include "actors/cluster/process/servers.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
+#include "policies/text/error.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
@@ -38,7 +39,7 @@ using actors::cluster::cluster_config;
 using policies::cluster::component_set;
 
 /// Returns the components that the flags request for a node that joins.
-tl::expected<component_set, std::string> requested_components(const start_settings& s) {
+error_or<component_set> requested_components(const start_settings& s) {
   if (s.components) return *s.components;
   component_set out;
   std::istringstream words(s.roles);
@@ -107,7 +108,7 @@ std::string join_string_of(const start_settings& s) {
   return found.join;
 }
 
-tl::expected<cluster_config, std::string> join_now(const start_settings& s) try {
+error_or<cluster_config> join_now(const start_settings& s) try {
   const auto components = s.components.value_or(s.cluster.components());
   if (auto error = etcd_refusal(s.cluster); !error.empty()) return tl::make_unexpected(error);
   auto prepared = unwrap(prepare_node(s.cluster, local_host()));
@@ -123,7 +124,7 @@ tl::expected<cluster_config, std::string> join_now(const start_settings& s) try 
   return tl::make_unexpected(error.what());
 }
 
-tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
+error_or<cluster_config> return_to(const start_settings& s) {
   auto known = load_instance(s.cluster.data_dir);
   if (!known) return known;
   if (known->founder)

@@ -121,7 +121,7 @@ task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op,
   co_return verdict;
 }
 
-task<admission_policy::parameter_list> dynamic_admission::read_parameters(const operation& op,
+task<error_or<std::vector<api::object_ptr>>> dynamic_admission::read_parameters(const operation& op,
                                                                           const admission_policy::bound_policy& bound) {
   const auto types = env_.types();
   const auto source = admission_policy::parameter_query_of(bound, *types, op.ns());

@@ -5,6 +5,7 @@
 #include "actors/apiserver/handlers/write.hpp"
 #include "policies/apiserver/admission_policy/parameters.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -47,7 +48,7 @@ private:
                  policies::webhooks::verdict& result);
   task<policies::webhooks::verdict> call_webhook(const operation_ptr& op, std::string_view name,
                                                  const policies::webhooks::admission_review& review);
-  task<policies::admission_policy::parameter_list>
+  task<error_or<std::vector<api::object_ptr>>>
   read_parameters(const operation& op, const policies::admission_policy::bound_policy& bound);
   task<> change_version(const operation& op, const policies::schema::descriptor_ptr& from,
                         const policies::schema::descriptor_ptr& to, std::vector<object_handle>& objects);

@@ -36,7 +36,7 @@ void log_file::close() {
   fd_ = -1;
 }
 
-tl::expected<void, std::string> log_file::open() {
+error_or<> log_file::open() {
   if (path_ == "-") {
     fd_ = STDOUT_FILENO;
     return {};
@@ -57,7 +57,7 @@ tl::expected<void, std::string> log_file::open() {
   return {};
 }
 
-tl::expected<void, std::string> log_file::write(std::string_view lines, api::time_point now) {
+error_or<> log_file::write(std::string_view lines, api::time_point now) {
   if (fd_ < 0)
     if (auto ok = open(); !ok) return ok;
   const auto most = static_cast<std::uint64_t>(keep_.megabytes) * 1024 * 1024;
@@ -73,7 +73,7 @@ tl::expected<void, std::string> log_file::write(std::string_view lines, api::tim
   return {};
 }
 
-tl::expected<void, std::string> log_file::put_aside(api::time_point now) {
+error_or<> log_file::put_aside(api::time_point now) {
   auto folder = fs::path(path_).parent_path();
   auto old = folder / policies::audit::backup_name(fs::path(path_).filename().string(), now);
   close();

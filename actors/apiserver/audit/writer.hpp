@@ -2,10 +2,10 @@
 #include "actors/apiserver/audit/journal.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "policies/apiserver/audit/rotation.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::audit {
 
@@ -14,7 +14,7 @@ class line_sink {
 public:
   virtual ~line_sink() = default;
   /// Whole lines. The error is a sentence.
-  virtual tl::expected<void, std::string> write(std::string_view lines, api::time_point now) = 0;
+  virtual error_or<> write(std::string_view lines, api::time_point now) = 0;
 };
 
 /// A file that only its owner can read, put aside when it is full; "-" is the standard output.
@@ -25,12 +25,12 @@ public:
   log_file(const log_file&) = delete;
 
   /// Opens it, and makes its folder where that is missing.
-  tl::expected<void, std::string> open();
-  tl::expected<void, std::string> write(std::string_view lines, api::time_point now) override;
+  error_or<> open();
+  error_or<> write(std::string_view lines, api::time_point now) override;
 
 private:
   void close();
-  tl::expected<void, std::string> put_aside(api::time_point now);
+  error_or<> put_aside(api::time_point now);
   void remove_outdated(api::time_point now);
 
   std::string path_;

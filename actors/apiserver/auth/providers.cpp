@@ -65,7 +65,7 @@ task<> provider_client::read_keys(const authentication::issuer& of) {
     each();
 }
 
-task<tl::expected<user, std::string>> provider_client::identify(std::string_view token) {
+task<error_or<user>> provider_client::identify(std::string_view token) {
   const auto parts = net::certificates::split_token(token);
   const auto claims = (parts ? parts->claims() : std::nullopt).value_or(api::json::object());
   const auto issuer_url = authentication::issuer_url_of(api::string_at(claims, {"iss"}));

@@ -4,6 +4,7 @@
 #include "net/certificates/published_keys.hpp"
 #include "policies/apiserver/authentication/providers.hpp"
 #include "policies/apiserver/authorization/attributes.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 
 namespace troupe::actors::apiserver {
@@ -18,7 +19,7 @@ public:
   [[nodiscard]] bool knows_rights() const noexcept { return whom_ && whom_->of_access; }
 
   /// The user of a token that is not the cluster's own, or why there is none.
-  task<tl::expected<user, std::string>> identify(std::string_view token);
+  task<error_or<user>> identify(std::string_view token);
   /// Asks the webhook about a request that the cluster's own authorizers deny.
   task<policies::authorization::verdict> authorize(const policies::authorization::attributes& wanted, const user& who);
 

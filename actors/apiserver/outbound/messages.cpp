@@ -16,7 +16,7 @@ call review(policies::routing::destination to, std::string body, std::chrono::se
            .timeout = timeout}};
 }
 
-tl::expected<std::string, std::string> answer::success() const {
+error_or<std::string> answer::success() const {
   constexpr std::size_t shown_max = 512;
   if (status == 0) return tl::unexpected(body);
   if (status / 100 == 2) return body;

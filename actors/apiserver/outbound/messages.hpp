@@ -5,6 +5,7 @@
 #include "net/http/client.hpp"
 #include "net/http/responder.hpp"
 #include "policies/apiserver/routing/destination.hpp"
+#include "policies/text/error.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
@@ -25,7 +26,7 @@ struct answer {
   std::string reason = {}; ///< where a Service has no server: the reason for the condition of an APIService
 
   /// The body of a success, or what went wrong.
-  [[nodiscard]] tl::expected<std::string, std::string> success() const;
+  [[nodiscard]] error_or<std::string> success() const;
 };
 
 /// Sends the requests of this process to other servers.

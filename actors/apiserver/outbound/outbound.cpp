@@ -149,7 +149,7 @@ void outbound_state::start(std::uint64_t id) {
   send(j, (*ends)[id % ends->size()], to.server_name());
 }
 
-tl::expected<net::tls::context, std::string> outbound_state::tls_for(const routing::destination& to) {
+error_or<net::tls::context> outbound_state::tls_for(const routing::destination& to) {
   auto key = trust_of(to);
   schedule_sweep();
   if (auto found = contexts.find(key); found != contexts.end()) {

@@ -7,6 +7,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "net/curl/client.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <set>
 
@@ -58,7 +59,7 @@ struct outbound_state {
   /// Drops unused clients and TLS contexts, such as those of deleted webhooks. Runs on a timer while there are any.
   void sweep();
   void schedule_sweep();
-  [[nodiscard]] tl::expected<net::tls::context, std::string> tls_for(const policies::routing::destination& to);
+  [[nodiscard]] error_or<net::tls::context> tls_for(const policies::routing::destination& to);
 
   self_pointer self;
   environment_ptr env;

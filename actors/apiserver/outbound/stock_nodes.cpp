@@ -19,7 +19,7 @@ namespace {
 constexpr const char* kubelet_client_user = "kube-apiserver-kubelet-client";
 constexpr auto kubelet_client_life = std::chrono::hours(24 * 365), kubelet_client_renewal = std::chrono::hours(24 * 30);
 
-tl::expected<stock_nodes_state::tls_contexts, std::string> issue_kubelet_client(const stock_nodes_config& config) {
+error_or<stock_nodes_state::tls_contexts> issue_kubelet_client(const stock_nodes_config& config) {
   const auto key = net::certificates::key::make_ec();
   if (!key) return tl::make_unexpected(key.error().message);
   const auto request = net::certificates::make_signing_request(*key, kubelet_client_user);

@@ -6,6 +6,7 @@
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 
 namespace troupe::actors::outbound {
@@ -13,7 +14,7 @@ namespace troupe::actors::outbound {
 struct stock_nodes_config {
   reloadable<std::string> authority_pem; ///< The cluster's CA
   /// Returns a client certificate for a signing request. Both are PEM.
-  std::function<tl::expected<std::string, std::string>(const std::string& request, api::duration lifetime)> sign;
+  std::function<error_or<std::string>(const std::string& request, api::duration lifetime)> sign;
 };
 
 struct stock_nodes_state {

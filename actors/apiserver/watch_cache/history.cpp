@@ -33,7 +33,7 @@ history::history(api::group_resource type, std::size_t capacity, shards::cipher_
       budget_(budget ? std::move(budget) : std::make_shared<memory_budget>()), allows_partial_(allows_partial),
       usage_(std::make_unique<type_usage>(budget_, type_.text())) {}
 
-tl::expected<api::object_ptr, std::string> history::decode(const api::object_key& key, const mvcc::key_value& kv,
+error_or<api::object_ptr> history::decode(const api::object_key& key, const mvcc::key_value& kv,
                                                            bool is_new) {
   namespace residency = policies::residency;
   const auto is_crowded = [this] {

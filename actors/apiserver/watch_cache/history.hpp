@@ -3,6 +3,7 @@
 #include "actors/framework/base/memory.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "actors/store/interface/values.hpp"
+#include "policies/text/error.hpp"
 #include <deque>
 #include <functional>
 #include <map>
@@ -102,7 +103,7 @@ private:
 
   void apply_one(const storage::mvcc::event& e);
   /// Returns the object to cache. If that is partial and `is_new` is set, its body is added to the recent ones.
-  tl::expected<api::object_ptr, std::string> decode(const api::object_key& key, const storage::mvcc::key_value& kv,
+  error_or<api::object_ptr> decode(const api::object_key& key, const storage::mvcc::key_value& kv,
                                                     bool is_new);
   void count(std::string_view ns, const stored& entry, bool added);
   /// Also adds the event to `event_bytes_`.

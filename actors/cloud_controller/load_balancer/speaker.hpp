@@ -5,12 +5,13 @@
 #include "actors/framework/informer/interface.hpp"
 #include "net/lan/presence.hpp"
 #include "policies/cloud_controller/load_balancer/announcements.hpp"
+#include "policies/text/error.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 
 namespace troupe::actors::load_balancer {
 
 using presence_maker =
-    std::function<tl::expected<std::unique_ptr<net::lan::presence>, std::string>(net::lan::presence::listener)>;
+    std::function<error_or<std::unique_ptr<net::lan::presence>>(net::lan::presence::listener)>;
 
 struct speaker_config {
   std::string cluster_id, node_name;

@@ -14,6 +14,7 @@
 #include "policies/cluster/interface/s3_settings.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -30,7 +31,7 @@ std::string normalize_domain(std::string& domain) {
 }
 
 /// Replaces the value with the result of `parse`, so that equal values have equal text.
-settings::normalizer normalized_by(tl::expected<std::string, std::string> (*parse)(std::string_view)) {
+settings::normalizer normalized_by(error_or<std::string> (*parse)(std::string_view)) {
   return [parse](std::string& value) {
     const auto parsed = parse(value);
     if (parsed) value = *parsed;
@@ -38,7 +39,7 @@ settings::normalizer normalized_by(tl::expected<std::string, std::string> (*pars
   };
 }
 
-tl::expected<std::string, std::string> parse_node_ips(std::string_view list) {
+error_or<std::string> parse_node_ips(std::string_view list) {
   std::string out;
   if (list.empty()) return out;
   for (const auto item : text::split(list, ',')) {

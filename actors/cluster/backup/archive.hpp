@@ -1,38 +1,37 @@
 #pragma once
 #include "actors/cluster/backup/object_store.hpp"
 #include "net/s3/bucket.hpp"
+#include "policies/text/error.hpp"
 #include "storage/backup/reader.hpp"
 #include <memory>
 
 namespace troupe::actors::backup {
 
-using net::s3::outcome;
-
 /// A destination of backups. Cluster backups are too large for memory, so it also has streams.
 class archive : public object_store {
 public:
-  using consumer = std::function<outcome<void>(const storage::backup::reader::source&)>;
+  using consumer = std::function<error_or<>(const storage::backup::reader::source&)>;
 
   /// Returns at least the names that start with `prefix` and are not in a folder, and their sizes.
   [[nodiscard]] virtual std::map<std::string, std::uint64_t> list_top_level(const std::string& prefix) = 0;
   /// `consume` runs again if a download is retried.
-  [[nodiscard]] virtual outcome<void> stream(const std::string& name, const consumer& consume) = 0;
+  [[nodiscard]] virtual error_or<> stream(const std::string& name, const consumer& consume) = 0;
 };
 
 /// A backup that is being written. It is discarded unless `commit` succeeds.
 class draft {
 public:
   virtual ~draft() = default;
-  [[nodiscard]] virtual outcome<void> write(std::string_view bytes) = 0;
+  [[nodiscard]] virtual error_or<> write(std::string_view bytes) = 0;
   /// Reads the backup back, verifies it, and only then stores it under its name.
-  [[nodiscard]] virtual outcome<void> commit() = 0;
+  [[nodiscard]] virtual error_or<> commit() = 0;
 };
 
 class local_archive : public archive {
 public:
-  [[nodiscard]] virtual outcome<std::unique_ptr<draft>> create(const std::string& name) = 0;
-  [[nodiscard]] virtual outcome<storage::backup::reader::source> open(const std::string& name) = 0;
-  outcome<void> stream(const std::string& name, const consumer& consume) override {
+  [[nodiscard]] virtual error_or<std::unique_ptr<draft>> create(const std::string& name) = 0;
+  [[nodiscard]] virtual error_or<storage::backup::reader::source> open(const std::string& name) = 0;
+  error_or<> stream(const std::string& name, const consumer& consume) override {
     return open(name).and_then(consume);
   }
 };
@@ -40,7 +39,7 @@ public:
 class remote_archive : public archive {
 public:
   /// Uploads a backup, downloads it again and verifies it. A copy that fails verification is deleted.
-  [[nodiscard]] virtual outcome<void> copy(local_archive& from, const std::string& file, const std::string& name) = 0;
+  [[nodiscard]] virtual error_or<> copy(local_archive& from, const std::string& file, const std::string& name) = 0;
 };
 
 /// Returns the bytes that the node needs to stay free in an existing directory.

@@ -64,7 +64,7 @@ task<> backup_verifier::verify_cluster(archive& place) {
     if (is_drill && !backup.is_damaged())
       unwrap(place.stream(backup.id, [&](const storage::backup::reader::source& from) {
         drilled = operation.settings.host->drill(from);
-        return outcome<void>();
+        return error_or<>();
       }));
     if (!drilled.problem.empty()) {
       backup.set_damaged(drilled.problem);

@@ -1,5 +1,6 @@
 #include "actors/cluster/backup/archive.hpp"
 #include "net/certificates/digest.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/backup/digest.hpp"
 #include <fmt/format.h>
@@ -15,7 +16,7 @@ struct fingerprint {
 };
 
 /// Verifies a backup, and returns the size and hash of the whole file.
-outcome<fingerprint> verified_fingerprint(const storage::backup::reader::source& source) {
+error_or<fingerprint> verified_fingerprint(const storage::backup::reader::source& source) {
   storage::backup::digest digest;
   std::uint64_t bytes = 0;
   const auto verified = storage::backup::verify([&](char* to, std::size_t max) {
@@ -47,7 +48,7 @@ public:
     return unwrap(std::move(content));
   }
   void write(const std::string& name, std::string_view content) override {
-    const auto source = [rest = content](char* to, std::size_t max) mutable -> net::s3::outcome<std::size_t> {
+    const auto source = [rest = content](char* to, std::size_t max) mutable -> error_or<std::size_t> {
       const auto count = rest.copy(to, max);
       rest.remove_prefix(count);
       return count;
@@ -62,12 +63,12 @@ public:
   std::map<std::string, std::uint64_t> list_top_level(const std::string& prefix) override {
     return unwrap(bucket_.list_objects(prefix, false));
   }
-  outcome<void> stream(const std::string& name, const consumer& consume) override {
+  error_or<> stream(const std::string& name, const consumer& consume) override {
     const auto download = [this](char* to, std::size_t max) { return bucket_.read({to, max}); };
     return bucket_.get(name, [&] { return consume(download); });
   }
 
-  outcome<void> copy(local_archive& from, const std::string& file, const std::string& name) override {
+  error_or<> copy(local_archive& from, const std::string& file, const std::string& name) override {
     const auto original = from.open(file).and_then(verified_fingerprint);
     if (!original) return tl::unexpected(fmt::format("verify {}: {}", file, original.error()));
     const auto open = [&] {

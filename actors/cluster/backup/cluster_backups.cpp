@@ -41,7 +41,7 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
     backup.verified = now;
     return;
   }
-  const auto read_all = [&](const storage::backup::reader::source& from) -> outcome<void> {
+  const auto read_all = [&](const storage::backup::reader::source& from) -> error_or<> {
     storage::backup::reader file(from);
     if (const auto head = file.open(); !head) return tl::unexpected(head.error().text());
     for (;;) {

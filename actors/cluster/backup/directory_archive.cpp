@@ -15,7 +15,7 @@ class file_draft final : public draft {
 public:
   file_draft(whole_file file, std::uintmax_t bytes_max) : file_(std::move(file)), bytes_max_(bytes_max) {}
 
-  outcome<void> write(std::string_view bytes) override {
+  error_or<> write(std::string_view bytes) override {
     written_ += bytes.size();
     // The store and the pods often share this disk.
     if (written_ <= bytes_max_) return file_.write(bytes);
@@ -24,12 +24,12 @@ public:
         file_.part()));
   }
 
-  outcome<void> commit() override {
+  error_or<> commit() override {
     return file_.sync().and_then([this] { return verify(); }).and_then([this] { return file_.publish(); });
   }
 
 private:
-  outcome<void> verify() {
+  error_or<> verify() {
     auto source = read_from(file_.part());
     if (!source) return tl::unexpected(source.error());
     const auto verified = storage::backup::verify(std::move(*source));
@@ -108,7 +108,7 @@ public:
     unwrap(storage::files::sync((path_ / name).parent_path()));
   }
 
-  outcome<std::unique_ptr<draft>> create(const std::string& name) override {
+  error_or<std::unique_ptr<draft>> create(const std::string& name) override {
     auto file = whole_file::create(path_ / name);
     if (!file) return tl::unexpected(file.error());
     std::error_code unknown; // After an error, the available space is the largest number.
@@ -117,7 +117,7 @@ public:
     return std::make_unique<file_draft>(std::move(*file), std::min(usable, available / 2));
   }
 
-  outcome<storage::backup::reader::source> open(const std::string& name) override { return read_from(path_ / name); }
+  error_or<storage::backup::reader::source> open(const std::string& name) override { return read_from(path_ / name); }
 
 private:
   static void check_write(const storage::files::result& written) {

@@ -20,7 +20,7 @@ public:
   [[nodiscard]] std::size_t pending() const override { return 0; }
   void finish() override { finished_ = true; }
 
-  outcome<void> commit() {
+  error_or<> commit() {
     const auto complete = std::move(draft_);
     if (!written_) return written_;
     if (!finished_) return tl::unexpected<std::string>("the store stopped responding during the backup");
@@ -29,7 +29,7 @@ public:
 
 private:
   std::unique_ptr<draft> draft_;
-  outcome<void> written_;
+  error_or<> written_;
   bool finished_ = false;
 };
 

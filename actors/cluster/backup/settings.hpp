@@ -37,7 +37,7 @@ struct schedule_config {
   session_config session{};
   std::shared_ptr<local_archive> local{};
   /// Connects to the bucket, and may block. Null if there is no bucket.
-  std::function<outcome<std::unique_ptr<remote_archive>>(net::curl::session_limits)> open_remote{};
+  std::function<error_or<std::unique_ptr<remote_archive>>(net::curl::session_limits)> open_remote{};
   std::shared_ptr<const backup_host> host{}; ///< Without it, only the cluster is backed up.
 };
 

@@ -17,7 +17,7 @@ tl::unexpected<std::string> file_error(std::string_view action, const std::strin
 
 } // namespace
 
-tl::expected<whole_file, std::string> whole_file::create(const std::string& path) {
+error_or<whole_file> whole_file::create(const std::string& path) {
   whole_file out(path);
   // In a shared directory, another user may have prepared a link or a readable file with this name.
   ::unlink(out.part().c_str());
@@ -30,7 +30,7 @@ whole_file::~whole_file() {
   if (fd_) ::unlink(part().c_str());
 }
 
-tl::expected<void, std::string> whole_file::write(std::string_view bytes) {
+error_or<> whole_file::write(std::string_view bytes) {
   while (!bytes.empty()) {
     auto n = ::write(fd_.number(), bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;
@@ -40,21 +40,21 @@ tl::expected<void, std::string> whole_file::write(std::string_view bytes) {
   return {};
 }
 
-tl::expected<void, std::string> whole_file::sync() {
+error_or<> whole_file::sync() {
   if (::fsync(fd_.number()) != 0) return file_error("sync", part());
   return {};
 }
 
-tl::expected<void, std::string> whole_file::publish() {
+error_or<> whole_file::publish() {
   const auto committed = storage::files::commit(part(), path_, storage::files::durability::power_failure);
   if (committed) fd_.reset();
   return storage::files::with_message(committed);
 }
 
-tl::expected<storage::backup::reader::source, std::string> read_from(const std::string& path) {
+error_or<storage::backup::reader::source> read_from(const std::string& path) {
   const auto file = std::make_shared<net::process::fd>(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!*file) return file_error("open", path);
-  return [file, path](char* to, std::size_t max) -> tl::expected<std::size_t, std::string> {
+  return [file, path](char* to, std::size_t max) -> error_or<std::size_t> {
     auto n = ::read(file->number(), to, max);
     if (n < 0) return file_error("read", path);
     return static_cast<std::size_t>(n);

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include "storage/backup/reader.hpp"
 #include <string>
 
@@ -9,15 +10,15 @@ namespace troupe::actors::backup {
 /// deletes. Only its owner can read it.
 class whole_file {
 public:
-  [[nodiscard]] static tl::expected<whole_file, std::string> create(const std::string& path);
+  [[nodiscard]] static error_or<whole_file> create(const std::string& path);
   whole_file(whole_file&& other) noexcept = default;
   whole_file& operator=(whole_file&&) = delete;
   ~whole_file();
 
-  [[nodiscard]] tl::expected<void, std::string> write(std::string_view bytes);
-  [[nodiscard]] tl::expected<void, std::string> sync();
+  [[nodiscard]] error_or<> write(std::string_view bytes);
+  [[nodiscard]] error_or<> sync();
   /// Renames the file to its final name, and replaces an existing file.
-  [[nodiscard]] tl::expected<void, std::string> publish();
+  [[nodiscard]] error_or<> publish();
   [[nodiscard]] std::string part() const { return path_ + ".part"; }
 
 private:
@@ -27,6 +28,6 @@ private:
 };
 
 /// Opens a file for the backup reader. The file stays open as long as the source exists.
-[[nodiscard]] tl::expected<storage::backup::reader::source, std::string> read_from(const std::string& path);
+[[nodiscard]] error_or<storage::backup::reader::source> read_from(const std::string& path);
 
 } // namespace troupe::actors::backup

@@ -4,8 +4,8 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/role.hpp"
 #include "policies/framework/capacity/restriction.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_actor.hpp>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::settings {
 class table;
@@ -28,10 +28,10 @@ public:
   [[nodiscard]] virtual std::uint64_t memory_used() = 0;
   /// Returns the allocator's free memory to the system.
   virtual void release_memory() = 0;
-  [[nodiscard]] virtual tl::expected<std::uint64_t, std::string> free_disk_bytes() = 0;
+  [[nodiscard]] virtual error_or<std::uint64_t> free_disk_bytes() = 0;
   /// These two keep the state of `controller_pause` in case the process is killed.
   [[nodiscard]] virtual unsigned saved_pauses() = 0;
-  [[nodiscard]] virtual tl::expected<void, std::string> save_pauses(unsigned count) = 0;
+  [[nodiscard]] virtual error_or<> save_pauses(unsigned count) = 0;
 };
 
 struct capacity_config {

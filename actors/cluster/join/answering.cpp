@@ -57,7 +57,7 @@ void answerer::refused(discovery::fault why, const std::string& from, policies::
 answering::answering(discovery::keys keys, std::string ca, std::string cluster)
   : who_(std::move(keys), std::move(ca), std::move(cluster)), guard_(context_.get_executor()) {}
 
-tl::expected<std::unique_ptr<answering>, std::string>
+error_or<std::unique_ptr<answering>>
 answering::start(discovery::keys keys, std::string ca, std::string cluster, const discovery::group& where) {
   std::unique_ptr<answering> out(new answering(std::move(keys), std::move(ca), std::move(cluster)));
   auto heard = discovery::listener::open(

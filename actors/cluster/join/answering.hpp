@@ -3,6 +3,7 @@
 #include "net/discovery/message.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/discovery.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <memory>
@@ -48,7 +49,7 @@ private:
 class answering {
 public:
   /// The error is a sentence.
-  [[nodiscard]] static tl::expected<std::unique_ptr<answering>, std::string>
+  [[nodiscard]] static error_or<std::unique_ptr<answering>>
   start(net::discovery::keys keys, std::string ca, std::string cluster, const net::discovery::group& where = {});
   ~answering();
   answering(const answering&) = delete;

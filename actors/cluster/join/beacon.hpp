@@ -6,10 +6,10 @@
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/store/interface/interface.hpp"
 #include "net/certificates/random.hpp"
+#include "policies/text/error.hpp"
 #include <caf/event_based_actor.hpp>
 #include <functional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::join {
@@ -23,7 +23,7 @@ struct beacon_config {
 /// Takes where API servers are, the own one first.
 using address_publisher = std::function<void(std::vector<std::string>)>;
 /// Begins to listen; the error is a sentence.
-using beacon_starter = std::function<tl::expected<address_publisher, std::string>()>;
+using beacon_starter = std::function<error_or<address_publisher>()>;
 
 struct beacon_state {
   static inline const char* name = "beacon";

@@ -11,6 +11,7 @@
 #include "actors/store/interface/values.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <set>
 
@@ -118,7 +119,7 @@ template <class T> T or_reject(api::result<T> result) {
   if (!result) reject(std::move(result.error()));
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
-template <class T> T or_bad_request(tl::expected<T, std::string> result) {
+template <class T> T or_bad_request(error_or<T> result) {
   if (!result) reject(api::bad_request(std::move(result.error())));
   return std::move(*result);
 }

@@ -3,6 +3,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "net/certificates/certificate.hpp"
+#include "policies/text/error.hpp"
 #include <caf/event_based_actor.hpp>
 #include <functional>
 #include <string>
@@ -25,7 +26,7 @@ struct renewal_config {
   /// Asks the cluster with the certificate that counts now. Blocks.
   std::function<tl::expected<renewed, renewal_failure>(const std::string& signing_request)> ask;
   /// Keeps the new pair so that the next start finds it; what fails is tried again later. Blocks.
-  std::function<tl::expected<void, std::string>(const net::certificates::credential&)> keep;
+  std::function<error_or<>(const net::certificates::credential&)> keep;
   /// The new pair counts: later handshakes use it.
   std::function<void(const net::certificates::credential&)> use;
   /// The node was taken out of the cluster.

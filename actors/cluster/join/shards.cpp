@@ -2,6 +2,7 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include "policies/store/interface/shard_map_format.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <array>
 
@@ -78,7 +79,7 @@ json::object describe(const shards::shards_status& found, const registry& all) {
 }
 
 /// Returns the names in the request's list "hosts". It may be missing.
-tl::expected<std::vector<std::string>, std::string> host_names_in(const json::object& request) {
+error_or<std::vector<std::string>> host_names_in(const json::object& request) {
   std::vector<std::string> out;
   const auto* hosts = request.if_contains("hosts");
   if (!hosts) return out;
@@ -103,7 +104,7 @@ std::uint32_t shard_number(const json::object& body, const std::string& field) {
   return static_cast<std::uint32_t>(id);
 }
 
-using map_change = std::function<tl::expected<cluster::shard_map, std::string>(cluster::shard_map, const registry&)>;
+using map_change = std::function<error_or<cluster::shard_map>(cluster::shard_map, const registry&)>;
 
 /// Validates a request without the store, and returns the function that applies it to the current map.
 map_change parse_shard_change(const registrar_context& context, const question& request) {

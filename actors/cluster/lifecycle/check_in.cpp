@@ -36,7 +36,7 @@ constexpr std::string_view join_again = "run 'troupe token create' on a control-
 /// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
 auto credential_saver(const cluster_config& config, const std::string& name, node_disk& disk) {
   const auto directory = fs::path(config.data_dir) / "pki";
-  return [directory, name, &disk](const certificates::credential& fresh) -> tl::expected<void, std::string> {
+  return [directory, name, &disk](const certificates::credential& fresh) -> error_or<> {
     if (auto ok = certificates::replace(fresh, directory, name, disk); !ok)
       return tl::make_unexpected(ok.error().message);
     return {};
@@ -60,12 +60,12 @@ task<tl::expected<renewed, renewal_failure>> renew_certificate(node_context cont
   co_return tl::make_unexpected(failed);
 }
 
-task<cluster_result> post_renew(node_context context, const joining::address& server, const trust& credentials,
+task<error_or<cluster_response>> post_renew(node_context context, const joining::address& server, const trust& credentials,
                                 const joining::renew_request& request, std::chrono::milliseconds timeout) {
   return context.send({server, credentials, "POST", "renew", joining::encode(request), timeout});
 }
 
-void throw_if_clone(const cluster_result& response) {
+void throw_if_clone(const error_or<cluster_response>& response) {
   if (response && response->code == 400 && policies::cluster::is_clone_error(response->message()))
     throw command_error(response->message());
 }
@@ -102,7 +102,7 @@ std::vector<joining::address> api_servers(const cluster_config& c, bool own, nod
   return out;
 }
 
-tl::expected<trust, std::string> trust_of(const cluster_config& c, node_disk& disk) {
+error_or<trust> trust_of(const cluster_config& c, node_disk& disk) {
   auto folder = fs::path(c.data_dir) / "pki";
   auto authority = disk.load(folder / "ca.crt");
   if (!authority) return tl::make_unexpected(authority.error().message);
@@ -269,7 +269,7 @@ bool is_recorded(const cluster_config& c, const policies::cluster::node_record& 
   return record.placed && record.placed->disabled == c.disabled && (c.node_ip.empty() || record.address == c.node_ip);
 }
 
-tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& c, node_host& host) {
+error_or<join::renewal_config> renewal_of(const cluster_config& c, node_host& host) {
   auto how = trust_of(c, host.disk());
   if (!how) return tl::make_unexpected(how.error());
   join::renewal_config out{.current = std::move(how->own).value()};

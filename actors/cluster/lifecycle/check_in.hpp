@@ -4,6 +4,7 @@
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/text/error.hpp"
 
 /// A member's requests to the registrar. The tasks throw a `command_error`, and `config` must outlive them.
 namespace troupe::actors::cluster {
@@ -19,7 +20,7 @@ struct node_removed : command_error {
 [[nodiscard]] std::vector<policies::joining::address> api_servers(const cluster_config& config, bool own,
                                                                   node_disk& disk);
 /// Loads the CA and the node's certificate.
-[[nodiscard]] tl::expected<trust, std::string> trust_of(const cluster_config& config, node_disk& disk);
+[[nodiscard]] error_or<trust> trust_of(const cluster_config& config, node_disk& disk);
 /// Returns a request that reports the node's address, ports and placement.
 [[nodiscard]] policies::joining::renew_request renew_request_of(const cluster_config& config, node_host& host);
 /// Returns the first successful response of `api_servers(config, own)`. The timeout applies to each.
@@ -54,7 +55,7 @@ task<join::standing> ask_standing(node_context context, cluster_config config,
 [[nodiscard]] bool must_join_again(const cluster_config& config, node_host& host);
 
 /// Returns how the node's certificate is renewed and saved. The caller sets `use` and `removed`.
-[[nodiscard]] tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& config, node_host& host);
+[[nodiscard]] error_or<join::renewal_config> renewal_of(const cluster_config& config, node_host& host);
 
 enum class local_certificate : std::uint8_t { server, admin };
 

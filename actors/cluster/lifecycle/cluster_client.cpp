@@ -24,7 +24,7 @@ std::string cluster_response::message() const {
   return text.empty() ? fmt::format("status {}: {}", code, text::first_bytes(body, shown_max)) : std::string(text);
 }
 
-tl::expected<cluster_info, std::string> cluster_info_in(const cluster_result& response, const std::string& ca_hash) {
+error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& response, const std::string& ca_hash) {
   if (!response) return tl::make_unexpected(response.error());
   if (response->code == 503) return tl::make_unexpected(response->message());
   auto document = parsed(response->body);

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/join/join_string.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <optional>
 
@@ -29,8 +30,6 @@ struct cluster_response {
   /// Returns the message of a Status document, or else the start of the body.
   [[nodiscard]] std::string message() const;
 };
-/// The error says why there was no response.
-using cluster_result = tl::expected<cluster_response, std::string>;
 
 /// What an API server reveals to unauthenticated clients.
 struct cluster_info {
@@ -40,7 +39,7 @@ struct cluster_info {
   bool placement = false; ///< It supports component placement.
 };
 /// Parses the response to "GET ca". Fails unless the CA's key has `ca_hash`, so the CA is authentic whoever sent it.
-[[nodiscard]] tl::expected<cluster_info, std::string> cluster_info_in(const cluster_result& response,
+[[nodiscard]] error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& response,
                                                                       const std::string& ca_hash);
 
 } // namespace troupe::actors::cluster

@@ -47,7 +47,7 @@ std::string cause_in(const std::string& message) {
   return colon == std::string::npos ? ": " + message : message.substr(colon);
 }
 
-tl::expected<json::object, std::string> read_json(const fs::path& file, node_disk& disk) {
+error_or<json::object> read_json(const fs::path& file, node_disk& disk) {
   const auto content = disk.load(file);
   if (!content)
     return tl::make_unexpected(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message)));
@@ -90,7 +90,7 @@ int number_of(const cluster_config& c) {
   return -1;
 }
 
-tl::expected<void, std::string> choose_cluster_network(cluster_config& c, node_host& host) {
+error_or<> choose_cluster_network(cluster_config& c, node_host& host) {
   auto used = host.networks();
   for (auto& other : cidrs_of_other_clusters(c.instance, host.disk()))
     used.push_back(std::move(other));
@@ -170,7 +170,7 @@ void read_ranges(const json::object& document, cluster_config& c) {
 }
 
 /// Applies the flags of this start to a node that already exists.
-tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const cluster_config& wanted, node_host& host) {
+error_or<> apply_restart_flags(cluster_config& c, const cluster_config& wanted, node_host& host) {
   if (auto updated = update_options(c, wanted); !updated) return updated;
   if (!wanted.node_name.empty() && wanted.node_name != c.node_name)
     fmt::print(stderr, "troupe: warning: --node-name is ignored, because this node is already named {}\n", c.node_name);
@@ -179,7 +179,7 @@ tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const clu
   return choose_node_addresses(c, wanted, host);
 }
 
-tl::expected<void, std::string> make_data_dir(cluster_config& c, node_host& host) try {
+error_or<> make_data_dir(cluster_config& c, node_host& host) try {
   c.data_dir = host.create_data_dir(c.data_dir);
   return {};
 } catch (const command_error& error) {
@@ -188,7 +188,7 @@ tl::expected<void, std::string> make_data_dir(cluster_config& c, node_host& host
 
 } // namespace
 
-tl::expected<cluster_config, std::string> load_instance(const std::string& data_dir, node_disk& disk,
+error_or<cluster_config> load_instance(const std::string& data_dir, node_disk& disk,
                                                         const char* file) {
   auto document = read_json(fs::path(data_dir) / file, disk);
   if (!document) return tl::make_unexpected(document.error());
@@ -216,7 +216,7 @@ bool is_from_newer_release(const std::string& data_dir, node_disk& disk) {
   return document && api::int_at(*document, {"version"}) > newest_version;
 }
 
-tl::expected<void, std::string> save_instance(const cluster_config& c, node_host& host) {
+error_or<> save_instance(const cluster_config& c, node_host& host) {
   auto file = fs::path(c.data_dir) / "cluster.json";
   const auto document = policies::cluster::with_checksum(instance_document(c)).as_object();
   auto& disk = host.disk();
@@ -234,7 +234,7 @@ tl::expected<void, std::string> save_instance(const cluster_config& c, node_host
   return {};
 }
 
-tl::expected<cluster_config, std::string> complete(cluster_config c, node_host& host) {
+error_or<cluster_config> complete(cluster_config c, node_host& host) {
   const auto link_port = c.link_listener().port;
   if (auto made = make_data_dir(c, host); !made) return tl::make_unexpected(made.error());
   if (host.disk().exists(fs::path(c.data_dir) / "cluster.json")) {
@@ -267,7 +267,7 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, node_host& 
   return c;
 }
 
-tl::expected<cluster_config, std::string> prepare_node(cluster_config c, node_host& host) {
+error_or<cluster_config> prepare_node(cluster_config c, node_host& host) {
   if (auto made = make_data_dir(c, host); !made) return tl::make_unexpected(made.error());
   c.instance = instance_of(c.data_dir);
   c.run_dir = "/run/troupe-" + c.instance;
@@ -279,7 +279,7 @@ tl::expected<cluster_config, std::string> prepare_node(cluster_config c, node_ho
   return c;
 }
 
-tl::expected<cluster_config, std::string> complete_joined(cluster_config known, const cluster_config& wanted,
+error_or<cluster_config> complete_joined(cluster_config known, const cluster_config& wanted,
                                                           node_host& host) {
   if (auto applied = apply_restart_flags(known, wanted, host); !applied) return tl::make_unexpected(applied.error());
   if (host.is_unavailable(known.data_dir)) return known;

@@ -1,9 +1,9 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::cluster {
 
@@ -11,20 +11,20 @@ namespace troupe::actors::cluster {
 /// instance name for its kernel objects from its data directory.
 
 /// Chooses or loads what the flags of `troupe up` leave open: the instance, node name, addresses, ports and CIDRs.
-[[nodiscard]] tl::expected<cluster_config, std::string> complete(cluster_config wanted, node_host& host);
+[[nodiscard]] error_or<cluster_config> complete(cluster_config wanted, node_host& host);
 
 /// Applies the flags of this start to a node that has joined a cluster, and saves the result.
-[[nodiscard]] tl::expected<cluster_config, std::string> complete_joined(cluster_config known,
+[[nodiscard]] error_or<cluster_config> complete_joined(cluster_config known,
                                                                         const cluster_config& wanted, node_host& host);
 
 /// Creates the data directory, and chooses the instance and the name of a node that is about to join.
-[[nodiscard]] tl::expected<cluster_config, std::string> prepare_node(cluster_config wanted, node_host& host);
+[[nodiscard]] error_or<cluster_config> prepare_node(cluster_config wanted, node_host& host);
 
 /// Saves cluster.json, and registers the CIDRs so that other clusters on this machine avoid them.
-[[nodiscard]] tl::expected<void, std::string> save_instance(const cluster_config& config, node_host& host);
+[[nodiscard]] error_or<> save_instance(const cluster_config& config, node_host& host);
 
 /// Reads cluster.json or a copy of it.
-[[nodiscard]] tl::expected<cluster_config, std::string>
+[[nodiscard]] error_or<cluster_config>
 load_instance(const std::string& data_dir, node_disk& disk = local_disk(), const char* file = "cluster.json");
 
 [[nodiscard]] bool is_from_newer_release(const std::string& data_dir, node_disk& disk = local_disk());
@@ -39,6 +39,6 @@ void decode_options(const api::json::object& document, cluster_config& config);
 
 /// Gives an existing node the options in `given`, and keeps its saved values for those that are unset. Fails if `given`
 /// changes the cluster's network or the node's taints, which a restart cannot apply.
-[[nodiscard]] tl::expected<void, std::string> update_options(cluster_config& saved, const cluster_config& given);
+[[nodiscard]] error_or<> update_options(cluster_config& saved, const cluster_config& given);
 
 } // namespace troupe::actors::cluster

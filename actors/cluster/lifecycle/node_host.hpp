@@ -10,6 +10,7 @@
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::cluster {
 
@@ -53,7 +54,7 @@ public:
   /// Returns the source of `now`, or null if the host's time has no guard.
   [[nodiscard]] virtual guarded_clock* clock() { return nullptr; }
   /// Call this through `node_context::send`.
-  virtual task<cluster_result> send(actor_core* caller, cluster_request request) = 0;
+  virtual task<error_or<cluster_response>> send(actor_core* caller, cluster_request request) = 0;
 
   [[nodiscard]] virtual std::string name() = 0;
   /// Returns the release of the binary.
@@ -87,7 +88,7 @@ struct node_context {
   node_host& host;
   actor_core* actor = nullptr;
 
-  [[nodiscard]] task<cluster_result> send(cluster_request request) const {
+  [[nodiscard]] task<error_or<cluster_response>> send(cluster_request request) const {
     return host.send(actor, std::move(request));
   }
   [[nodiscard]] task<> pause(std::chrono::milliseconds duration) const;
@@ -96,7 +97,7 @@ struct node_context {
   [[nodiscard]] std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point deadline) const;
 };
 
-template <class T> task<> store_outcome(task<T> work, std::optional<tl::expected<T, std::string>>& outcome) {
+template <class T> task<> store_outcome(task<T> work, std::optional<error_or<T>>& outcome) {
   try {
     if constexpr (std::is_void_v<T>) {
       co_await work;
@@ -111,8 +112,8 @@ template <class T> task<> store_outcome(task<T> work, std::optional<tl::expected
 }
 
 /// Runs a task whose context has no actor, and returns its result or the message of its exception.
-template <class T> [[nodiscard]] tl::expected<T, std::string> run_blocking(task<T> work) {
-  std::optional<tl::expected<T, std::string>> outcome;
+template <class T> [[nodiscard]] error_or<T> run_blocking(task<T> work) {
+  std::optional<error_or<T>> outcome;
   start_task(store_outcome(std::move(work), outcome));
   invariant(outcome.has_value(), "a task without an actor is never suspended");
   return std::move(outcome).value();

@@ -10,6 +10,7 @@
 #include "policies/cluster/join/messages.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 
@@ -93,7 +94,7 @@ void check_join_reply(const joining::join_reply& reply, const joining::join_requ
 }
 
 /// Returns an error if another attempt could succeed, and throws it otherwise.
-task<tl::expected<joining::join_reply, std::string>> try_join(node_context context, const joining::address& server,
+task<error_or<joining::join_reply>> try_join(node_context context, const joining::address& server,
                                                               const std::string& ca_hash, joining::join_request request,
                                                               std::chrono::milliseconds left) {
   auto& host = context.host;

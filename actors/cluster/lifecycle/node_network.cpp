@@ -11,7 +11,7 @@ namespace troupe::actors::cluster {
 namespace {
 
 /// The new CIDRs come from this node's flags, so they must also fit its host.
-tl::expected<void, std::string> check_second_family(const policies::joining::cluster_settings& wanted,
+error_or<> check_second_family(const policies::joining::cluster_settings& wanted,
                                                     node_host& host) {
   namespace services = policies::services;
   const auto family = services::families_in(wanted.cluster_cidr).back();
@@ -87,7 +87,7 @@ std::vector<std::string> address_warnings(const cluster_config& config, const cl
   return {fmt::format("cannot verify the node's address: {}", error.what())};
 }
 
-tl::expected<void, std::string> choose_node_addresses(cluster_config& config, const cluster_config& flags,
+error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags,
                                                       node_host& host) {
   namespace services = policies::services;
   if (config.uses_ipv6() && !host.has_ipv6())
@@ -108,7 +108,7 @@ tl::expected<void, std::string> choose_node_addresses(cluster_config& config, co
   return {};
 }
 
-tl::expected<void, std::string> adopt_network(cluster_config& config,
+error_or<> adopt_network(cluster_config& config,
                                               const policies::joining::cluster_settings& cluster,
                                               const cluster_config& flags, node_host& host) {
   namespace joining = policies::joining;
@@ -120,7 +120,7 @@ tl::expected<void, std::string> adopt_network(cluster_config& config,
                                          "with these --cluster-cidr and --service-cidr flags");
     const auto next = joining::with_second_family(settings_of(config), follows ? cluster : requested);
     if (!next) return tl::unexpected(next.error());
-    if (auto fits = follows ? tl::expected<void, std::string>() : check_second_family(*next, host); !fits) return fits;
+    if (auto fits = follows ? error_or<>() : check_second_family(*next, host); !fits) return fits;
     config.cluster_cidr = next->cluster_cidr;
     config.service_cidr = next->service_cidr;
   }

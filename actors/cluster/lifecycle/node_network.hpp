@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/text/error.hpp"
 
 /// Fits a node to the IP families of its cluster at each start. `flags` is the configuration from the command line.
 namespace troupe::actors::cluster {
@@ -22,12 +23,12 @@ address_request_of(const cluster_config& config, const cluster_config& flags, co
                                                         node_host& host);
 
 /// Sets the node's address in each family from --node-ip or from the host, and the addresses that it listens on.
-[[nodiscard]] tl::expected<void, std::string> choose_node_addresses(cluster_config& config, const cluster_config& flags,
+[[nodiscard]] error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags,
                                                                     node_host& host);
 
 /// Makes the node dual-stack if `cluster`, the settings from another API server, says so. A node with an API server
 /// also follows its own flags, which is how the change begins. Then chooses the addresses.
-[[nodiscard]] tl::expected<void, std::string> adopt_network(cluster_config& config,
+[[nodiscard]] error_or<> adopt_network(cluster_config& config,
                                                             const policies::joining::cluster_settings& cluster,
                                                             const cluster_config& flags, node_host& host);
 

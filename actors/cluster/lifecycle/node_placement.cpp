@@ -74,7 +74,7 @@ node_list saved_roster(const std::string& data_dir, node_disk& disk) {
   return link::load_nodes(data_dir + "/roster.json", disk).value_or(node_list{});
 }
 
-tl::expected<void, std::string> update_roster(const std::string& data_dir, const node_list& received, node_disk& disk) {
+error_or<> update_roster(const std::string& data_dir, const node_list& received, node_disk& disk) {
   const auto nodes = policies::cluster::with_address_hints(received, saved_roster(data_dir, disk));
   return link::save_nodes(data_dir + "/roster.json", nodes, disk);
 }

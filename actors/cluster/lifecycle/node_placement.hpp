@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/cluster/lifecycle/step.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 
 /// Keeps a data directory in step with the placement that the cluster has assigned to its node.
 namespace troupe::actors::cluster {
@@ -11,7 +11,7 @@ namespace troupe::actors::cluster {
 [[nodiscard]] node_list saved_roster(const std::string& data_dir, node_disk& disk = local_disk());
 
 /// Saves records that came from the cluster as roster.json, and keeps that file's address hints.
-[[nodiscard]] tl::expected<void, std::string> update_roster(const std::string& data_dir, const node_list& received,
+[[nodiscard]] error_or<> update_roster(const std::string& data_dir, const node_list& received,
                                                             node_disk& disk);
 
 /// Returns `config` with the placement in roster.json.

@@ -148,7 +148,7 @@ certificates::certificate_request admin_request() {
   return {.common_name = "kubernetes-admin", .organizations = {"system:masters"}, .client = true};
 }
 
-tl::expected<pki, std::string> open_pki(const cluster_config& config, node_host& host) try {
+error_or<pki> open_pki(const cluster_config& config, node_host& host) try {
   fs::path folder = fs::path(config.data_dir) / "pki";
   auto& disk = host.disk();
   unwrap(disk.create_directory(folder));
@@ -184,7 +184,7 @@ certificates::result<void> save_key_version(const std::string& data_dir, const p
   return disk.save_public(fs::path(data_dir) / "pki/version", fmt::format("{} {}\n", version.number, version.step));
 }
 
-tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys, certificates::time_point now) {
+error_or<front_proxy> front_proxy_of(const pki& keys, certificates::time_point now) {
   const certificates::validity when{now, authority_life};
   const auto random = certificates::system_random();
   const auto derived_from = [&](const certificates::key& authority_key) {

@@ -3,9 +3,9 @@
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/join/identity.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::cluster {
 
@@ -32,7 +32,7 @@ struct pki {
 
 /// Loads the node's keys. Only the first node creates a missing CA or token key. An API server host reissues its
 /// certificates if they are missing, have other addresses, or expire within 30 days.
-[[nodiscard]] tl::expected<pki, std::string> open_pki(const cluster_config& config, node_host& host);
+[[nodiscard]] error_or<pki> open_pki(const cluster_config& config, node_host& host);
 
 /// Records on a host without an API server which version of the cluster's keys its certificates come from.
 [[nodiscard]] net::certificates::result<void>
@@ -45,7 +45,7 @@ struct front_proxy {
 };
 /// The front proxy's CA key is derived from that of the cluster. All API servers therefore share it, and no certificate
 /// from the cluster's CA is accepted in its place.
-[[nodiscard]] tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys, net::certificates::time_point now);
+[[nodiscard]] error_or<front_proxy> front_proxy_of(const pki& keys, net::certificates::time_point now);
 
 /// Returns the names and addresses for the API server's certificate.
 [[nodiscard]] net::certificates::certificate_request server_request(const cluster_config& config);

@@ -4,6 +4,7 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include "policies/kubelet/node/node_options.hpp"
+#include "policies/text/error.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::cluster {
@@ -22,10 +23,10 @@ api::json::object encode_options(cluster_config config) { return table_for(confi
 
 void decode_options(const api::json::object& document, cluster_config& config) { table_for(config).restore(document); }
 
-tl::expected<void, std::string> update_options(cluster_config& saved, const cluster_config& given) {
+error_or<> update_options(cluster_config& saved, const cluster_config& given) {
   using policies::node::parse_node_taints;
   const auto requested = requested_settings(given);
-  tl::expected<policies::joining::cluster_settings, std::string> expected = settings_of(saved);
+  error_or<policies::joining::cluster_settings> expected = settings_of(saved);
   // The change itself waits until the node has contacted the cluster.
   if (policies::joining::adds_family(*expected, requested))
     expected = policies::joining::with_second_family(*expected, requested);

@@ -34,7 +34,7 @@ std::string first_lost_part(const cluster_config& config, node_host& host) {
 
 } // namespace
 
-tl::expected<void, std::string> begin_initialization(const std::string& data_dir, node_host& host) try {
+error_or<> begin_initialization(const std::string& data_dir, node_host& host) try {
   auto& disk = host.disk();
   unwrap(disk.save_private(fs::path(data_dir) / initializing_marker, ""));
   return {};
@@ -52,7 +52,7 @@ void end_initialization(const std::string& data_dir, node_host& host) try {
   throw command_error(error.what());
 }
 
-tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
+error_or<> check_saved_state(const std::string& data_dir, bool joins_without_store,
                                                   node_host& host, const backup_options& backups) try {
   const auto with_backups = [&](cluster_config node) {
     if (!backups.directory.empty()) node.options.edit<backup_options>() = backups;

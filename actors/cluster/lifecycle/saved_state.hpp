@@ -1,10 +1,10 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/store/member/shard_files.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// A node creates state only while it is initializing: at its first start, or when it is given the store. At any
@@ -25,14 +25,14 @@ inline constexpr const char* initializing_marker = "initializing";
 [[nodiscard]] bool has_node_files(const std::string& data_dir, node_disk& disk = local_disk());
 
 /// Allows the node to create state. Call it before saving the cluster.json that needs that state.
-[[nodiscard]] tl::expected<void, std::string> begin_initialization(const std::string& data_dir, node_host& host);
+[[nodiscard]] error_or<> begin_initialization(const std::string& data_dir, node_host& host);
 
 /// Call it when all state exists, and before the node votes or serves. Throws a `command_error`.
 void end_initialization(const std::string& data_dir, node_host& host);
 
 /// Checks and repairs a data directory before a start. A join without the store may replace a lost cluster.json,
 /// because the cluster recognizes the node by its key.
-[[nodiscard]] tl::expected<void, std::string> check_saved_state(const std::string& data_dir, bool joins_without_store,
+[[nodiscard]] error_or<> check_saved_state(const std::string& data_dir, bool joins_without_store,
                                                                 node_host& host, const backup_options& backups = {});
 
 /// Returns the error for a node that cannot start because of `problem`, with the ways to recover.

@@ -5,7 +5,7 @@
 
 namespace troupe::actors::link {
 
-tl::expected<std::shared_ptr<transport>, std::string>
+error_or<std::shared_ptr<transport>>
 transport::open(net::link::endpoint_config config, std::function<void(net::link::connection_ptr)> visited) {
   auto out = std::make_shared<transport>();
   auto e = net::link::endpoint::start(std::move(config), [d = out.get(), visited](net::link::connection_ptr c) {
@@ -36,7 +36,7 @@ links_actor transport::minder() const {
 }
 
 void transport::dial(const std::string& address, std::uint16_t port, std::uint64_t node) {
-  endpoint_->dial(address, port, [this, node](tl::expected<net::link::connection_ptr, std::string> c) {
+  endpoint_->dial(address, port, [this, node](error_or<net::link::connection_ptr> c) {
     auto m = minder();
     if (!m) return;
     if (c)
@@ -46,7 +46,7 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
   });
 }
 
-tl::expected<node_list, std::string> load_nodes(const std::string& file, net::certificates::disk& disk) {
+error_or<node_list> load_nodes(const std::string& file, net::certificates::disk& disk) {
   if (!disk.exists(file)) return node_list{};
   const auto text = disk.load(file);
   if (!text) return tl::make_unexpected(fmt::format("{}: cannot {}", file, text.error().message));
@@ -55,7 +55,7 @@ tl::expected<node_list, std::string> load_nodes(const std::string& file, net::ce
   return out;
 }
 
-tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes,
+error_or<> save_nodes(const std::string& file, const node_list& nodes,
                                            net::certificates::disk& disk) {
   const auto document = policies::cluster::with_checksum(api::parse_or_null(policies::cluster::encode(nodes)));
   if (const auto saved = disk.save_private(file, api::json::serialize(document) + "\n"); !saved)

@@ -2,6 +2,7 @@
 #include "actors/cluster/link/messages.hpp"
 #include "net/certificates/disk.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -13,7 +14,7 @@ namespace troupe::actors::link {
 class transport {
 public:
   /// `visited` gets those who ask for HTTP, on the endpoint's thread; without it they are turned away.
-  [[nodiscard]] static tl::expected<std::shared_ptr<transport>, std::string>
+  [[nodiscard]] static error_or<std::shared_ptr<transport>>
   open(net::link::endpoint_config config, std::function<void(net::link::connection_ptr)> visited = {});
   virtual ~transport();
 
@@ -21,7 +22,7 @@ public:
   void set(links_actor minder);
   /// Tells the minder (open_atom, connection or reason, node).
   virtual void dial(const std::string& address, std::uint16_t port, std::uint64_t node);
-  [[nodiscard]] tl::expected<void, std::string> renew(const net::link::credential& own) {
+  [[nodiscard]] error_or<> renew(const net::link::credential& own) {
     return endpoint_->renew(own);
   }
   void stop();
@@ -36,10 +37,10 @@ private:
 
 /// The nodes known at the last stop, for the first dials of the next start. Empty if there is no such file; a damaged
 /// one is an error.
-[[nodiscard]] tl::expected<node_list, std::string>
+[[nodiscard]] error_or<node_list>
 load_nodes(const std::string& file, net::certificates::disk& disk = net::certificates::local_disk());
 /// Replaces the file as a whole. Small; called when the nodes change.
-[[nodiscard]] tl::expected<void, std::string>
+[[nodiscard]] error_or<>
 save_nodes(const std::string& file, const node_list& nodes,
            net::certificates::disk& disk = net::certificates::local_disk());
 

@@ -8,6 +8,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include <fmt/format.h>
 #include <map>
 #include <spdlog/spdlog.h>
@@ -18,7 +19,7 @@ namespace {
 
 constexpr std::chrono::seconds manifest_poll_interval{2}, manifest_resync_interval{60}, apply_timeout{30};
 
-tl::expected<apiserver::call_ptr, std::string> apply_call(const api::json::object& object,
+error_or<apiserver::call_ptr> apply_call(const api::json::object& object,
                                                           const policies::schema::registry& types) {
   const auto api_version = api::string_at(object, {"apiVersion"}), kind = api::string_at(object, {"kind"});
   const auto slash = api_version.find('/');

@@ -1,4 +1,5 @@
 #include "actors/cluster/manifests/source.hpp"
+#include "policies/text/error.hpp"
 #include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
@@ -29,7 +30,7 @@ std::optional<fs::path> untrusted_directory(fs::path directory, const fs::path& 
   return std::nullopt;
 }
 
-tl::expected<std::string, std::string> read_trusted_manifest(const fs::path& root, const fs::path& relative_file) {
+error_or<std::string> read_trusted_manifest(const fs::path& root, const fs::path& relative_file) {
   if (const auto directory = untrusted_directory(root, relative_file))
     return tl::unexpected(fmt::format("other users can change {}; change its owner to root and run 'chmod go-w' on it",
                                       directory->string()));

@@ -8,7 +8,7 @@ namespace {
 
 namespace authentication = policies::authentication;
 
-tl::expected<authentication::review_webhook, std::string>
+error_or<authentication::review_webhook>
 read_review_webhook(const apiserver::review_webhook_options& c, const webhook_reader& read_kubeconfig) {
   auto webhook = read_kubeconfig(c.file);
   if (!webhook) return webhook;
@@ -21,7 +21,7 @@ read_review_webhook(const apiserver::review_webhook_options& c, const webhook_re
   return webhook;
 }
 
-tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const apiserver::access_options& c) {
+error_or<std::vector<authentication::issuer>> issuers_of(const apiserver::access_options& c) {
   const bool by_flags = !c.issuer_url.empty() || !c.client_id.empty();
   if (!c.configuration_file.empty()) {
     if (by_flags) return tl::make_unexpected("--authentication-config cannot be used with the --oidc flags");
@@ -33,7 +33,7 @@ tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const 
   }
   if (!by_flags) return {};
   const auto authorities =
-      c.ca_file.empty() ? tl::expected<std::string, std::string>() : net::user_files::read_pem(c.ca_file);
+      c.ca_file.empty() ? error_or<std::string>() : net::user_files::read_pem(c.ca_file);
   if (!authorities) return tl::make_unexpected("--oidc-ca-file " + authorities.error());
   return authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix, c.groups_claim,
                                     c.groups_prefix, c.required_claims},
@@ -43,7 +43,7 @@ tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const 
 
 } // namespace
 
-tl::expected<std::shared_ptr<const authentication::providers>, std::string>
+error_or<std::shared_ptr<const authentication::providers>>
 read_access_providers(const apiserver::access_options& c, const webhook_reader& read_kubeconfig) {
   auto issuers = issuers_of(c);
   if (!issuers) return tl::make_unexpected(issuers.error());

@@ -96,7 +96,7 @@ private:
   std::string path_;
 };
 
-tl::expected<json::object, std::string> read_kubeconfig_file(const std::string& file) {
+error_or<json::object> read_kubeconfig_file(const std::string& file) {
   std::error_code error;
   if (!fs::exists(file, error) && !error) return json::object();
   if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", file, error.message()));
@@ -129,7 +129,7 @@ std::optional<struct stat> owner_to_keep(const fs::path& file) {
                                                                                : std::nullopt;
 }
 
-tl::expected<void, std::string> replace_kubeconfig_file(const std::string& file, const json::object& content) {
+error_or<> replace_kubeconfig_file(const std::string& file, const json::object& content) {
   storage::files::options options{.concurrent_writers = true};
   if (const auto owner = owner_to_keep(file)) options.owner = storage::files::ownership{owner->st_uid, owner->st_gid};
   return storage::files::with_message(storage::files::replace(file, policies::documents::write_yaml(content),
@@ -158,7 +158,7 @@ void create_kubeconfig_directory(const fs::path& directory) {
   [[maybe_unused]] const auto changed = ::fchown(created.number(), owner->st_uid, owner->st_gid);
 }
 
-tl::expected<void, std::string> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& edit) {
+error_or<> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& edit) {
   create_kubeconfig_directory(fs::path(path).parent_path());
   std::error_code error;
   const kubeconfig_lock lock(path);
@@ -210,7 +210,7 @@ void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const
   if (api::string_at(kubeconfig, {"current-context"}) == name) kubeconfig.erase("current-context");
 }
 
-tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
+error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
                                                             const admin_access& admin) {
   merged_context context;
   const auto merge = [&](json::object& kubeconfig) { context = merge_admin(kubeconfig, admin); };
@@ -232,12 +232,12 @@ tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& d
   return context;
 }
 
-tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id) {
+error_or<> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id) {
   return remove_from_kubeconfig(
       data_dir, {.cluster_id = cluster_id, .authority_pem = net::user_files::read_or_empty(data_dir + "/pki/ca.crt")});
 }
 
-tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir, const admin_access& admin) {
+error_or<> remove_from_kubeconfig(const std::string& data_dir, const admin_access& admin) {
   const auto path = net::user_files::read_bytes(data_dir + std::string(merged_path_file));
   std::error_code error;
   if (!path || admin.authority_pem.empty() || !fs::exists(*path, error)) return {};

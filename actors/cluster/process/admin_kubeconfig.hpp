@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 
 /// Adds a cluster's admin credentials to kubeconfig files and removes them, without touching other entries.
 namespace troupe::actors::cluster {
@@ -27,14 +27,14 @@ void remove_admin(api::json::object& kubeconfig, const std::string& cluster_id, 
 
 /// Updates <data-dir>/kubeconfig and, unless it is empty, `extra_file`. Returns the context in the last of them. Each
 /// file is replaced atomically, keeps its owner, and gets mode 0600. An invalid `extra_file` is an error and is kept.
-[[nodiscard]] tl::expected<merged_context, std::string>
+[[nodiscard]] error_or<merged_context>
 write_kubeconfigs(const std::string& data_dir, const std::string& extra_file, const admin_access& admin);
 
 /// Removes the cluster from the last `extra_file`. Call it before deleting the data directory.
-[[nodiscard]] tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir,
+[[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir,
                                                                      const std::string& cluster_id);
 /// The same for a directory without the CA. It uses only the ID, the CA and the preferred name.
-[[nodiscard]] tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir,
+[[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir,
                                                                      const admin_access& admin);
 
 } // namespace troupe::actors::cluster

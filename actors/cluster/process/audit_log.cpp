@@ -20,7 +20,7 @@ constexpr int hardened_audit_backups = 5;
 
 } // namespace
 
-tl::expected<audit_log, std::string> open_audit_log(const process_config& config, const environment_ptr& env) {
+error_or<audit_log> open_audit_log(const process_config& config, const environment_ptr& env) {
   auto c = config.options.get<apiserver::audit_options>();
   const bool is_unset = c.policy_file.empty() && c.log_path.empty();
   if (is_unset && !config.options.get<policies::hardening>().is_enabled()) return audit_log{};

@@ -3,9 +3,9 @@
 #include "actors/apiserver/settings.hpp"
 #include "actors/framework/settings/process_config.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::cluster {
 
@@ -15,7 +15,7 @@ struct audit_log {
   std::shared_ptr<audit::log_file> file;
 };
 /// Reads the policy and opens the log. The error names the file and what is wrong in it.
-[[nodiscard]] tl::expected<audit_log, std::string> open_audit_log(const process_config& config,
+[[nodiscard]] error_or<audit_log> open_audit_log(const process_config& config,
                                                                   const environment_ptr& env);
 /// Its part of `/metrics`.
 [[nodiscard]] std::string metrics_of(const audit_log& log);

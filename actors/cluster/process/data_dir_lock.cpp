@@ -25,7 +25,7 @@ std::optional<pid_t> pid_in_lock(int lock) {
   return pid > 0 ? pid : std::nullopt;
 }
 
-tl::expected<void, std::string> write_own_pid(int lock, const std::string& file) {
+error_or<> write_own_pid(int lock, const std::string& file) {
   const auto line = std::to_string(getpid()) + "\n";
   // Overwriting keeps the file's block, which a full disk would not give back.
   if (pwrite(lock, line.data(), line.size(), 0) < 0 || ftruncate(lock, static_cast<off_t>(line.size())) != 0)
@@ -61,7 +61,7 @@ std::optional<pid_t> holder_in_lock_table(const struct stat& file) {
 
 } // namespace
 
-tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& data_dir) {
+error_or<data_dir_lock> data_dir_lock::take(const std::string& data_dir) {
   std::error_code error;
   std::filesystem::create_directories(data_dir, error);
   auto file = data_dir + "/lock";
@@ -79,7 +79,7 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   return write_own_pid(fd, file).map([&] { return data_dir_lock(std::move(lock)); });
 }
 
-tl::expected<bool, std::string> data_dir_lock::repair(const std::string& data_dir) {
+error_or<bool> data_dir_lock::repair(const std::string& data_dir) {
   const auto file = data_dir + "/lock";
   struct stat named{}, held{};
   if (::stat(file.c_str(), &named) == 0 && ::fstat(file_.number(), &held) == 0 && named.st_ino == held.st_ino &&

@@ -1,18 +1,18 @@
 #pragma once
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <sys/types.h>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::cluster {
 
 /// Holds `<data-dir>/lock`, so that two processes never share a data directory.
 class data_dir_lock {
 public:
-  [[nodiscard]] static tl::expected<data_dir_lock, std::string> take(const std::string& data_dir);
+  [[nodiscard]] static error_or<data_dir_lock> take(const std::string& data_dir);
   /// Restores a lock file that was deleted, replaced or overwritten. Returns whether it was.
-  [[nodiscard]] tl::expected<bool, std::string> repair(const std::string& data_dir);
+  [[nodiscard]] error_or<bool> repair(const std::string& data_dir);
 
 private:
   explicit data_dir_lock(net::process::fd file) : file_(std::move(file)) {}

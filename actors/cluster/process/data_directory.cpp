@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// A mount point is emptied and stays.
-tl::expected<void, std::string> delete_data_path(const fs::path& path) {
+error_or<> delete_data_path(const fs::path& path) {
   std::error_code ignored;
   const auto deleted = fs::is_directory(path, ignored)
                            ? net::owned::directory(path).remove_self()
@@ -31,7 +31,7 @@ tl::expected<void, std::string> delete_data_path(const fs::path& path) {
   return tl::make_unexpected(fmt::format("cannot delete {}: {}", path.string(), deleted.error()));
 }
 
-tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
+error_or<> delete_data_entries(const fs::path& directory,
                                                     const std::function<bool(const std::string&)>& selected) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(directory, error))
@@ -67,7 +67,7 @@ constexpr mode_t others = S_IRWXO, group_writes = S_IWGRP;
 /// `troupe status` of another user reads the first. Keys beside the certificates are closed one by one.
 constexpr std::array<std::string_view, 2> open_names{"cluster.json", "pki"};
 
-tl::expected<void, std::string> close_to_others(const fs::path& path) {
+error_or<> close_to_others(const fs::path& path) {
   const auto file = net::owned::directory(path.parent_path()).open(path.filename().string());
   if (!file) return {}; // It was removed meanwhile.
   const auto mode = file->status().st_mode & 07777;
@@ -122,7 +122,7 @@ std::string list_volume_data(const std::string& data_dir) {
   return out;
 }
 
-tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::string& data_dir, bool keep_directory) {
+error_or<std::set<std::string>> purge_data_dir(const std::string& data_dir, bool keep_directory) {
   std::set<std::string> kept;
   // The files that identify a data directory are deleted last.
   auto deleted = delete_data_entries(data_dir, [&](const std::string& name) {
@@ -136,7 +136,7 @@ tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::strin
   return kept;
 }
 
-tl::expected<void, std::string> reset_data_dir(const cluster_config& config) {
+error_or<> reset_data_dir(const cluster_config& config) {
   const fs::path directory = config.data_dir;
   if (auto deleted = delete_data_entries(directory, is_membership_state); !deleted) return deleted;
   if (auto saved = net::certificates::save_public(directory / reset_marker, config.node_name + "\n"); !saved)
@@ -144,7 +144,7 @@ tl::expected<void, std::string> reset_data_dir(const cluster_config& config) {
   return delete_data_path(directory / "cluster.json");
 }
 
-tl::expected<void, std::string> delete_admin_files(const std::string& data_dir) {
+error_or<> delete_admin_files(const std::string& data_dir) {
   // A worker may hold a kubeconfig that the user copied there. Only one beside the admin key is the node's own.
   std::error_code error;
   if (fs::exists(fs::path(data_dir) / "pki/admin.key", error)) {
@@ -159,9 +159,9 @@ tl::expected<void, std::string> delete_admin_files(const std::string& data_dir) 
 
 void keep_files_private() noexcept { ::umask(S_IRWXG | S_IRWXO); }
 
-tl::expected<void, std::string> close_directories(const cluster_config& config) {
-  tl::expected<void, std::string> out;
-  auto note = [&](tl::expected<void, std::string> done) {
+error_or<> close_directories(const cluster_config& config) {
+  error_or<> out;
+  auto note = [&](error_or<> done) {
     if (!done && out) out = std::move(done);
   };
   std::error_code error;

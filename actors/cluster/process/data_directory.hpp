@@ -1,9 +1,9 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "policies/text/error.hpp"
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 
 /// The entries of a data directory: their permissions, and their deletion while the node is stopped.
 namespace troupe::actors::cluster {
@@ -19,20 +19,20 @@ namespace troupe::actors::cluster {
 
 /// Deletes Troupe's entries, and then the directory if it is empty. Returns the names of the entries that remain.
 /// After a failure, the call can be repeated.
-[[nodiscard]] tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::string& data_dir,
+[[nodiscard]] error_or<std::set<std::string>> purge_data_dir(const std::string& data_dir,
                                                                               bool keep_directory);
 
 /// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
-[[nodiscard]] tl::expected<void, std::string> reset_data_dir(const cluster_config& config);
+[[nodiscard]] error_or<> reset_data_dir(const cluster_config& config);
 
 /// Deletes the kubeconfig and the scheduled backups of a former API server host. Call it before deleting its keys.
-[[nodiscard]] tl::expected<void, std::string> delete_admin_files(const std::string& data_dir);
+[[nodiscard]] error_or<> delete_admin_files(const std::string& data_dir);
 
 /// Sets the umask so that new files are private by default. Every command calls this first.
 void keep_files_private() noexcept;
 
 /// Removes the permissions of other users, which older releases granted. Only cluster.json, the lock and the
 /// certificates stay readable. It continues after an error, and returns the first one.
-[[nodiscard]] tl::expected<void, std::string> close_directories(const cluster_config& config);
+[[nodiscard]] error_or<> close_directories(const cluster_config& config);
 
 } // namespace troupe::actors::cluster

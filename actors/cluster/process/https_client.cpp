@@ -15,7 +15,7 @@ struct registrar_call_state {
 };
 
 caf::behavior registrar_call(stateful<registrar_call_state>* self, const cluster_request& request,
-                             const std::shared_ptr<cluster_result>& result) {
+                             const std::shared_ptr<error_or<cluster_response>>& result) {
   return {[=](call_atom) {
     *result = call_registrar(request);
     self->quit();
@@ -25,7 +25,7 @@ caf::behavior registrar_call(stateful<registrar_call_state>* self, const cluster
 
 } // namespace
 
-cluster_result call_registrar(const cluster_request& request) {
+error_or<cluster_response> call_registrar(const cluster_request& request) {
   const auto& credentials = request.credentials;
   net::tls::client_options options;
   options.ca_pem = credentials.authority_pem;
@@ -54,9 +54,9 @@ cluster_result call_registrar(const cluster_request& request) {
   return cluster_response{response->status, std::move(response->body)};
 }
 
-task<cluster_result> send_over_https(actor_core* caller, cluster_request request) {
+task<error_or<cluster_response>> send_over_https(actor_core* caller, cluster_request request) {
   if (caller == nullptr) co_return call_registrar(request);
-  const auto result = std::make_shared<cluster_result>();
+  const auto result = std::make_shared<error_or<cluster_response>>();
   const auto helper = spawn_blocking(caller->self(), *environment::production(), registrar_call, request, result);
   const caf::timespan timeout = request.timeout + std::chrono::seconds(10);
   const auto done = co_await send_request(*caller, helper, timeout, call_atom::value).as<bool>().or_error();

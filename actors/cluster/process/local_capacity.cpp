@@ -2,6 +2,7 @@
 #include "actors/cluster/process/resident.hpp"
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include <filesystem>
@@ -27,7 +28,7 @@ public:
   }
   void release_memory() override { release_free_memory(); }
 
-  tl::expected<std::uint64_t, std::string> free_disk_bytes() override {
+  error_or<std::uint64_t> free_disk_bytes() override {
     // The store can be a mount point. It is missing if it is kept in memory or is being repaired.
     std::error_code error;
     for (const auto& path : {data_dir_ / "store", data_dir_, data_dir_.root_path()}) {
@@ -44,7 +45,7 @@ public:
     return text::leading_number<std::uint16_t>(net::user_files::read_or_empty(path.string()), 1);
   }
 
-  tl::expected<void, std::string> save_pauses(unsigned count) override {
+  error_or<> save_pauses(unsigned count) override {
     namespace files = storage::files;
     if (count == 0) return net::owned::directory(data_dir_).remove(pressure_file);
     return files::with_message(

@@ -20,6 +20,7 @@
 #include "net/netlink/forwarding.hpp"
 #include "net/owned/directory.hpp"
 #include "net/tls/context.hpp"
+#include "policies/text/error.hpp"
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -41,7 +42,7 @@ struct this_machine final : node_host {
   node_stores& stores() override { return local_stores(); }
   std::chrono::system_clock::time_point now() override { return env->now(); }
   guarded_clock* clock() override { return &guarded_clock::of_process(); }
-  task<cluster_result> send(actor_core* caller, cluster_request request) override {
+  task<error_or<cluster_response>> send(actor_core* caller, cluster_request request) override {
     return send_over_https(caller, std::move(request));
   }
 

@@ -1,15 +1,15 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <fmt/format.h>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::cluster {
 
 /// Returns the host's links, addresses or routes, or none after an error. Callers poll, so only the first error of a
 /// series prints a warning.
-template <class Item> std::vector<Item> listing_or_warn(tl::expected<std::vector<Item>, std::string> listing) {
+template <class Item> std::vector<Item> listing_or_warn(error_or<std::vector<Item>> listing) {
   static std::atomic<bool> failing{false};
   const bool warned = failing.exchange(!listing);
   if (listing) return std::move(*listing);

@@ -138,7 +138,7 @@ struct cluster_process::impl {
   supervisor::child_spec renewal_child(const std::string& name, net::certificates::credential pki::* which,
                                        const renewal_maker& make);
   void add_renewals(child_list& children);
-  [[nodiscard]] tl::expected<merged_context, std::string>
+  [[nodiscard]] error_or<merged_context>
   publish_admin_access(const std::string& authority_pem, const net::certificates::credential& admin) const;
   void add_lifecycle(child_list& children, const pki& keys);
   void listen(const pki& keys);
@@ -275,7 +275,7 @@ supervisor::child_spec cluster_process::impl::renewal_child(const std::string& n
   // The CA may have changed while the attempt waited for the lock.
   renewal.ask = [make](const std::string& request) { return make().ask(request); };
   renewal.keep = [this, which,
-                  save = renewal.keep](const net::certificates::credential& fresh) -> tl::expected<void, std::string> {
+                  save = renewal.keep](const net::certificates::credential& fresh) -> error_or<> {
     try {
       unwrap(save(fresh));
       loaded->replace_certificate(which, fresh);
@@ -306,7 +306,7 @@ void cluster_process::impl::add_renewals(child_list& children) {
     children.push_back(renewal_child("admin", &pki::admin, signed_here(local_certificate::admin)));
 }
 
-tl::expected<merged_context, std::string>
+error_or<merged_context>
 cluster_process::impl::publish_admin_access(const std::string& authority_pem,
                                             const net::certificates::credential& admin) const {
   return write_kubeconfigs(config.data_dir, options.kubeconfig, admin_access_of(config, authority_pem, admin));
@@ -372,7 +372,7 @@ void cluster_process::impl::spawn(const pki& keys) {
   });
 }
 
-tl::expected<std::unique_ptr<cluster_process>, std::string> cluster_process::start(prepared_node node,
+error_or<std::unique_ptr<cluster_process>> cluster_process::start(prepared_node node,
                                                                                    process_options options) try {
   const auto& keys = node.keys;
   auto i = std::make_unique<impl>();

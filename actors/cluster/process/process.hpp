@@ -6,6 +6,7 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/servers.hpp"
+#include "policies/text/error.hpp"
 #include "storage/engine/disk_reserve.hpp"
 
 namespace troupe::actors::cluster {
@@ -32,7 +33,7 @@ struct process_options {
 /// The listeners of a node, and the root supervisor of its actors.
 class cluster_process {
 public:
-  [[nodiscard]] static tl::expected<std::unique_ptr<cluster_process>, std::string> start(prepared_node node,
+  [[nodiscard]] static error_or<std::unique_ptr<cluster_process>> start(prepared_node node,
                                                                                          process_options options);
   ~cluster_process();
 

@@ -10,7 +10,7 @@ tl::unexpected<std::string> restored_store::failed(const std::string& why) const
   return tl::make_unexpected(fmt::format("cannot restore into {}: {}", path_, why));
 }
 
-tl::expected<std::unique_ptr<restored_store>, std::string>
+error_or<std::unique_ptr<restored_store>>
 restored_store::create(const std::string& path, storage::backup::restore_config config, std::size_t buffer_bytes) {
   auto directory = storage::engine::directory::open(path);
   if (!directory) return tl::make_unexpected(fmt::format("cannot restore into {}: {}", path, directory.error().text()));
@@ -34,12 +34,12 @@ restored_store::create(const std::string& path, storage::backup::restore_config 
   return out;
 }
 
-tl::expected<void, std::string> restored_store::add(storage::backup::entry e) {
+error_or<> restored_store::add(storage::backup::entry e) {
   if (auto ok = content_.value().add(std::move(e)); !ok) return failed(ok.error().text());
   return {};
 }
 
-tl::expected<storage::mvcc::revision, std::string> restored_store::complete() {
+error_or<storage::mvcc::revision> restored_store::complete() {
   auto newest = content_.value().finish();
   if (!newest) return failed(newest.error().text());
   if (auto ok = directory_.complete(); !ok) return failed(ok.error().text());

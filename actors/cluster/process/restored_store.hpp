@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "storage/backup/restore.hpp"
 #include "storage/engine/directory.hpp"
 #include <memory>
@@ -9,12 +10,12 @@ namespace troupe::actors::cluster {
 class restored_store {
 public:
   /// `path` must not exist or be empty. `buffer_bytes` is the size of each write buffer and of the cache.
-  [[nodiscard]] static tl::expected<std::unique_ptr<restored_store>, std::string>
+  [[nodiscard]] static error_or<std::unique_ptr<restored_store>>
   create(const std::string& path, storage::backup::restore_config config, std::size_t buffer_bytes = 8 << 20);
 
-  [[nodiscard]] tl::expected<void, std::string> add(storage::backup::entry e);
+  [[nodiscard]] error_or<> add(storage::backup::entry e);
   /// Syncs the store and returns its newest revision. Do not call `add` afterwards.
-  [[nodiscard]] tl::expected<storage::mvcc::revision, std::string> complete();
+  [[nodiscard]] error_or<storage::mvcc::revision> complete();
 
 private:
   restored_store(std::string path, storage::engine::directory directory)

@@ -66,7 +66,7 @@ std::string url_of(const cluster_config& c, const std::string& host, std::uint16
 
 } // namespace
 
-tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
+error_or<net::tls::context> api_context(const net::certificates::credential& shown,
                                                          const std::string& authority_pem) {
   net::tls::server_options tls;
   tls.certificate_pem = shown.certificate_pem;
@@ -75,7 +75,7 @@ tl::expected<net::tls::context, std::string> api_context(const net::certificates
   return net::tls::context::server(tls);
 }
 
-tl::expected<std::unique_ptr<net::http::server>, std::string>
+error_or<std::unique_ptr<net::http::server>>
 serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
           const page_handler& pages, const memory_budget& budget) {
   auto context = api_context(keys.with_chain(keys.server), keys.authority_pem);
@@ -202,7 +202,7 @@ std::string etcd_refusal(const cluster_config& config) {
   return "--etcd-listen: only control-plane nodes run the store; use the flag on one of them";
 }
 
-tl::expected<std::unique_ptr<net::etcd::server>, std::string>
+error_or<std::unique_ptr<net::etcd::server>>
 serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
                const memory_budget& budget) {
   auto where = etcd::parse_endpoint(config.options.get<store::etcd_options>().listen);
@@ -251,7 +251,7 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
   const auto where =
       policies::services::has_ipv6(config.node_ip) ? net::discovery::ipv6_group() : net::discovery::group{};
   join::beacon_starter start = [keys, authority_pem, where,
-                                name = config.cluster_id]() -> tl::expected<join::address_publisher, std::string> {
+                                name = config.cluster_id]() -> error_or<join::address_publisher> {
     auto ca = net::certificates::public_key_hash(authority_pem.get());
     if (!ca) return tl::make_unexpected("the cluster's CA: " + ca.error().message);
     auto made = join::answering::start(keys, *ca, name, where);

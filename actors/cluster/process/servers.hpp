@@ -10,9 +10,9 @@
 #include "net/discovery/secret.hpp"
 #include "net/etcd/server.hpp"
 #include "net/http/server.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 /// The servers of a node: the Kubernetes API, the kubelet's endpoints and the etcd API.
 namespace troupe::actors::cluster {
@@ -21,12 +21,12 @@ namespace troupe::actors::cluster {
 using page_handler = std::function<bool(net::http::request&, net::http::responder&)>;
 
 /// Opens the API's port, and passes requests to `entry`.
-[[nodiscard]] tl::expected<std::unique_ptr<net::http::server>, std::string>
+[[nodiscard]] error_or<std::unique_ptr<net::http::server>>
 serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
           const page_handler& pages, const memory_budget& budget);
 
 /// Returns a TLS context that presents `shown`, and verifies client certificates with `authority_pem`.
-[[nodiscard]] tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
+[[nodiscard]] error_or<net::tls::context> api_context(const net::certificates::credential& shown,
                                                                        const std::string& authority_pem);
 
 /// The page of `/metrics`: the HTTP server and the actors of this process.
@@ -49,7 +49,7 @@ void record_node_certificate(const net::certificates::credential& node);
 [[nodiscard]] std::string etcd_refusal(const cluster_config& config);
 
 /// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
-[[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
+[[nodiscard]] error_or<std::unique_ptr<net::etcd::server>>
 serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
                const memory_budget& budget);
 

@@ -12,7 +12,6 @@ namespace {
 
 namespace mvcc = storage::mvcc;
 namespace raft = storage::raft;
-using failure = tl::unexpected<std::string>;
 
 constexpr std::size_t read_bytes = 4 << 20;
 
@@ -35,7 +34,7 @@ raft::log_index committed(const storage::log::raft_log& log, raft::server_id own
   return alone ? log.last_index() : std::max(log.hard().commit, log.snapshot().index);
 }
 
-tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint64_t own) try {
+error_or<> apply_rest(store::shard_files& files, std::uint64_t own) try {
   const auto last = committed(*files.log, {files.identity.member != 0 ? files.identity.member : own});
   auto& state = *files.state;
   read_log(*files.log, raft::log_index{state.applied_index()} + 1, last + 1, [&](const raft::entry& e) {
@@ -56,7 +55,7 @@ tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint6
 }
 
 /// The view keeps the files open.
-tl::expected<storage::backup::source, std::string> view_of(const std::shared_ptr<store::shard_files>& files,
+error_or<storage::backup::source> view_of(const std::shared_ptr<store::shard_files>& files,
                                                            std::uint32_t id) {
   auto all = files->state->snapshot();
   if (!all) return failure(all.error().text());
@@ -66,7 +65,7 @@ tl::expected<storage::backup::source, std::string> view_of(const std::shared_ptr
 }
 
 /// One of several members may have stopped before a type had arrived there.
-tl::expected<void, std::string> check_complete(const policies::cluster::shard_map& map, const stopped_store& all) {
+error_or<> check_complete(const policies::cluster::shard_map& map, const stopped_store& all) {
   for (auto& [type, at] : map.types)
     for (auto& s : all.shards)
       if (s.which.id == at.shard && s.which.revision < at.since)
@@ -78,14 +77,14 @@ tl::expected<void, std::string> check_complete(const policies::cluster::shard_ma
 
 } // namespace
 
-tl::expected<policies::cluster::shard_map, std::string> map_in(mvcc::state& state) {
+error_or<policies::cluster::shard_map> map_in(mvcc::state& state) {
   auto found = state.range({.keys = {std::string(policies::cluster::shard_map_key), {}}});
   if (!found) return failure(found.error().detail);
   if (found->kvs.empty()) return policies::cluster::shard_map{};
   return policies::cluster::decode_shard_map(*found->kvs.front()->value);
 }
 
-tl::expected<std::shared_ptr<store::shard_files>, std::string> open_shard_of(const std::string& path,
+error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path,
                                                                              std::uint64_t own) {
   store::store_config config;
   config.path = path;
@@ -102,7 +101,7 @@ tl::expected<std::shared_ptr<store::shard_files>, std::string> open_shard_of(con
   return std::move(*files);
 }
 
-tl::expected<stopped_store, std::string> open_stopped(const std::string& path, std::uint64_t own) {
+error_or<stopped_store> open_stopped(const std::string& path, std::uint64_t own) {
   auto first = open_shard_of(path, own);
   if (!first) return tl::unexpected(first.error());
   auto map = map_in(*(*first)->state);

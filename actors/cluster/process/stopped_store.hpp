@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/store/interface/shard_map.hpp"
+#include "policies/text/error.hpp"
 #include "storage/backup/exporter.hpp"
 #include "storage/mvcc/state.hpp"
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::store {
@@ -20,13 +20,13 @@ struct stopped_store {
 };
 
 /// Opens one shard, and applies its committed entries.
-[[nodiscard]] tl::expected<std::shared_ptr<store::shard_files>, std::string> open_shard_of(const std::string& path,
+[[nodiscard]] error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path,
                                                                                            std::uint64_t own);
 /// The map of shards as the state of shard 0 has it.
-[[nodiscard]] tl::expected<policies::cluster::shard_map, std::string> map_in(storage::mvcc::state& state);
+[[nodiscard]] error_or<policies::cluster::shard_map> map_in(storage::mvcc::state& state);
 
 /// Opens shard 0 in `path`, and the other durable shards in `path`-1 and so on. `own` is the node's ID. It fails while
 /// a type is moving between shards.
-[[nodiscard]] tl::expected<stopped_store, std::string> open_stopped(const std::string& path, std::uint64_t own = 1);
+[[nodiscard]] error_or<stopped_store> open_stopped(const std::string& path, std::uint64_t own = 1);
 
 } // namespace troupe::actors::cluster

@@ -59,7 +59,7 @@ void notify_systemd(const std::string& socket_name, std::string_view message) {
     spdlog::warn("troupe: service_manager_not_told why=\"{}\"", std::strerror(errno));
 }
 
-tl::expected<std::chrono::microseconds, std::string> watchdog_timeout() {
+error_or<std::chrono::microseconds> watchdog_timeout() {
   const char* pid = std::getenv("WATCHDOG_PID");
   if (const char* usec = std::getenv("WATCHDOG_USEC"); usec && (!pid || pid == std::to_string(::getpid())))
     if (const auto value = text::parse_integer<std::int64_t>(usec); value && *value > 0)

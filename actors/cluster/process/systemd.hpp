@@ -1,11 +1,11 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <caf/fwd.hpp>
 #include <chrono>
 #include <functional>
 #include <string>
 #include <string_view>
 #include <thread>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::cluster {
 
@@ -13,7 +13,7 @@ namespace troupe::actors::cluster {
 void notify_systemd(const std::string& socket_name, std::string_view message);
 
 /// Reads the timeout from the environment; zero disables the watchdog. The unit's WatchdogSec has priority.
-[[nodiscard]] tl::expected<std::chrono::microseconds, std::string> watchdog_timeout();
+[[nodiscard]] error_or<std::chrono::microseconds> watchdog_timeout();
 
 /// Keeps systemd's watchdog armed during its own lifetime, and pings it unless the actor system hangs. It has its own
 /// thread, so that a long queue of actors cannot delay a ping.

@@ -19,7 +19,7 @@ const settings::setting* stored_row(const settings::table& table, std::string_vi
   return found == table.rows().end() || found->needed_by.empty() ? nullptr : &*found;
 }
 
-settings::text_or_error parse_setting(const std::string& name, const std::string& value) {
+error_or<std::string> parse_setting(const std::string& name, const std::string& value) {
   process_config scratch;
   const auto table = bind_settings(scratch);
   const auto& row = *stored_row(table, name);
@@ -57,7 +57,7 @@ const stored_settings::catalog& settings_catalog() {
   return catalog;
 }
 
-settings::text_or_error read_setting(const std::string& name, const std::string& argument) {
+error_or<std::string> read_setting(const std::string& name, const std::string& argument) {
   process_config scratch;
   const auto table = bind_settings(scratch);
   const auto* row = stored_row(table, name);

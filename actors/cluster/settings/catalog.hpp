@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/settings/stored.hpp"
 #include "policies/cluster/settings/catalog.hpp"
+#include "policies/text/error.hpp"
 
 /// Connects the components' table of settings to the values that the cluster stores.
 namespace troupe::actors::cluster {
@@ -10,7 +11,7 @@ namespace stored_settings = policies::stored_settings;
 [[nodiscard]] const stored_settings::catalog& settings_catalog();
 
 /// Returns what the cluster stores for `--NAME=ARGUMENT`. This reads the file that the argument names, if any.
-[[nodiscard]] settings::text_or_error read_setting(const std::string& name, const std::string& argument);
+[[nodiscard]] error_or<std::string> read_setting(const std::string& name, const std::string& argument);
 /// Returns the arguments of the flags with which a host overrides stored settings.
 [[nodiscard]] stored_settings::value_map overriding_flags(process_config config);
 

@@ -1,5 +1,6 @@
 #include "actors/cluster/settings/records.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -11,7 +12,7 @@ std::string settings_report_key(std::uint64_t node) {
   return fmt::format("{}hosts/{}", stored_settings::store_prefix, node);
 }
 
-tl::expected<api::json::object, std::string> open_settings_record(const shards::cipher_ptr& cipher,
+error_or<api::json::object> open_settings_record(const shards::cipher_ptr& cipher,
                                                                   const store::mvcc::key_value& record) {
   return shards::object_of(cipher, record).map([](const api::object_ptr& object) {
     return api::json::object(object->body(), api::json::storage_ptr());

@@ -33,7 +33,7 @@ std::string app_faults::entry::text() const {
   return fmt::format("{}: {}{}", fault, is_pod ? "pod " : "", order.target.empty() ? "all webhooks" : order.target);
 }
 
-means::outcome app_faults::begin(std::uint64_t number, entry fault, const means& how, apiserver::injected_faults& api) {
+error_or<> app_faults::begin(std::uint64_t number, entry fault, const means& how, apiserver::injected_faults& api) {
   if (active_.size() >= app_faults_max)
     return tl::unexpected(fmt::format("too many active faults (the limit is {})", app_faults_max));
   // A harness that follows a selector must not inject its fault again after `troupe chaos heal`.

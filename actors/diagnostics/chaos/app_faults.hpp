@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/diagnostics/chaos/means.hpp"
+#include "policies/text/error.hpp"
 #include <deque>
 #include <map>
 
@@ -20,7 +21,7 @@ public:
   };
 
   /// Replaces an active fault with the same ID and target.
-  [[nodiscard]] means::outcome begin(std::uint64_t number, entry fault, const means& how,
+  [[nodiscard]] error_or<> begin(std::uint64_t number, entry fault, const means& how,
                                      apiserver::injected_faults& api);
   void end(std::uint64_t number);
   /// Ends the faults whose orders have this ID. The result has their "hits", the UIDs of the pods whose helper

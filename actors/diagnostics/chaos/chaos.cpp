@@ -45,14 +45,14 @@ void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each)
       static_cast<void>(slow(caf::actor_cast<caf::actor>(a), each, milliseconds(what.for_ms)));
 }
 
-chaos_state::outcome chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
+error_or<> chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
   if (under_way.size() >= faults_max)
     return tl::unexpected(fmt::format("too many active faults (the limit is {})", faults_max));
   if (std::find(what.addresses.begin(), what.addresses.end(), config.node_ip) != what.addresses.end())
     return tl::unexpected(std::string("the node cannot be partitioned from a node that has the same IP address"));
   auto number = ++last;
   milliseconds time(what.for_ms);
-  outcome done;
+  error_or<> done;
   const bool ways = chaos_rules::of_ways(what.what);
   const bool late = ways || what.what == fault_kind::crash || what.what == fault_kind::pause;
   if (what.what == fault_kind::container_kill) done = config.how.kill_container(chance);
@@ -100,7 +100,7 @@ json::object chaos_state::begin_on_app(const json::object& question, const std::
   return {{"done", entry.text()}};
 }
 
-chaos_state::outcome chaos_state::begin_entry(const app_faults::entry& entry) {
+error_or<> chaos_state::begin_entry(const app_faults::entry& entry) {
   auto begun = on_apps.begin(++last, entry, config.how, *config.where->api);
   if (on_apps.active().contains(last))
     self->delayed_send(self, milliseconds(entry.order.for_ms), stop_atom::value, last);
@@ -167,7 +167,7 @@ json::object chaos_state::answer(const json::object& question) {
   std::string by(api::string_at(question, {"by"}));
   if (what == "begin") {
     auto wanted = chaos_rules::read_order(question);
-    auto begun = wanted ? begin(*wanted, by) : outcome(tl::unexpect, wanted.error());
+    auto begun = wanted ? begin(*wanted, by) : error_or<>(tl::unexpect, wanted.error());
     if (!begun) return {{"error", begun.error()}};
     return {{"done", chaos_rules::describe(*wanted)}};
   }

@@ -6,6 +6,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <chrono>
 #include <map>
@@ -23,12 +24,11 @@ struct chaos_config {
 struct chaos_state {
   static inline const char* name = "chaos";
   using self_pointer = stateful<chaos_state, chaos_actor::base>*;
-  using outcome = tl::expected<void, std::string>;
   explicit chaos_state(self_pointer s) : self(s) {}
   ~chaos_state() { heal(); } ///< Nothing that it has begun outlives it.
 
   [[nodiscard]] api::json::object answer(const api::json::object& question);
-  [[nodiscard]] outcome begin(const policies::chaos::order& what, const std::string& by);
+  [[nodiscard]] error_or<> begin(const policies::chaos::order& what, const std::string& by);
   /// What an answer could not get out of: it begins after that.
   void begin_late(std::uint64_t number);
   void end(std::uint64_t number);
@@ -54,7 +54,7 @@ struct chaos_state {
   bool retry_scheduled = false;
 
 private:
-  [[nodiscard]] outcome begin_entry(const app_faults::entry& entry);
+  [[nodiscard]] error_or<> begin_entry(const app_faults::entry& entry);
   [[nodiscard]] api::json::object begin_on_app(const api::json::object& question, const std::string& by);
   /// Makes disk and clock as wrong as the faults that are under way want.
   void adjust() const;

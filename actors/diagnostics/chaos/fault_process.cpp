@@ -22,7 +22,7 @@ text::command_line helper_command(const std::vector<std::string>& command, const
 
 } // namespace
 
-tl::expected<means::end_function, std::string> start_fault_process(const std::string& instance,
+error_or<means::end_function> start_fault_process(const std::string& instance,
                                                                    const std::vector<std::string>& command,
                                                                    const policies::chaos::app::order& fault) {
   auto path = fmt::format("/run/{}XXXXXX", record_prefix(instance));
@@ -51,8 +51,8 @@ tl::expected<means::end_function, std::string> start_fault_process(const std::st
   });
 }
 
-means::outcome undo_abandoned_faults(const std::string& instance, const std::vector<std::string>& command) {
-  means::outcome result;
+error_or<> undo_abandoned_faults(const std::string& instance, const std::vector<std::string>& command) {
+  error_or<> result;
   const auto prefix = record_prefix(instance);
   for (const auto& name : runtime::files::names("/run")) {
     if (!name.starts_with(prefix)) continue;

@@ -14,7 +14,6 @@
 namespace troupe::actors::chaos {
 
 namespace nftables = net::nftables;
-using failure = tl::unexpected<std::string>;
 using std::chrono::milliseconds;
 
 namespace {
@@ -22,7 +21,7 @@ namespace {
 /// A keeper is done soon after its time.
 constexpr milliseconds patience{10'000};
 
-means::outcome hold(const std::vector<std::string>& helper, milliseconds time) {
+error_or<> hold(const std::vector<std::string>& helper, milliseconds time) {
   auto keeper = text::command_line::trusted(helper);
   keeper.add({"hold", std::to_string(::getpid()), std::to_string(time.count())});
   // The kernel resumes this process if the helper dies after it has stopped it.
@@ -40,14 +39,14 @@ means::outcome hold(const std::vector<std::string>& helper, milliseconds time) {
   return {};
 }
 
-means::outcome change_rules(const std::string& commands) {
+error_or<> change_rules(const std::string& commands) {
   if (!nftables::permitted()) return failure("the node cannot program nftables because it does not run as root");
   auto done = nftables::client().run(commands);
   if (!done) return failure(done.error());
   return {};
 }
 
-means::outcome kill_container(const std::string& instance, random_source& chance) {
+error_or<> kill_container(const std::string& instance, random_source& chance) {
   auto all = runtime::living_containers();
   std::erase_if(all, [&](auto& c) { return c.instance != instance; });
   if (all.empty()) return failure("no container is running on the node");

@@ -2,6 +2,7 @@
 #include "actors/apiserver/interface/injected_faults.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "policies/diagnostics/chaos/app/order.hpp"
+#include "policies/text/error.hpp"
 #include "storage/log/ailing_log.hpp"
 #include <atomic>
 #include <chrono>
@@ -9,7 +10,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::chaos {
@@ -26,23 +26,22 @@ struct seams {
 
 /// What is done to the process and its machine; tests have others. These block.
 struct means {
-  using outcome = tl::expected<void, std::string>;
   std::function<void()> crash;
   /// The process stands still, all of it, and somebody else wakes it.
-  std::function<outcome(std::chrono::milliseconds)> hold;
+  std::function<error_or<>(std::chrono::milliseconds)> hold;
   /// By number; both ways or only what is sent; all packets or a share.
-  std::function<outcome(std::uint64_t, const std::vector<std::string>&, bool both, std::chrono::milliseconds,
+  std::function<error_or<>(std::uint64_t, const std::vector<std::string>&, bool both, std::chrono::milliseconds,
                         std::uint32_t percent)>
     cut;
   /// Fine if there is nothing to mend; else the error says why rules can't be changed.
-  std::function<outcome(std::uint64_t)> mend;
+  std::function<error_or<>(std::uint64_t)> mend;
   /// One that chance picks.
-  std::function<outcome(random_source&)> kill_container;
+  std::function<error_or<>(random_source&)> kill_container;
   /// Ends a fault, and must be called once. Returns its hits, or nothing if its helper process did not last.
   using end_function = std::function<std::optional<std::int64_t>()>;
-  std::function<tl::expected<end_function, std::string>(const policies::chaos::app::order&)> disturb_pod;
+  std::function<error_or<end_function>(const policies::chaos::app::order&)> disturb_pod;
   /// Undoes the faults on pods that their helper processes left behind.
-  std::function<outcome()> undo_abandoned = [] { return outcome(); };
+  std::function<error_or<>()> undo_abandoned = [] { return error_or<>(); };
 };
 
 /// `command` is `troupe chaos`, whose subcommands `hold` and `disturb` carry out faults from outside this process.

@@ -21,7 +21,7 @@ void refuse(const net::http::responder& to, int code, std::string reason, std::s
 
 } // namespace
 
-tl::expected<net::http::server*, std::string> window::server(bool refuses) {
+error_or<net::http::server*> window::server(bool refuses) {
   std::lock_guard guard(mutex_);
   auto& slot = refuses ? refusing_ : server_;
   if (slot) return slot.get();
@@ -40,7 +40,7 @@ void window::receive(const net::link::connection_ptr& c) {
   auto& subject = c->peer();
   auto may = visitor_of({subject.common_name, subject.organizations, subject.dns_names}, host_);
   auto to = server(may == visitor::refused);
-  auto local = to ? c->relay() : tl::expected<int, std::string>(tl::make_unexpected(to.error()));
+  auto local = to ? c->relay() : error_or<int>(tl::make_unexpected(to.error()));
   if (!local) {
     spdlog::warn("inspector: visitor_not_served address={} why=\"{}\"", c->address(), local.error());
     return c->close();

@@ -3,6 +3,7 @@
 #include "net/http/server.hpp"
 #include "net/link/endpoint.hpp"
 #include "policies/framework/identity.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <mutex>
 
@@ -24,7 +25,7 @@ public:
 private:
   void ask(net::http::request r, net::http::responder to) const;
   /// Who will be refused has a server of his own, so that he takes nobody's place.
-  [[nodiscard]] tl::expected<net::http::server*, std::string> server(bool refuses);
+  [[nodiscard]] error_or<net::http::server*> server(bool refuses);
 
   const policies::cluster::node_identity host_;
   mutable std::mutex mutex_;

@@ -3,6 +3,7 @@
 #include "actors/cluster/lifecycle/node_join.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::simulation {
 
@@ -27,8 +28,8 @@ caf::behavior https_call(stateful<https_call_state>* self, caf::timespan timeout
           }};
 }
 
-task<cluster::cluster_result> result_of(actor_core& caller, caf::actor call,
-                                        std::shared_ptr<cluster::cluster_result> result) {
+task<error_or<cluster_response>> result_of(actor_core& caller, caf::actor call,
+                                        std::shared_ptr<error_or<cluster_response>> result) {
   constexpr caf::timespan timeout = std::chrono::hours(1);
   co_await send_request(caller, call, timeout, call_atom::value).as<bool>();
   co_return *result;
@@ -50,10 +51,10 @@ public:
   cluster::node_stores& stores() override { return *this; }
   std::chrono::system_clock::time_point now() override { return clock_.now(); }
   guarded_clock* clock() override { return &clock_; }
-  task<cluster::cluster_result> send(actor_core* caller, cluster::cluster_request request) override {
-    const auto result = std::make_shared<cluster::cluster_result>(tl::unexpect, "timed out");
+  task<error_or<cluster_response>> send(actor_core* caller, cluster::cluster_request request) override {
+    const auto result = std::make_shared<error_or<cluster_response>>(tl::unexpect, "timed out");
     const std::function begin = [this, request, result](const weak_handle<>& call) {
-      wires_.call(port_, request, [call, result](const cluster::cluster_result& received) {
+      wires_.call(port_, request, [call, result](const error_or<cluster_response>& received) {
         *result = received;
         call.notify(close_atom::value);
       });

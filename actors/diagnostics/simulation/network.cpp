@@ -27,7 +27,7 @@ public:
   }
   const net::link::peer_subject& peer() const noexcept override { return peer_; }
   std::string address() const override { return wire_->ends[1 - side_].process->address + ":6440"; }
-  tl::expected<int, std::string> attach(net::link::judge j, std::function<void()> closed) override {
+  error_or<int> attach(net::link::judge j, std::function<void()> closed) override {
     auto& mine = wire_->ends[side_];
     if (!mine.open) return tl::make_unexpected("the connection is closed");
     mine.handle = ++network_.handles_;
@@ -129,12 +129,12 @@ void network::close_untrusted(const process_ptr& process) {
 }
 
 void network::call(const process_ptr& from, const cluster::cluster_request& request,
-                   const std::function<void(const cluster::cluster_result&)>& done) {
+                   const std::function<void(const error_or<cluster_response>&)>& done) {
   const auto address = request.server.host == "127.0.0.1" ? from->address : request.server.host;
   const auto found = std::ranges::find_if(processes_, [&](const auto& p) { return p.second->address == address; });
   if (found == processes_.end()) return done(tl::unexpected<std::string>("connection refused"));
   const auto to = found->second;
-  const auto respond = [=, this](const cluster::cluster_result& result) {
+  const auto respond = [=, this](const error_or<cluster_response>& result) {
     const auto resent = sent_again(to->node, from->node, resend_min);
     after(delay() + resent, [=, this] {
       if (alive(from) && !to->paused && !is_cut(to->node, from->node)) done(result);

@@ -5,6 +5,7 @@
 #include "net/link/basp_filter.hpp"
 #include "policies/diagnostics/chaos/chance.hpp"
 #include "policies/framework/identity.hpp"
+#include "policies/text/error.hpp"
 #include <caf/io/network/test_multiplexer.hpp>
 #include <caf/io/scribe.hpp>
 #include <caf/timespan.hpp>
@@ -84,7 +85,7 @@ public:
   void close_untrusted(const process_ptr& process);
   /// Sends a request to an API server. `done` is not called if the request or its response is lost.
   void call(const process_ptr& from, const cluster::cluster_request& request,
-            const std::function<void(const cluster::cluster_result&)>& done);
+            const std::function<void(const error_or<cluster_response>&)>& done);
   /// Takes what processes have written since. True if there was anything.
   bool collect(moment now);
   /// When the next thing arrives that nothing holds up; `never` if nothing is under way.

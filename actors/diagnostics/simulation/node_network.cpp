@@ -7,6 +7,7 @@
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/proxy/wireguard/mesh_actor.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
@@ -81,7 +82,7 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
   dns::dns_config d;
   d.domain = c.domain;
   d.address = c.dns_address;
-  auto start = [view]() -> tl::expected<dns::running_server, std::string> {
+  auto start = [view]() -> error_or<dns::running_server> {
     view->names = nullptr;
     return dns::running_server{
         [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); }};

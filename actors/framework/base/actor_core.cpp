@@ -1,6 +1,8 @@
 #include "actors/framework/base/actor_core.hpp"
 #include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/envelope.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/insight.hpp"
 #include "actors/framework/base/observe.hpp"
 #include "actors/framework/base/successor.hpp"
 #include <caf/actor.hpp>
@@ -75,9 +77,26 @@ caf::invoke_message_result actor_core::handle(caf::mailbox_element& mail) {
   handler_timer timer{probe_};
   if (mail.mid.is_response() && deadlines_.arrived(self_, mail.mid)) return caf::invoke_message_result::consumed;
   if (mail.mid.is_async() && handle_provider(mail.content())) return caf::invoke_message_result::consumed;
-  const auto result = self_.scheduled_actor::consume(mail);
+  const auto result = dispatch(mail);
   timer.consumed = result != caf::invoke_message_result::skipped;
   return result;
+}
+
+caf::invoke_message_result actor_core::dispatch(caf::mailbox_element& mail) {
+  if (mail.sender.get() != self_.ctrl() || !mail.content().match_elements<scheduled_call>())
+    return self_.scheduled_actor::consume(mail);
+  if (probe_.inside->awaits_response(self_)) return caf::invoke_message_result::skipped;
+  self_.current_mailbox_element(&mail);
+  mail.content().get_as<scheduled_call>(0).run();
+  return caf::invoke_message_result::consumed;
+}
+
+void actor_core::after(const char* name, caf::timespan delay, std::function<void()> callback) {
+  timers_.add(self_, delay, caf::make_message_id(), make_envelope(scheduled_call{name, std::move(callback)}));
+}
+
+void actor_core::defer(const char* name, std::function<void()> callback) {
+  send(&self_, make_envelope(scheduled_call{name, std::move(callback)}));
 }
 
 void actor_core::on_provider(std::string_view role, provider_callback changed) {

@@ -37,6 +37,11 @@ public:
   void on_exit();
   void monitor(caf::abstract_actor* target) { monitors_.add(self_, target); }
 
+  /// Runs `callback` in this actor after `delay`, unless the actor has exited. Traces show `name`, which is a literal.
+  void after(const char* name, caf::timespan delay, std::function<void()> callback);
+  /// Runs `callback` after the messages that are in the mailbox now.
+  void defer(const char* name, std::function<void()> callback);
+
   // A null receiver drops a one-way message and fails a request.
   void send(caf::abstract_actor* to, caf::message message);
   void delayed_send(caf::abstract_actor* to, caf::timespan delay, caf::message message);
@@ -55,6 +60,7 @@ public:
 private:
   bool handle_provider(const caf::type_erased_tuple& message);
   caf::invoke_message_result handle(caf::mailbox_element& mail);
+  caf::invoke_message_result dispatch(caf::mailbox_element& mail);
   caf::error crash(std::exception_ptr& thrown);
 
   caf::scheduled_actor& self_;

@@ -18,6 +18,8 @@ struct insight {
   bool (*observed_by)(caf::local_actor& self, const caf::actor_addr& who, bool by_link);
   /// Tells each message that waits, also those that it holds back. By its own thread alone.
   void (*each_waiting)(caf::local_actor& self, const std::function<void(const caf::mailbox_element&)>& tell);
+  /// Whether the actor holds back all messages until a response arrives.
+  bool (*awaits_response)(caf::local_actor& self);
 };
 
 /// Whom an actor has to do with, by their ids. Who observes it from another process is not known here.

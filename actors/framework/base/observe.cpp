@@ -1,6 +1,7 @@
 #include "actors/framework/base/observe.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/base/timers.hpp"
 #include "actors/framework/base/trace_session.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/atom.hpp>
@@ -95,6 +96,7 @@ const std::string& type_of(const caf::type_erased_tuple& content) {
   using signature = std::array<std::uint64_t, known_elements>;
   thread_local std::map<signature, std::string> known_texts;
   thread_local std::string other;
+  if (content.match_elements<scheduled_call>()) return other = content.get_as<scheduled_call>(0).name;
   if (content.size() > known_elements || known_texts.size() >= known_max) return other = make_type_text(content);
   signature of{};
   for (std::size_t i = 0; i < content.size(); ++i) {

@@ -13,6 +13,7 @@
 #include <caf/message_view.hpp>
 #include <caf/sec.hpp>
 #include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 #include <chrono>
 
 #ifdef __SANITIZE_THREAD__ // The library is not instrumented: tell the sanitizer about the hand-over of mail.
@@ -44,6 +45,17 @@ public:
     check_one_way<Handle, Ts...>();
     core_.delayed_send(internal::receiver(to), delay, make_envelope(std::forward<Ts>(fields)...));
   }
+
+  /// Sends to a handle that has no type because it came in a released message, such as a subscription.
+  template <class... Ts> void send_untyped(const caf::actor& to, Ts&&... fields) {
+    core_.send(internal::receiver(to), make_envelope(std::forward<Ts>(fields)...));
+  }
+
+  /// See `actor_core`.
+  void after(const char* label, caf::timespan delay, std::function<void()> callback) {
+    core_.after(label, delay, std::move(callback));
+  }
+  void defer(const char* label, std::function<void()> callback) { core_.defer(label, std::move(callback)); }
 
   template <caf::message_priority Priority = caf::message_priority::normal, class Handle, class... Ts>
   auto request(const Handle& to, caf::timespan timeout, Ts&&... fields) {
@@ -114,7 +126,7 @@ private:
     using signature = internal::signature<Handle, Ts...>;
     static_assert(signature::valid, "the receiver does not accept this message");
     static_assert(!caf::statically_typed<Base>() || caf::statically_typed<Handle>(),
-                  "a typed actor must use notify() or request() for an untyped receiver");
+                  "a typed actor must use send_untyped() or request() for an untyped receiver");
     static_assert(caf::is_void_response<typename signature::type>::value ||
                       caf::response_type_unbox<caf::signatures_of_t<Base>, typename signature::type>::valid,
                   "the sender does not accept the response");
@@ -139,12 +151,22 @@ private:
     look(self.get_urgent_queue());
     look(self.get_normal_queue());
   }
-  static constexpr insight inside{observed_by, each_waiting};
+  static bool awaits_response(caf::local_actor& me) {
+    return !static_cast<inspectable&>(me).awaited_responses_.empty();
+  }
+  static constexpr insight inside{observed_by, each_waiting, awaits_response};
 
   actor_core core_;
 };
 
 template <class State, class Base = caf::event_based_actor>
 using stateful = caf::stateful_actor<State, inspectable<Base>>;
+
+/// The interface of an actor that accepts no messages, and only runs tasks, timers and callbacks of its dependencies.
+/// CAF has no empty interface, so it has one message that does nothing.
+using task_actor = caf::typed_actor<caf::reacts_to<caf::atom_constant<caf::atom("noop")>>>;
+[[nodiscard]] inline task_actor::behavior_type no_messages() {
+  return {[](caf::atom_constant<caf::atom("noop")>) {}};
+}
 
 } // namespace troupe::actors

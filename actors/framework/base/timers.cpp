@@ -1,8 +1,23 @@
 #include "actors/framework/base/timers.hpp"
+#include "actors/framework/base/actor_core.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/scheduled_actor.hpp>
 
 namespace troupe::actors {
+
+void actor_timer::restart(caf::timespan delay) {
+  pending_ = std::make_shared<bool>();
+  owner_.after(call_.name, delay, [this, pending = std::weak_ptr(pending_)] {
+    if (pending.expired()) return;
+    cancel();
+    const auto callback = call_.run; // It may destroy this timer.
+    callback();
+  });
+}
+
+void actor_timer::start(caf::timespan delay) {
+  if (!pending_) restart(delay);
+}
 
 void timer_table::add(caf::scheduled_actor& self, caf::timespan delay, caf::message_id id, caf::message content) {
   const auto timeout = self.new_request_id(caf::message_priority::normal).response_id();

@@ -1,13 +1,13 @@
 #pragma once
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/promise.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::runtime {
 
 /// Responds with success, or with the error of `done`.
-inline void fulfil(const response_promise<void>& promise, const tl::expected<void, std::string>& done,
+inline void fulfil(const response_promise<void>& promise, const error_or<>& done,
                    errc code = errc::runtime_failed) {
   if (done)
     promise.deliver();

@@ -73,7 +73,7 @@ bool is_file_name(std::string_view name) {
 
 const file_format ca_bundle_format{ca_bundle_error};
 
-text_or_error read_setting_file(const std::string& path) {
+error_or<std::string> read_setting_file(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error))
     return tl::unexpected(fmt::format("{}: {}", path, error ? error.message() : "not a regular file"));
@@ -87,13 +87,13 @@ text_or_error read_setting_file(const std::string& path) {
   return bytes;
 }
 
-text_or_error stored_value(const setting& row, const std::string& argument) {
+error_or<std::string> stored_value(const setting& row, const std::string& argument) {
   if (row.is_host_path() && !argument.empty() && argument != "-") return std::filesystem::absolute(argument).string();
   if (!row.format || argument.empty()) return argument;
   return row.format->read ? row.format->read(argument) : read_setting_file(argument);
 }
 
-tl::expected<std::map<std::string, std::string>, std::string> directory_files(const std::string& content) {
+error_or<std::map<std::string, std::string>> directory_files(const std::string& content) {
   const auto document = policies::documents::read_object(content);
   if (!document) return tl::unexpected<std::string>("the value must be a YAML mapping from paths to file contents");
   std::map<std::string, std::string> out;

@@ -1,12 +1,10 @@
 #pragma once
 #include "actors/framework/settings/table.hpp"
+#include "policies/text/error.hpp"
 #include <set>
-#include <tl/expected.hpp>
 
 /// Support for the rows that the cluster stores.
 namespace troupe::actors::settings {
-
-using text_or_error = tl::expected<std::string, std::string>;
 
 /// Says where the values of a configuration come from. It is one of the configuration's options.
 struct value_origins {
@@ -27,11 +25,11 @@ struct file_format {
 extern const file_format ca_bundle_format;
 
 /// Reads a regular file as UTF-8. A pipe is rejected, because its component could not read it again.
-[[nodiscard]] text_or_error read_setting_file(const std::string& path);
+[[nodiscard]] error_or<std::string> read_setting_file(const std::string& path);
 /// Returns what the cluster stores for a flag with this argument.
-[[nodiscard]] text_or_error stored_value(const setting& row, const std::string& argument);
+[[nodiscard]] error_or<std::string> stored_value(const setting& row, const std::string& argument);
 /// Parses the content of a directory. Each path has the form DIRECTORY/FILE.
-[[nodiscard]] tl::expected<std::map<std::string, std::string>, std::string> directory_files(const std::string& content);
+[[nodiscard]] error_or<std::map<std::string, std::string>> directory_files(const std::string& content);
 /// Validates `value` as the flag would, and sets the row's field. Returns an error, or an empty string.
 [[nodiscard]] std::string assign(const setting& row, std::string value);
 

@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "net/csi/client.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <spdlog/spdlog.h>
@@ -218,7 +219,7 @@ task<> driver_registry::check_limit(driver_ptr d) {
 
 task<> driver_registry::update_limit(driver_ptr d) {
   if (!drivers_.contains(d->about.name) || std::exchange(limits_[d->about.name].busy, true)) co_return;
-  net::csi::answer<net::csi::v1::NodeGetInfoResponse> info;
+  error_or<net::csi::v1::NodeGetInfoResponse> info;
   const auto read_info = [&] { info = d->client->call(net::csi::v1::NodeGetInfoRequest{}); };
   co_await workers_.run(d->about.name, read_info);
   const auto current = find(d->about.name);

@@ -9,6 +9,7 @@
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/kubelet/volumes/node_expansion.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -180,7 +181,7 @@ task<> drivers_state::expand(kubelet::volume_use use) {
   const auto started = policies::node::expansion_started(*claim);
   claim = co_await write_claim_status(api, claim, started);
   const mount_order order{config.home, config.node, share(use), by, {}, {}, secrets};
-  outcome<void> result;
+  error_or<> result;
   const auto call_driver = [&] { result = grow(order); };
   co_await workers->run(volumes::unique_name(*volume), call_driver);
   auto body = result ? api::json::object(claim->body(), api::json::storage_ptr())
@@ -247,7 +248,7 @@ task<std::string> drivers_state::release_volume(const held_volume& volume) {
   const auto unique = volumes::unique_name(volume.driver, volume.handle);
   const auto home = config.home;
   driver_ptr by;
-  outcome<bool> left_node;
+  error_or<bool> left_node;
   const auto find_driver = [&] { by = registry->find(volume.driver); };
   const auto call_driver = [&] { left_node = release(home, volume, by.get()); };
   co_await workers->run(unique, find_driver, call_driver);

@@ -57,7 +57,7 @@ void create_record(const std::string& directory, const std::string& mount_point,
 /// Calls the driver, and records whether the call must be undone. A driver that rejects a volume, such as one that does
 /// not exist, may also reject every call to undo it. The pod could then never be deleted.
 template <class Request>
-outcome<void> mount_and_record(const driver& by, const Request& request, const std::string& directory) {
+error_or<> mount_and_record(const driver& by, const Request& request, const std::string& directory) {
   auto record = read_record(directory);
   const bool is_first = record.contains(mounted_key);
   record[mounted_key] = "uncertain";
@@ -147,7 +147,7 @@ text_map pod_attributes(const mount_order& o) {
 }
 
 /// File work throws; a user is told the same either way.
-template <class T, class Work> outcome<T> guarded(Work work) {
+template <class T, class Work> error_or<T> guarded(Work work) {
   try {
     return work();
   } catch (const std::exception& e) {
@@ -172,7 +172,7 @@ std::string directory_of(const kubelet::volume_use& use) {
   return fmt::format("{}/volumes/kubernetes.io~csi/{}", use.directory, use.what.volume->name());
 }
 
-outcome<std::optional<driver>> meet(const std::string& socket) {
+error_or<std::optional<driver>> meet(const std::string& socket) {
   net::csi::client door(socket);
   auto info = door.call(net::csi::registration::InfoRequest{});
   if (!info) return tl::unexpected(std::move(info.error()));
@@ -208,7 +208,7 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   return out;
 }
 
-outcome<void> welcome(const std::string& socket, const std::string& problem) {
+error_or<> welcome(const std::string& socket, const std::string& problem) {
   net::csi::registration::RegistrationStatus status;
   status.set_plugin_registered(problem.empty());
   status.set_error(problem);
@@ -216,8 +216,8 @@ outcome<void> welcome(const std::string& socket, const std::string& problem) {
   return {};
 }
 
-outcome<void> stage(const mount_order& o, bool already_staged) {
-  return guarded<void>([&]() -> outcome<void> {
+error_or<> stage(const mount_order& o, bool already_staged) {
+  return guarded<void>([&]() -> error_or<> {
     auto handle = handle_in(o);
     auto& name = o.by->about.name;
     bool persistent = o.use->what.claim != nullptr;
@@ -250,8 +250,8 @@ outcome<void> stage(const mount_order& o, bool already_staged) {
   });
 }
 
-outcome<std::string> publish(const mount_order& o) {
-  return guarded<std::string>([&]() -> outcome<std::string> {
+error_or<std::string> publish(const mount_order& o) {
+  return guarded<std::string>([&]() -> error_or<std::string> {
     auto handle = handle_in(o);
     auto target = target_of(directory_of(*o.use));
     v1::NodePublishVolumeRequest r;
@@ -275,7 +275,7 @@ outcome<std::string> publish(const mount_order& o) {
   });
 }
 
-outcome<void> grow(const mount_order& o) {
+error_or<> grow(const mount_order& o) {
   if (!o.by->expands) return {};
   auto handle = handle_in(o);
   v1::NodeExpandVolumeRequest r;
@@ -304,8 +304,8 @@ std::vector<held_volume> held_by(const std::string& pod_directory) {
   return out;
 }
 
-outcome<bool> release(const std::string& home, const held_volume& volume, const driver* by) {
-  return guarded<bool>([&]() -> outcome<bool> {
+error_or<bool> release(const std::string& home, const held_volume& volume, const driver* by) {
+  return guarded<bool>([&]() -> error_or<bool> {
     const kubelet::standard_directory standard(home);
     // The bind mount of a subPath would keep the file system in use while the driver disconnects its device.
     const auto sub_paths = volume.pod + "/containers";

@@ -3,19 +3,18 @@
 #include "net/csi/client.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/kubelet/volumes/node_drivers.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// The steps by which a driver brings volumes to pods and takes them away. All of them block, may be repeated, and keep
 /// what the next ones must know in files beside the mounts, as kubelets do. Errors are texts for users.
 namespace troupe::actors::csi {
 
-template <class T> using outcome = tl::expected<T, std::string>;
 using text_map = std::map<std::string, std::string>;
 
 /// A driver that has registered.
@@ -31,9 +30,9 @@ struct driver {
 /// Why a volume waits whose driver has not.
 [[nodiscard]] std::string unregistered(std::string_view driver_name);
 /// Asks who listens there; nothing if it is no driver of volumes.
-[[nodiscard]] outcome<std::optional<driver>> meet(const std::string& socket);
+[[nodiscard]] error_or<std::optional<driver>> meet(const std::string& socket);
 /// Tells it whether it is in use now.
-[[nodiscard]] outcome<void> welcome(const std::string& socket, const std::string& problem);
+[[nodiscard]] error_or<> welcome(const std::string& socket, const std::string& problem);
 
 /// What brings one volume to one pod.
 struct mount_order {
@@ -50,11 +49,11 @@ struct mount_order {
 /// Where the volume lies below the pod's directory.
 [[nodiscard]] std::string directory_of(const kubelet::volume_use& use);
 /// Holds the volume for the pod, and makes it ready for the node if the driver does that.
-[[nodiscard]] outcome<void> stage(const mount_order& order, bool already_staged);
+[[nodiscard]] error_or<> stage(const mount_order& order, bool already_staged);
 /// Gives the path of the volume's root.
-[[nodiscard]] outcome<std::string> publish(const mount_order& order);
+[[nodiscard]] error_or<std::string> publish(const mount_order& order);
 /// Lets the file system follow the size of the volume.
-[[nodiscard]] outcome<void> grow(const mount_order& order);
+[[nodiscard]] error_or<> grow(const mount_order& order);
 
 /// A volume that was brought to a pod, or was about to.
 struct held_volume {
@@ -66,7 +65,7 @@ struct held_volume {
 [[nodiscard]] std::vector<held_volume> held_by(const std::string& pod_directory);
 /// Takes it from the pod; true if that was the last one and the volume has left the node. `by` is null if the
 /// driver is not registered, which is an error only if it may have mounted the volume.
-[[nodiscard]] outcome<bool> release(const std::string& home, const held_volume& volume, const driver* by);
+[[nodiscard]] error_or<bool> release(const std::string& home, const held_volume& volume, const driver* by);
 /// `policies::volumes::unique_name` of all that the node holds.
 [[nodiscard]] std::vector<std::string> held_here(const std::string& home);
 

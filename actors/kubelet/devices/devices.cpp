@@ -11,6 +11,7 @@
 #include "policies/framework/events/causes.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
+#include "policies/text/error.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
@@ -68,7 +69,7 @@ api::json::object describe_devices(const manager_state& s) {
 }
 
 /// Fails if another pod uses devices of `resource` that the ledger does not list, because those may be any of them.
-tl::expected<void, std::string> check_records(const manager_state& s, const rules::asker& who,
+error_or<> check_records(const manager_state& s, const rules::asker& who,
                                               const std::string& resource, const kubelet::pod_list& running) {
   if (s.ledger.has(who.pod, who.container, resource)) return {};
   for (const auto& other : running) {

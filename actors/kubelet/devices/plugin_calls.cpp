@@ -53,7 +53,7 @@ json::object document_of(const ::v1beta1::ContainerAllocateResponse& answer) {
           {"cdiDevices", std::move(names)}};
 }
 
-net::devices::answer<rules::id_set> preferred_devices(net::devices::client& plugin, const rules::choice& candidates) {
+error_or<rules::id_set> preferred_devices(net::devices::client& plugin, const rules::choice& candidates) {
   ::v1beta1::PreferredAllocationRequest request;
   auto& container = *request.add_container_requests();
   for (const auto* ids : {&candidates.given, &candidates.free})
@@ -74,7 +74,7 @@ template <class T> void add_if_path_is_free(std::vector<T>& all, T added) {
 
 } // namespace
 
-net::devices::answer<plugin_registration> parse_registration(const std::string& request, const std::string& directory) {
+error_or<plugin_registration> parse_registration(const std::string& request, const std::string& directory) {
   ::v1beta1::RegisterRequest parsed;
   if (!parsed.ParseFromString(request)) return tl::make_unexpected("the message is not a valid RegisterRequest");
   if (auto error = registration_error(parsed.version(), parsed.resource_name()); !error.empty())
@@ -85,7 +85,7 @@ net::devices::answer<plugin_registration> parse_registration(const std::string& 
   return plugin_registration{parsed.resource_name(), directory + "/" + parsed.endpoint(), parsed.options()};
 }
 
-net::devices::answer<std::optional<plugin_registration>> register_from_registry(const std::string& socket) {
+error_or<std::optional<plugin_registration>> register_from_registry(const std::string& socket) {
   net::csi::client plugin(socket);
   const auto info = plugin.call(net::csi::registration::InfoRequest{});
   if (!info) return tl::unexpected("GetInfo: " + info.error());
@@ -102,7 +102,7 @@ net::devices::answer<std::optional<plugin_registration>> register_from_registry(
   return plugin_registration{info->name(), info->endpoint().empty() ? socket : info->endpoint()};
 }
 
-net::devices::answer<rules::allocation> allocate_at(net::devices::client& plugin,
+error_or<rules::allocation> allocate_at(net::devices::client& plugin,
                                                     const ::v1beta1::DevicePluginOptions& options,
                                                     const rules::choice& candidates) {
   const bool can_prefer = options.get_preferred_allocation_available() && candidates.given.size() < candidates.count;
@@ -123,7 +123,7 @@ net::devices::answer<rules::allocation> allocate_at(net::devices::client& plugin
 
 bool needs_pre_start(const rules::allocation& allocated) { return api::bool_at(allocated.answer, {"preStart"}); }
 
-net::devices::answer<void> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
+error_or<> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
   ::v1beta1::PreStartContainerRequest request;
   request.mutable_devices_ids()->Add(ids.begin(), ids.end());
   if (const auto done = plugin.call(request); !done)

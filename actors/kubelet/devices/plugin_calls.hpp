@@ -2,6 +2,7 @@
 #include "actors/kubelet/device_plugins.hpp"
 #include "net/devices/client.hpp"
 #include "policies/kubelet/devices/ledger.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 
 /// The device plugin protocol. Functions that take a client or a socket block. Errors are messages for the user.
@@ -13,21 +14,21 @@ struct plugin_registration {
 };
 
 /// Validates a request to the kubelet's socket in `directory`.
-[[nodiscard]] net::devices::answer<plugin_registration> parse_registration(const std::string& request,
+[[nodiscard]] error_or<plugin_registration> parse_registration(const std::string& request,
                                                                            const std::string& directory);
 
 /// Registers the plugin behind a socket in plugins_registry. Returns nothing for another kind of plugin.
-[[nodiscard]] net::devices::answer<std::optional<plugin_registration>>
+[[nodiscard]] error_or<std::optional<plugin_registration>>
 register_from_registry(const std::string& socket);
 
 /// Returns the devices and the plugin's response. The caller fills in the other fields.
-[[nodiscard]] net::devices::answer<policies::devices::allocation>
+[[nodiscard]] error_or<policies::devices::allocation>
 allocate_at(net::devices::client& plugin, const ::v1beta1::DevicePluginOptions& options,
             const policies::devices::choice& candidates);
 
 /// Whether the plugin required PreStartContainer when it allocated the devices.
 [[nodiscard]] bool needs_pre_start(const policies::devices::allocation& allocated);
-[[nodiscard]] net::devices::answer<void> pre_start(net::devices::client& plugin, const policies::devices::id_set& ids);
+[[nodiscard]] error_or<> pre_start(net::devices::client& plugin, const policies::devices::id_set& ids);
 
 /// If several plugins set the same variable or container path, the first one wins, as in Kubernetes.
 void add_to_grant(const policies::devices::allocation& allocated, kubelet::device_grant& grant);

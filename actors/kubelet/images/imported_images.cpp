@@ -5,7 +5,7 @@
 
 namespace troupe::actors::kubelet {
 
-tl::expected<std::set<std::string>, std::string> imported_images(const std::string& data_dir) {
+error_or<std::set<std::string>> imported_images(const std::string& data_dir) {
   std::set<std::string> names;
   std::vector<std::string> archives;
   std::error_code error;

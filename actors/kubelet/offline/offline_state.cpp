@@ -10,6 +10,7 @@
 #include "policies/kubelet/offline/local_addresses.hpp"
 #include "policies/kubelet/offline/saved_objects.hpp"
 #include "policies/kubelet/offline/state_file.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -56,7 +57,7 @@ public:
   /// Returns the saved objects of `types`. A file that cannot be used is reported, and the next write replaces it.
   [[nodiscard]] tables load(const std::vector<api::group_resource>& types, const health::reporter& problems);
   /// After a failure, removes the file if it is outdated, because it could start pods that were deleted.
-  [[nodiscard]] state_disk::outcome save(tables state);
+  [[nodiscard]] error_or<> save(tables state);
   /// Makes the next `save` rewrite the file.
   void request_rewrite() { appendable_ = false; }
 
@@ -94,11 +95,11 @@ state_log::tables state_log::load(const std::vector<api::group_resource>& types,
   return written_;
 }
 
-state_disk::outcome state_log::save(tables state) {
+error_or<> state_log::save(tables state) {
   auto bytes = appendable_ ? offline::encode_changes(written_, state) : std::string();
   const bool rewrite = !appendable_ || bytes_ + bytes.size() > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes);
   if (rewrite) bytes = offline::encode_file(owner_, state);
-  state_disk::outcome done;
+  error_or<> done;
   if (!bytes.empty()) done = rewrite ? disk_->replace(bytes) : disk_->append(bytes);
   appendable_ = done.has_value();
   if (done) {

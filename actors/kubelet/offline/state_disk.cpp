@@ -19,7 +19,7 @@ public:
   explicit state_file(const std::string& data_dir)
       : directory_(data_dir), path_(data_dir + "/" + std::string(offline_state_file)) {}
 
-  tl::expected<std::string, std::string> read() override {
+  error_or<std::string> read() override {
     known_ = stamp();
     if (!files::exists(path_)) return std::string();
     auto bytes = files::read(path_, std::numeric_limits<std::size_t>::max());
@@ -29,13 +29,13 @@ public:
 
   bool is_damaged() override { return stamp() != known_; }
 
-  outcome replace(std::string_view bytes) override {
+  error_or<> replace(std::string_view bytes) override {
     const auto replaced = storage::files::replace(path_, bytes, storage::files::durability::power_failure);
     known_ = stamp();
     return storage::files::with_message(replaced);
   }
 
-  outcome append(std::string_view bytes) override {
+  error_or<> append(std::string_view bytes) override {
     const net::process::fd file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC));
     if (!file) return files::failure("open " + path_);
     while (!bytes.empty()) {
@@ -48,7 +48,7 @@ public:
     return {};
   }
 
-  outcome remove() override {
+  error_or<> remove() override {
     const net::owned::directory data(directory_);
     const std::string name(offline_state_file);
     // An interrupted `replace` leaves the second file.

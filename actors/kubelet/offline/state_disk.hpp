@@ -1,8 +1,8 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::kubelet {
 
@@ -12,16 +12,15 @@ inline constexpr std::string_view offline_state_file = "offline-state";
 /// Stores the bytes of the offline state. All calls block, and a write is durable when it returns.
 class state_disk {
 public:
-  using outcome = tl::expected<void, std::string>;
   virtual ~state_disk() = default;
 
   /// Returns an empty string if nothing is stored.
-  [[nodiscard]] virtual tl::expected<std::string, std::string> read() = 0;
+  [[nodiscard]] virtual error_or<std::string> read() = 0;
   /// After a crash, either the old or the new content is stored.
-  [[nodiscard]] virtual outcome replace(std::string_view bytes) = 0;
+  [[nodiscard]] virtual error_or<> replace(std::string_view bytes) = 0;
   /// After a crash, any part of `bytes` may be stored.
-  [[nodiscard]] virtual outcome append(std::string_view bytes) = 0;
-  [[nodiscard]] virtual outcome remove() = 0;
+  [[nodiscard]] virtual error_or<> append(std::string_view bytes) = 0;
+  [[nodiscard]] virtual error_or<> remove() = 0;
   /// Whether another process has changed or deleted the file since this object last read or wrote it.
   [[nodiscard]] virtual bool is_damaged() = 0;
 };
@@ -38,19 +37,19 @@ struct memory_state_disk final : state_disk {
   bool damaged = false;
 
   bool is_damaged() override { return damaged; }
-  tl::expected<std::string, std::string> read() override { return content; }
-  outcome replace(std::string_view bytes) override {
+  error_or<std::string> read() override { return content; }
+  error_or<> replace(std::string_view bytes) override {
     if (!full) content.clear();
     damaged = damaged && full;
     return append(bytes);
   }
-  outcome append(std::string_view bytes) override {
+  error_or<> append(std::string_view bytes) override {
     if (full) return tl::unexpected(std::string("No space left on device"));
     content += bytes;
     ++writes;
     return {};
   }
-  outcome remove() override {
+  error_or<> remove() override {
     if (read_only) return tl::unexpected(std::string("Read-only file system"));
     content.clear();
     return {};

@@ -5,6 +5,7 @@
 #include "net/process/fd.hpp"
 #include "policies/kubelet/volumes/atomic_layout.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
+#include "policies/text/error.hpp"
 #include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstdio>
@@ -54,7 +55,7 @@ std::optional<volume_files> present_files(const fs::path& root) {
   return out;
 }
 
-void require(const net::owned::outcome& done) {
+void require(const error_or<>& done) {
   if (!done) throw std::runtime_error(done.error());
 }
 

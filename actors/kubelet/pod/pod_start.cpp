@@ -18,6 +18,7 @@
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <optional>
@@ -318,7 +319,7 @@ private:
     return found;
   }
 
-  template <class T> [[nodiscard]] T checked(tl::expected<T, std::string> result) const {
+  template <class T> [[nodiscard]] T checked(error_or<T> result) const {
     if (!result) throw failed(config_error, result.error());
     return std::move(*result);
   }

@@ -3,6 +3,7 @@
 #include "policies/api/release.hpp"
 #include "policies/kubelet/pod/probe.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -12,7 +13,6 @@
 #include <cstring>
 #include <fmt/format.h>
 #include <set>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::kubelet {
 
@@ -70,7 +70,7 @@ header_list request_headers(const network_check& c, const std::string& referer) 
 
 constexpr const char* timed_out = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
 
-tl::expected<answer, std::string> get_http1(connection& wire, const std::string& path, const header_list& headers) {
+error_or<answer> get_http1(connection& wire, const std::string& path, const header_list& headers) {
   auto request = fmt::format("GET {} HTTP/1.1\r\n", path);
   for (const auto& [name, value] : headers)
     request += fmt::format("{}: {}\r\n", name, value);
@@ -84,7 +84,7 @@ tl::expected<answer, std::string> get_http1(connection& wire, const std::string&
   return tl::make_unexpected(!text.empty() ? "malformed HTTP response" : n == 0 ? "EOF" : timed_out);
 }
 
-tl::expected<answer, std::string> get_h2c(connection& wire, const std::string& path, const header_list& headers,
+error_or<answer> get_h2c(connection& wire, const std::string& path, const header_list& headers,
                                           steady::time_point deadline) {
   constexpr std::string_view forbidden[] = {"connection", "keep-alive", "proxy-connection", "transfer-encoding",
                                             "upgrade"};

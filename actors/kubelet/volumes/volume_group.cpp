@@ -1,6 +1,7 @@
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <spdlog/spdlog.h>
 #include <stdexcept>
@@ -10,7 +11,7 @@ namespace troupe::actors::kubelet {
 namespace {
 
 /// The group gets read and write access, and new files in a directory inherit the group.
-net::owned::outcome give(const net::owned::file& file, std::int64_t group) {
+error_or<> give(const net::owned::file& file, std::int64_t group) {
   const auto mode = file.status().st_mode;
   const auto owned = file.set_owner(-1, group);
   const auto opened = file.set_mode((mode | 0660U | (S_ISDIR(mode) ? 02110U : 0U)) & 07777U);

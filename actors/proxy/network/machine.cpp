@@ -18,14 +18,12 @@ namespace policy = policies::network;
 
 namespace {
 
-using outcome = tl::expected<void, std::string>;
-
 bool is_ours(const netlink::route& r, const std::string& instance) {
   return r.protocol == policy::route_protocol && r.metric == policy::route_metric(instance);
 }
 
 /// Neighbours and forwarding entries of the tunnel, joined by hardware address.
-outcome read_peers(const std::string& device, std::set<policy::peer>& out) {
+error_or<> read_peers(const std::string& device, std::set<policy::peer>& out) {
   auto neighbours = netlink::neighbours(device);
   if (!neighbours) return tl::unexpected(neighbours.error());
   auto forwardings = netlink::forwardings(device);
@@ -42,7 +40,7 @@ outcome read_peers(const std::string& device, std::set<policy::peer>& out) {
   return {};
 }
 
-outcome read_device(const netlink::link& l, const std::vector<netlink::address>& addresses, policy::layout& out) {
+error_or<> read_device(const netlink::link& l, const std::vector<netlink::address>& addresses, policy::layout& out) {
   policy::tunnel found{.name = l.name, .hardware = l.hardware, .mtu = l.mtu};
   // A device that is down, or of another kind, equals no wanted one.
   if (l.tunnel && l.up) found.number = l.tunnel->number, found.port = l.tunnel->port, found.local = l.tunnel->local;
@@ -52,7 +50,7 @@ outcome read_device(const netlink::link& l, const std::vector<netlink::address>&
   return read_peers(l.name, out.peers);
 }
 
-outcome make(const policy::tunnel& t) {
+error_or<> make(const policy::tunnel& t) {
   auto done = netlink::make_vxlan(t.name, {t.number, t.port, t.local}, t.hardware, t.mtu);
   if (!done) return done;
   for (const auto& address : t.addresses) {
@@ -66,13 +64,13 @@ outcome make(const policy::tunnel& t) {
   return done;
 }
 
-outcome add(const std::string& device, const policy::peer& p) {
+error_or<> add(const std::string& device, const policy::peer& p) {
   auto done = netlink::put_forwarding(device, {p.hardware, p.node});
   return done ? netlink::put_neighbour(device, {p.address, p.hardware}) : done;
 }
 
-outcome remove(const std::string& device, const policy::peer& p) {
-  outcome done;
+error_or<> remove(const std::string& device, const policy::peer& p) {
+  error_or<> done;
   if (!p.address.unspecified()) done = netlink::remove_neighbour(device, p.address);
   if (done && !p.node.unspecified()) done = netlink::remove_forwarding(device, {p.hardware, p.node});
   return done;
@@ -83,7 +81,7 @@ netlink::route to_kernel(const policy::route& r, const std::string& instance) {
           policy::route_protocol, r.device.empty()};
 }
 
-outcome put(const netlink::route& r, const std::string& device) {
+error_or<> put(const netlink::route& r, const std::string& device) {
   // Without an interface the kernel would look for one by itself.
   if (r.index == 0 && !r.unreachable) return tl::unexpected("the interface " + device + " no longer exists");
   return netlink::put_route(r);
@@ -91,7 +89,7 @@ outcome put(const netlink::route& r, const std::string& device) {
 
 } // namespace
 
-tl::expected<machine_state, std::string> read_machine(const std::string& instance) {
+error_or<machine_state> read_machine(const std::string& instance) {
   auto links = netlink::links();
   if (!links) return tl::unexpected(links.error());
   auto addresses = netlink::addresses();
@@ -120,10 +118,10 @@ tl::expected<machine_state, std::string> read_machine(const std::string& instanc
   return out;
 }
 
-outcome carry_out(const policy::step& step, const std::string& instance) {
+error_or<> carry_out(const policy::step& step, const std::string& instance) {
   auto device = policy::overlay_name(instance);
   return std::visit(
-    [&](auto& s) -> outcome {
+    [&](auto& s) -> error_or<> {
       using kind = std::decay_t<decltype(s)>;
       if constexpr (std::is_same_v<kind, policy::remove_device>) return netlink::remove_link(s.name);
       if constexpr (std::is_same_v<kind, policy::make_device>) return make(s.what);
@@ -136,7 +134,7 @@ outcome carry_out(const policy::step& step, const std::string& instance) {
     step);
 }
 
-tl::expected<kernel_report, std::string> reconcile(const policy::cluster_view& cluster,
+error_or<kernel_report> reconcile(const policy::cluster_view& cluster,
                                                    net::nftables::firewall_memory& filters) {
   auto state = read_machine(cluster.instance);
   if (!state) return tl::unexpected(state.error());
@@ -145,7 +143,7 @@ tl::expected<kernel_report, std::string> reconcile(const policy::cluster_view& c
   out.tunnel = plan.wanted.device.has_value();
   out.needs_tunnel = plan.needs_tunnel;
   out.problems = std::move(plan.problems);
-  auto note = [&](const outcome& done) {
+  auto note = [&](const error_or<>& done) {
     if (!done) out.errors.push_back(done.error());
   };
   net::nftables::passage passage{to_text(cluster.cluster), to_text(cluster.services), cluster.api_port};

@@ -2,8 +2,8 @@
 #include "actors/proxy/network/messages.hpp"
 #include "net/nftables/firewall.hpp"
 #include "policies/proxy/network/layout.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// The network of the calling thread's namespace, as plans see it. Everything here blocks.
@@ -14,15 +14,15 @@ struct machine_state {
   policies::network::layout present; ///< what the instance has in the kernel
 };
 
-[[nodiscard]] tl::expected<machine_state, std::string> read_machine(const std::string& instance);
+[[nodiscard]] error_or<machine_state> read_machine(const std::string& instance);
 
 /// Does one step; `instance` as above.
-[[nodiscard]] tl::expected<void, std::string> carry_out(const policies::network::step& step,
+[[nodiscard]] error_or<> carry_out(const policies::network::step& step,
                                                         const std::string& instance);
 
 /// Reads, plans, and carries out what differs. Also switches forwarding on, and has
 /// packets of pods pass the packet filters.
-[[nodiscard]] tl::expected<kernel_report, std::string> reconcile(const policies::network::cluster_view& cluster,
+[[nodiscard]] error_or<kernel_report> reconcile(const policies::network::cluster_view& cluster,
                                                                  net::nftables::firewall_memory& filters);
 
 /// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not

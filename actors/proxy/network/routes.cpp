@@ -8,6 +8,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -21,7 +22,7 @@ constexpr health::problem_kind routes_not_written{
     "RoutesNotWritten", "Check the node's interfaces, routes and firewall.", std::chrono::seconds(30)};
 
 /// What of the configuration the plans need; an error names what is wrong.
-tl::expected<policy::cluster_view, std::string> view_of(const routes_config& c) {
+error_or<policy::cluster_view> view_of(const routes_config& c) {
   const auto pods = policy::parse_subnets(c.pod_cidr), cluster = policy::parse_subnets(c.cluster_cidr),
              services = policy::parse_subnets(c.service_cidr);
   if (pods.empty()) return tl::unexpected("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");

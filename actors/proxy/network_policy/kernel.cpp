@@ -8,6 +8,7 @@
 #include "net/nftables/client.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/policy_table/commands.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
@@ -21,7 +22,7 @@ constexpr health::problem_kind network_policies_not_checked{
 struct kernel_state {
   static inline const char* name = "network_policy_kernel";
 
-  tl::expected<void, std::string> start_drop_log(const pod_failures::recorder& failures) {
+  error_or<> start_drop_log(const pod_failures::recorder& failures) {
     if (drop_log) return {};
     const auto record = [failures](std::string_view prefix, const net::netlink::logged_packet& packet) {
       const policies::pod_failures::dropped_connection drop{
@@ -31,14 +32,14 @@ struct kernel_state {
     return net::netlink::packet_log::start(record).map([this](auto started) { drop_log = std::move(started); });
   }
 
-  tl::expected<void, std::string> run(const policies::network_policy::change& what) {
+  error_or<> run(const policies::network_policy::change& what) {
     const auto done = client->run(net::policy_table::commands(config, what));
     if (!done) return tl::unexpected(done.error().substr(0, done.error().find('\n')));
     return {};
   }
 
   /// A kernel that lacks the modules for logging must still enforce the policies.
-  tl::expected<void, std::string> create_table(caf::local_actor& self, const policies::network_policy::change& what) {
+  error_or<> create_table(caf::local_actor& self, const policies::network_policy::change& what) {
     const pod_failures::recorder failures(self);
     auto logged = start_drop_log(failures);
     if (logged) {

@@ -1,5 +1,6 @@
 #include "actors/proxy/services/health_ports.hpp"
 #include "net/http/server.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <spdlog/spdlog.h>
 
@@ -11,7 +12,7 @@ struct health_ports::listener {
   std::atomic<std::shared_ptr<const health_check>> answer;
   std::unique_ptr<net::http::server> server; ///< null while the port is somebody else's; ends before `answer`
 
-  tl::expected<void, std::string> open(const std::string& address) {
+  error_or<> open(const std::string& address) {
     net::http::server_config config;
     config.address = address;
     config.port = answer.load()->port;

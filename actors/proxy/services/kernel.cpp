@@ -12,6 +12,7 @@
 #include "net/nftables/purge.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/address.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fstream>
 #include <spdlog/spdlog.h>
@@ -61,7 +62,7 @@ void kernel_state::forget_clients(const net::nftables::change& c) {
   const auto forget = [this](const std::string& list, const auto& commands_for) {
     const auto done = client->run(list).and_then([&](const std::string& listing) {
       const auto commands = commands_for(listing);
-      return commands.empty() ? tl::expected<std::string, std::string>() : client->run(commands);
+      return commands.empty() ? error_or<std::string>() : client->run(commands);
     });
     if (!done) stale_connections.record(*self, "session affinity", done.error());
   };

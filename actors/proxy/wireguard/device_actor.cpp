@@ -11,6 +11,7 @@
 #include "net/process/process.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
@@ -26,13 +27,12 @@ namespace netlink = net::netlink;
 using policies::network::ip_address;
 using policies::services::wireguard_port;
 using policies::wireguard::device_state;
-using outcome = tl::expected<void, std::string>;
 
 /// Lower than every `route_metric`, so the device takes precedence over the route that rejects pod traffic.
 constexpr std::uint32_t device_route_metric = 10'000;
 
 /// Errors never include the standard output, which may contain the private key.
-tl::expected<std::string, std::string> output_of(const text::command_line& argv, std::string_view input = {}) {
+error_or<std::string> output_of(const text::command_line& argv, std::string_view input = {}) {
   const auto done = net::process::run({.argv = argv, .input = input, .limit = std::chrono::seconds(10)});
   if (done.ok()) return std::string(text::trim(done.out));
   const auto error = text::trim(done.err);
@@ -40,7 +40,7 @@ tl::expected<std::string, std::string> output_of(const text::command_line& argv,
   return tl::unexpected(fmt::format("'{} {}' failed: {}", argv.program(), argv.words().at(1), reason));
 }
 
-outcome execute(const text::command_line& argv, std::string_view input = {}) {
+error_or<> execute(const text::command_line& argv, std::string_view input = {}) {
   return output_of(argv, input).map([](const std::string&) {});
 }
 
@@ -65,16 +65,16 @@ void send_probes(const ip_address& source, const std::vector<ip_address>& target
 struct host_device {
   static inline const char* name = "wireguard_device";
 
-  outcome load_key();
-  [[nodiscard]] outcome create() const;
-  [[nodiscard]] outcome prepare_interface() const;
-  [[nodiscard]] tl::expected<device_state, std::string> read();
+  error_or<> load_key();
+  [[nodiscard]] error_or<> create() const;
+  [[nodiscard]] error_or<> prepare_interface() const;
+  [[nodiscard]] error_or<device_state> read();
 
   device_config config;
   std::string interface, private_key, public_key;
 };
 
-outcome host_device::load_key() {
+error_or<> host_device::load_key() {
   if (!public_key.empty()) return {};
   if (auto missing = missing_tools(); !missing.empty()) return tl::unexpected(std::move(missing));
   if (std::error_code error; !std::filesystem::exists(config.key_file, error) && !error) {
@@ -92,7 +92,7 @@ outcome host_device::load_key() {
   return {};
 }
 
-outcome host_device::create() const {
+error_or<> host_device::create() const {
   if (if_nametoindex(interface.c_str()) != 0) return {};
   const auto in_kernel = netlink::make_wireguard(interface);
   if (!in_kernel) return tl::unexpected(in_kernel.error());
@@ -104,7 +104,7 @@ outcome host_device::create() const {
   return execute({"setsid", program, interface});
 }
 
-outcome host_device::prepare_interface() const {
+error_or<> host_device::prepare_interface() const {
   constexpr std::uint32_t underlay_mtu_min = 576, underlay_mtu_max = 9000;
   const auto underlay_mtu =
       std::clamp(network::pod_mtu(config.instance, config.node_ip), underlay_mtu_min, underlay_mtu_max);
@@ -129,13 +129,13 @@ outcome host_device::prepare_interface() const {
                   : netlink::add_address(interface, probe, probe.bits());
 }
 
-tl::expected<device_state, std::string> host_device::read() {
+error_or<device_state> host_device::read() {
   auto state = prepare_interface()
                    .and_then([&] { return load_key(); })
                    .and_then([&] { return output_of({"wg", "show", interface, "dump"}); })
                    .map(policies::wireguard::parse_dump);
   if (!state) return state;
-  outcome done;
+  error_or<> done;
   if (state->public_key != public_key)
     done = execute({"wg", "set", interface, "private-key", "/dev/stdin"}, private_key);
   if (done && state->port != wireguard_port) {
@@ -165,7 +165,7 @@ device_actor::behavior_type host_device_actor(stateful<host_device, device_actor
             text::command_line argv{"wg", "set", s.interface};
             for (const auto& change : changes)
               argv.add({change});
-            const auto done = changes.empty() ? outcome() : execute(argv);
+            const auto done = changes.empty() ? error_or<>() : execute(argv);
             if (!done) return make_error(errc::unavailable, done.error());
             send_probes(policies::wireguard::probe_address(s.config.pods[0]), job.probes);
             return true;

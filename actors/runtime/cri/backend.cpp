@@ -76,12 +76,12 @@ cri_backend::cri_backend(cri_config config, environment_ptr env, std::shared_ptr
     if (auto made = files::make_directories(path, 0700); !made) spdlog::error("cri: {}", made.error());
 }
 
-runtime::backend::outcome cri_backend::save(const sandbox_record& s) const {
+error_or<> cri_backend::save(const sandbox_record& s) const {
   if (auto made = files::make_directories(where_.sandbox(s.status.id), 0700); !made) return made;
   return runtime::write_state(where_.sandbox(s.status.id), s);
 }
 
-runtime::backend::outcome cri_backend::save(const container_record& c) const {
+error_or<> cri_backend::save(const container_record& c) const {
   if (auto made = files::make_directories(where_.container(c.status.id), 0700); !made) return made;
   return runtime::write_state(where_.container(c.status.id), c);
 }
@@ -163,14 +163,14 @@ void cri_backend::switch_network() {
   runtime::finish_network_switch(config_.node);
 }
 
-runtime::backend::outcome cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
+error_or<> cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
 /// The runtime attaches pods by the configuration that it finds in its directory. One that somebody else has put there
 /// is that of a network for the whole cluster, and stays.
-runtime::backend::outcome cri_backend::prepare_network() {
+error_or<> cri_backend::prepare_network() {
   if (config_.node.external_network) {
     const auto problem = network_problem(client_);
-    return problem.empty() ? outcome() : tl::make_unexpected("network is not ready: " + problem);
+    return problem.empty() ? error_or<>() : tl::make_unexpected("network is not ready: " + problem);
   }
   v1::StatusRequest r;
   r.set_verbose(true);
@@ -187,7 +187,7 @@ runtime::backend::outcome cri_backend::prepare_network() {
   }
 }
 
-runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
+error_or<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
   const auto systemd = uses_systemd(client_, config.handler);
   if (!systemd) return tl::unexpected(text_of(systemd.error()));
@@ -229,14 +229,14 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
   return s;
 }
 
-runtime::backend::outcome cri_backend::stop_sandbox(const sandbox_record& s) {
+error_or<> cri_backend::stop_sandbox(const sandbox_record& s) {
   forget(s.status.id);
   v1::StopPodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
   return ignore_missing(client_.call(r));
 }
 
-runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
+error_or<> cri_backend::remove_sandbox(const sandbox_record& s) {
   if (auto stopped = stop_sandbox(s); !stopped) return stopped;
   v1::RemovePodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
@@ -245,7 +245,7 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
   return net::owned::directory(where_.sandboxes()).remove(s.status.id);
 }
 
-runtime::backend::outcome cri_backend::update_qos(const oci::limits_by_cgroup& pods) {
+error_or<> cri_backend::update_qos(const oci::limits_by_cgroup& pods) {
   return runtime::apply_qos(pods, config_.node.all_pods, std::bind_front(apply_pod_cgroup, std::cref(cgroups_)));
 }
 
@@ -262,7 +262,7 @@ bool cri_backend::sandbox_lives(const sandbox_record& s) {
   return status->status().state() == v1::SANDBOX_READY;
 }
 
-runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci::resources& before,
+error_or<> cri_backend::resize(const sandbox_record& s, const oci::resources& before,
                                               const std::vector<container_record>& containers) {
   if (auto fits = runtime::check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
@@ -364,7 +364,7 @@ void cri_backend::end_everything() {
 
 std::vector<std::string> cri_backend::purge_everything() {
   std::vector<std::string> left;
-  auto note = [&](const outcome& done) {
+  auto note = [&](const error_or<>& done) {
     if (!done) left.push_back(done.error());
   };
   if (auto problem = complaint(config_.endpoint); problem.empty()) {

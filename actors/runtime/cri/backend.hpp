@@ -9,6 +9,7 @@
 #include "actors/runtime/network_monitor.hpp"
 #include "net/cri/client.hpp"
 #include "policies/runtime/spec.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,13 +22,13 @@ using runtime::sandbox_record;
 /// A failed call as Go prints it.
 [[nodiscard]] std::string text_of(const net::cri::failure& f);
 
-template <class Response> runtime::backend::outcome outcome_of(const net::cri::answer<Response>& done) {
+template <class Response> error_or<> outcome_of(const net::cri::answer<Response>& done) {
   if (!done) return tl::unexpected(text_of(done.error()));
   return {};
 }
 /// The same, but "not found" is a success.
-template <class Response> runtime::backend::outcome ignore_missing(const net::cri::answer<Response>& done) {
-  return !done && done.error().is(net::cri::code::not_found) ? runtime::backend::outcome() : outcome_of(done);
+template <class Response> error_or<> ignore_missing(const net::cri::answer<Response>& done) {
+  return !done && done.error().is(net::cri::code::not_found) ? error_or<>() : outcome_of(done);
 }
 
 template <class Request> Request container_request(const std::string& id) {
@@ -47,21 +48,21 @@ public:
 
   recovered recover() override;
   std::vector<runtime::condition> conditions() override;
-  outcome keep_ports(const sandbox_record&) override { return {}; } // The runtime's.
-  outcome update_qos(const policies::oci::limits_by_cgroup& pods) override;
-  outcome set_pod_cidr(const std::string& cidr) override;
-  result<sandbox_record> make_sandbox(sandbox_record wanted) override;
-  outcome stop_sandbox(const sandbox_record& s) override;
-  outcome remove_sandbox(const sandbox_record& s) override;
+  error_or<> keep_ports(const sandbox_record&) override { return {}; } // The runtime's.
+  error_or<> update_qos(const policies::oci::limits_by_cgroup& pods) override;
+  error_or<> set_pod_cidr(const std::string& cidr) override;
+  error_or<sandbox_record> make_sandbox(sandbox_record wanted) override;
+  error_or<> stop_sandbox(const sandbox_record& s) override;
+  error_or<> remove_sandbox(const sandbox_record& s) override;
   bool sandbox_lives(const sandbox_record& s) override;
-  outcome resize(const sandbox_record& s, const policies::oci::resources& before,
+  error_or<> resize(const sandbox_record& s, const policies::oci::resources& before,
                  const std::vector<container_record>& containers) override;
-  result<container_record> make_container(const sandbox_record& s, container_record wanted) override;
-  result<container_record> start_container(const container_record& c) override;
-  outcome signal(const container_record& c, int number) override;
+  error_or<container_record> make_container(const sandbox_record& s, container_record wanted) override;
+  error_or<container_record> start_container(const container_record& c) override;
+  error_or<> signal(const container_record& c, int number) override;
   container_record collect(const container_record& c) override;
-  outcome remove_container(const container_record& c) override;
-  outcome rotate_log(const container_record& c, std::uint32_t keep) override;
+  error_or<> remove_container(const container_record& c) override;
+  error_or<> rotate_log(const container_record& c, std::uint32_t keep) override;
   std::vector<runtime::container_usage> stats(const std::vector<sandbox_record>& sandboxes,
                                               const std::vector<container_record>& containers,
                                               runtime::detail wanted) override;
@@ -86,9 +87,9 @@ private:
     std::uint32_t pid = 0; ///< 0: the runtime does not say
     std::uint64_t ticks = 0;
   };
-  outcome save(const sandbox_record& s) const;
-  outcome save(const container_record& c) const;
-  outcome prepare_network();
+  error_or<> save(const sandbox_record& s) const;
+  error_or<> save(const container_record& c) const;
+  error_or<> prepare_network();
   /// Removes the pod's cgroup unless another sandbox uses it.
   void release_cgroup(const sandbox_record& s);
   void remove_own_network_file();

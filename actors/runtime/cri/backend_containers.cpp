@@ -7,6 +7,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -20,7 +21,7 @@ namespace files = runtime::files;
 namespace oci = policies::oci;
 using namespace std::chrono_literals;
 
-runtime::backend::result<container_record> cri_backend::make_container(const sandbox_record& s, container_record c) {
+error_or<container_record> cri_backend::make_container(const sandbox_record& s, container_record c) {
   auto& config = c.status.config;
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   if (std::any_of(config.mounts.begin(), config.mounts.end(), [](auto& m) { return !m.image.empty(); })) {
@@ -61,7 +62,7 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
   return c;
 }
 
-runtime::backend::result<container_record> cri_backend::start_container(const container_record& c) {
+error_or<container_record> cri_backend::start_container(const container_record& c) {
   auto r = container_request<v1::StartContainerRequest>(c.status.id);
   if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
   auto started = c;
@@ -88,7 +89,7 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
   return started;
 }
 
-runtime::backend::outcome cri_backend::signal(const container_record& c, int number) {
+error_or<> cri_backend::signal(const container_record& c, int number) {
   auto r = container_request<v1::StopContainerRequest>(c.status.id);
   if (number == SIGKILL) return ignore_missing(client_.call(r));
   // Its own signal, which runtimes do not know of.
@@ -136,7 +137,7 @@ container_record cri_backend::collect(const container_record& c) {
   return out;
 }
 
-runtime::backend::outcome cri_backend::remove_container(const container_record& c) {
+error_or<> cri_backend::remove_container(const container_record& c) {
   forget(c.status.id);
   runtime::host_logs(where_.data).unlink(c.status.config, c.status.id);
   auto r = container_request<v1::RemoveContainerRequest>(c.status.id);
@@ -145,7 +146,7 @@ runtime::backend::outcome cri_backend::remove_container(const container_record& 
   return net::owned::directory(where_.containers()).remove(c.status.id);
 }
 
-runtime::backend::outcome cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
+error_or<> cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
   if (auto done = runtime::host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
   return runtime::rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep, [&] {
     return outcome_of(client_.call(container_request<v1::ReopenContainerLogRequest>(c.status.id)));

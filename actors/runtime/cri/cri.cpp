@@ -10,6 +10,7 @@
 #include "actors/runtime/network_switch.hpp"
 #include "actors/runtime/pods.hpp"
 #include "actors/runtime/sessions.hpp"
+#include "policies/text/error.hpp"
 #include <caf/actor_system.hpp>
 #include <chrono>
 #include <fmt/format.h>
@@ -23,7 +24,7 @@ using runtime::disk_usage;
 using runtime::image_info;
 
 /// A null handle for an image that is not there.
-outcome<shared<image_info>> handle_of(outcome<std::optional<image_info>> found) {
+error_or<shared<image_info>> handle_of(error_or<std::optional<image_info>> found) {
   if (!found) return tl::unexpected(std::move(found.error()));
   auto& image = *found;
   return image ? share(std::move(*image)) : shared<image_info>{};

@@ -14,7 +14,7 @@ tl::unexpected<std::string> failed(const net::cri::failure& f) {
 
 } // namespace
 
-outcome<std::optional<image_info>> find_image(net::cri::client& client, const std::string& name) {
+error_or<std::optional<image_info>> find_image(net::cri::client& client, const std::string& name) {
   v1::ImageStatusRequest r;
   r.mutable_image()->set_image(name);
   auto found = client.call(r);
@@ -22,10 +22,10 @@ outcome<std::optional<image_info>> find_image(net::cri::client& client, const st
   return found->has_image() ? std::optional(image_of(found->image())) : std::nullopt;
 }
 
-outcome<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
+error_or<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
   v1::PullImageRequest r;
   r.mutable_image()->set_image(wanted.image);
-  auto attempt = [&]() -> outcome<std::optional<image_info>> {
+  auto attempt = [&]() -> error_or<><std::optional<image_info>> {
     auto done = client.call(r);
     if (!done) return failed(done.error());
     return find_image(client, done->image_ref());
@@ -42,7 +42,7 @@ outcome<std::optional<image_info>> pull_image(net::cri::client& client, const ru
   return attempt();
 }
 
-outcome<image_list> list_images(net::cri::client& client) {
+error_or<image_list> list_images(net::cri::client& client) {
   auto found = client.call(v1::ListImagesRequest{});
   if (!found) return failed(found.error());
   image_list out;
@@ -51,14 +51,14 @@ outcome<image_list> list_images(net::cri::client& client) {
   return out;
 }
 
-outcome<void> remove_image(net::cri::client& client, const std::string& name) {
+error_or<> remove_image(net::cri::client& client, const std::string& name) {
   v1::RemoveImageRequest r;
   r.mutable_image()->set_image(name);
   if (auto done = client.call(r); !done && !done.error().is(net::cri::code::not_found)) return failed(done.error());
   return {};
 }
 
-outcome<runtime::disk_usage> usage_of_images(net::cri::client& client) {
+error_or<runtime::disk_usage> usage_of_images(net::cri::client& client) {
   auto found = client.call(v1::ImageFsInfoRequest{});
   if (!found) return failed(found.error());
   runtime::disk_usage out;

@@ -14,7 +14,7 @@ namespace {
 constexpr std::chrono::minutes limit{10};
 
 /// A layout in a directory becomes an archive, which is all that the program reads.
-tl::expected<std::string, std::string> archive_of(const std::string& directory) {
+error_or<std::string> archive_of(const std::string& directory) {
   auto out = fmt::format("{}/troupe-image-{}.tar", fs::temp_directory_path().string(), ::getpid());
   auto done = process::run({.argv = {"tar", "-C", directory, "-cf", out, "."}, .limit = limit});
   if (!done.ok()) return tl::unexpected("tar: " + done.err);
@@ -36,7 +36,7 @@ std::vector<std::string> imported_names(std::string_view output) {
   return out;
 }
 
-tl::expected<std::vector<std::string>, std::string> import_image(const std::string& endpoint, const std::string& path) {
+error_or<std::vector<std::string>> import_image(const std::string& endpoint, const std::string& path) {
   constexpr std::string_view scheme = "unix://";
   auto socket = endpoint.starts_with(scheme) ? endpoint.substr(scheme.size()) : endpoint;
   if (process::find_program("ctr").empty())

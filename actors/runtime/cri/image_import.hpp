@@ -1,13 +1,13 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::cri {
 
 /// Loads an OCI layout directory, an OCI archive or a docker-save archive into the runtime behind `endpoint`; the names
 /// loaded. The interface has no such call: it is containerd's own program that does it.
-[[nodiscard]] tl::expected<std::vector<std::string>, std::string> import_image(const std::string& endpoint,
+[[nodiscard]] error_or<std::vector<std::string>> import_image(const std::string& endpoint,
                                                                                const std::string& path);
 
 /// The names in what that program prints.

@@ -36,7 +36,7 @@ std::string network_problem(net::cri::client& client) {
   return "the runtime does not report a ready network";
 }
 
-tl::expected<void, std::string> write_network_file(const std::string& directory, runtime::pod_network& network) {
+error_or<> write_network_file(const std::string& directory, runtime::pod_network& network) {
   auto own = file_name(network);
   for (auto& name : files::names(directory))
     if (net::cni::is_other_network_file(name) && name != own) return {};

@@ -1,9 +1,9 @@
 #pragma once
 #include "actors/runtime/embedded/pod_network.hpp"
 #include "net/cri/client.hpp"
+#include "policies/text/error.hpp"
 #include <google/protobuf/map.h>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::cri {
 
@@ -15,7 +15,7 @@ namespace troupe::actors::cri {
 
 /// Makes the node's network the one that the runtime attaches pods to. A network that somebody else has put there is
 /// left in place, and ours is not made.
-[[nodiscard]] tl::expected<void, std::string> write_network_file(const std::string& directory,
+[[nodiscard]] error_or<> write_network_file(const std::string& directory,
                                                                  runtime::pod_network& network);
 void remove_network_file(const std::string& directory, const runtime::pod_network& network);
 

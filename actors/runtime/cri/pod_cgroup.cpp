@@ -40,7 +40,7 @@ std::string with_cgroup_driver_hint(std::string error) {
   return error + R"(; upgrade CRI-O to 1.28 or later, or set cgroup_manager = "cgroupfs" and conmon_cgroup = "pod")";
 }
 
-runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
+error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
                                            const policies::oci::resources& limits) {
   if (policies::oci::is_slice(path)) {
     const auto properties = policies::oci::slice_properties(groups.version(), groups.supported(limits));

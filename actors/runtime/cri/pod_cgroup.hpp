@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/runtime/embedded/cgroups.hpp"
 #include "net/cri/client.hpp"
+#include "policies/text/error.hpp"
 
 /// The cgroups of pods in a CRI runtime. They are systemd slices if the runtime uses the systemd cgroup driver.
 namespace troupe::actors::cri {
@@ -16,7 +17,7 @@ namespace troupe::actors::cri {
 [[nodiscard]] std::string with_cgroup_driver_hint(std::string error);
 
 /// Creates the cgroup if it is missing, and sets its limits.
-[[nodiscard]] runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
+[[nodiscard]] error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
                                                          const policies::oci::resources& limits);
 
 /// Removes the cgroup and those below it. Returns a description of everything that remains.

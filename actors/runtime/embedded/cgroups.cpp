@@ -94,7 +94,7 @@ oci::resources cgroups::supported(oci::resources limits) const {
 
 bool cgroups::has_oom_groups() const { return version_ == oci::cgroup_version::v2 && has_controller("memory"); }
 
-cgroups::outcome cgroups::open_top() const {
+error_or<> cgroups::open_top() const {
   if (version_ == oci::cgroup_version::v1 || !usable_) return {};
   // In a cgroup that has processes, the kernel rejects the memory controller but accepts cpu and pids. The cgroup then
   // becomes threaded, and no process can leave it. So the processes move first, and one write enables all controllers.
@@ -116,7 +116,7 @@ cgroups::outcome cgroups::open_top() const {
   }
 }
 
-cgroups::outcome cgroups::make(const std::string& path, const oci::resources& limits) const {
+error_or<> cgroups::make(const std::string& path, const oci::resources& limits) const {
   if (!usable_) return {};
   const auto durations_of = [](const char* operation) {
     return actors::metrics::instruments::instance().measure(
@@ -147,7 +147,7 @@ cgroups::outcome cgroups::make(const std::string& path, const oci::resources& li
   return {};
 }
 
-cgroups::outcome cgroups::enter(const std::string& path, int pid) const {
+error_or<> cgroups::enter(const std::string& path, int pid) const {
   if (!usable_) return {};
   auto text = fmt::to_string(pid);
   if (version_ == oci::cgroup_version::v2) return files::put(file("", path, "cgroup.procs"), text);

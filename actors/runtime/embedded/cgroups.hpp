@@ -1,10 +1,10 @@
 #pragma once
 #include "actors/runtime/interface/messages.hpp"
 #include "policies/runtime/interface/cgroup.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::runtime {
@@ -30,7 +30,6 @@ private:
 /// The control groups of a machine, version 1 or 2, below a mount point that tests replace.
 class cgroups {
 public:
-  using outcome = tl::expected<void, std::string>;
   explicit cgroups(std::string mount = "/sys/fs/cgroup");
 
   [[nodiscard]] policies::oci::cgroup_version version() const noexcept { return version_; }
@@ -44,11 +43,11 @@ public:
   [[nodiscard]] bool has_oom_groups() const;
   /// Has groups below the mount point take limits. In a container of version 2 its processes are in the way, which the
   /// kernel shows at the top: they move to a group of their own, "/init".
-  [[nodiscard]] outcome open_top() const;
+  [[nodiscard]] error_or<> open_top() const;
   /// Makes a group in every hierarchy and sets its limits.
-  [[nodiscard]] outcome make(const std::string& path, const policies::oci::resources& limits) const;
+  [[nodiscard]] error_or<> make(const std::string& path, const policies::oci::resources& limits) const;
   /// Puts a process into the group.
-  [[nodiscard]] outcome enter(const std::string& path, int pid) const;
+  [[nodiscard]] error_or<> enter(const std::string& path, int pid) const;
   [[nodiscard]] bool exists(const owned_cgroup& group) const;
   /// The PIDs in the cgroup and in those below it.
   [[nodiscard]] std::vector<int> processes(const owned_cgroup& group) const;

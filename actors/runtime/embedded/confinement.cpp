@@ -27,7 +27,7 @@ bool is_loaded(std::string_view name) {
 }
 
 /// The first call replaces the profile that an earlier release may have loaded.
-tl::expected<std::string, std::string> load_default_app_armor() {
+error_or<std::string> load_default_app_armor() {
   static std::atomic<bool> replaced = false;
   std::string name(oci::default_app_armor);
   if (replaced && is_loaded(name)) return name;
@@ -53,7 +53,7 @@ bool has_app_armor() {
          files::exists(profiles_file);
 }
 
-tl::expected<std::string, std::string> app_armor_for(const oci::security& secure) {
+error_or<std::string> app_armor_for(const oci::security& secure) {
   // Inside a container, the profiles belong to the outer host.
   const bool enabled = has_app_armor();
   const bool can_load = enabled && !std::getenv("container") && !net::process::find_program("apparmor_parser").empty();
@@ -79,7 +79,7 @@ std::string se_linux_complaint(const oci::security& secure) {
   return "SELinux options are not supported by the runtime of this node";
 }
 
-tl::expected<void, std::string> check_propagation(const std::vector<oci::mount_point>& mounts,
+error_or<> check_propagation(const std::vector<oci::mount_point>& mounts,
                                                   const std::string& data_dir) {
   for (const auto& each : mounts) {
     if (each.spread == oci::propagation::none || !each.image.empty()) continue;
@@ -93,7 +93,7 @@ tl::expected<void, std::string> check_propagation(const std::vector<oci::mount_p
   return {};
 }
 
-tl::expected<void, std::string> settle_read_only(std::vector<oci::mount_point>& mounts) {
+error_or<> settle_read_only(std::vector<oci::mount_point>& mounts) {
   static const bool known = knows_recursive_attributes();
   for (auto& m : mounts) {
     if (known || m.below == oci::read_only_below::no) continue;

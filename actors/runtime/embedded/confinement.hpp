@@ -1,15 +1,15 @@
 #pragma once
 #include "actors/runtime/interface/messages.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 
 /// What the kernel's security modules and mounts can do for a container on this machine.
 namespace troupe::actors::runtime {
 
 /// The name of the AppArmor profile that the kernel shall apply, loaded if it is ours; empty: none. Fails where the
 /// container asks for one that this machine cannot enforce. A container that asks for none gets the default profile.
-[[nodiscard]] tl::expected<std::string, std::string> app_armor_for(const policies::oci::security& secure);
+[[nodiscard]] error_or<std::string> app_armor_for(const policies::oci::security& secure);
 
 /// Why this machine cannot give the container the SELinux label that it asks for; empty if it can, and where the kernel
 /// has no SELinux: there labels mean nothing, and runtimes ignore them.
@@ -17,10 +17,10 @@ namespace troupe::actors::runtime {
 
 /// Leaves `below` where mounts can be read-only with all below them, which kernels know since 5.12. Fails for a mount
 /// that must have it and cannot.
-[[nodiscard]] tl::expected<void, std::string> settle_read_only(std::vector<policies::oci::mount_point>& mounts);
+[[nodiscard]] error_or<> settle_read_only(std::vector<policies::oci::mount_point>& mounts);
 
 /// Fails for a mount whose propagation the host's mounts do not allow.
-[[nodiscard]] tl::expected<void, std::string> check_propagation(const std::vector<policies::oci::mount_point>& mounts,
+[[nodiscard]] error_or<> check_propagation(const std::vector<policies::oci::mount_point>& mounts,
                                                                 const std::string& data_dir);
 
 /// The throttling counters of this machine's CPUs. They are a side channel, so containers do not see them.

@@ -21,7 +21,7 @@ namespace {
 constexpr std::chrono::seconds create_limit{60};
 
 /// conmon cuts its log path at the first colon, so it reaches such a directory through a link in the bundle.
-tl::expected<std::string, std::string> log_path_for_conmon(const conmon_launch& w) {
+error_or<std::string> log_path_for_conmon(const conmon_launch& w) {
   if (w.log_path.find(':') == std::string::npos) return w.log_path;
   const std::filesystem::path log = w.log_path;
   const auto link = w.bundle + "/logs";
@@ -47,7 +47,7 @@ text::command_line arguments(const conmon_launch& w, const std::string& log_path
 }
 
 /// One line of JSON: {"data": <pid>} or {"data": -1, "message": "…"}.
-tl::expected<std::uint32_t, std::string> read_answer(int n, const std::string& runtime_log) {
+error_or<std::uint32_t> read_answer(int n, const std::string& runtime_log) {
   std::string text;
   auto deadline = std::chrono::steady_clock::now() + create_limit;
   while (text.find('\n') == std::string::npos) {
@@ -72,7 +72,7 @@ tl::expected<std::uint32_t, std::string> read_answer(int n, const std::string& r
 
 } // namespace
 
-tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what) {
+error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
   const auto log_path = log_path_for_conmon(what);
   if (!log_path) return tl::unexpected(log_path.error());
   int pipes[2];
@@ -94,7 +94,7 @@ tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what)
   return read_answer(in.number(), runtime_log_of(what));
 }
 
-tl::expected<void, std::string> conmon_control(const std::string& bundle, std::string_view line) {
+error_or<> conmon_control(const std::string& bundle, std::string_view line) {
   net::process::fd pipe(::open((bundle + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
   if (!pipe) return files::failure("open control pipe");
   if (::write(pipe.number(), line.data(), line.size()) < 0) return files::failure("write control pipe");

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/runtime/interface/messages.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::runtime {
 
@@ -16,10 +16,10 @@ struct conmon_launch {
 };
 
 /// Starts conmon, which creates the container; answers the container's pid. Blocks for the creation.
-[[nodiscard]] tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what);
+[[nodiscard]] error_or<std::uint32_t> start_conmon(const conmon_launch& what);
 
 /// Sends a line to the control pipe of a bundle's conmon. Fails if nobody listens.
-[[nodiscard]] tl::expected<void, std::string> conmon_control(const std::string& bundle, std::string_view line);
+[[nodiscard]] error_or<> conmon_control(const std::string& bundle, std::string_view line);
 constexpr std::string_view conmon_reopen_log = "2 0 0\n";
 /// The line that resizes a container's terminal; conmon takes 1000 at most.
 [[nodiscard]] std::string conmon_resize(int width, int height);

@@ -60,7 +60,7 @@ std::uint64_t capability_bounds() {
   return mask;
 }
 
-tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
+error_or<oci::device_node> device_at(const oci::device& d) {
   struct stat s{};
   if (::stat(d.host_path.c_str(), &s) != 0) return files::failure("device " + d.host_path);
   if (!S_ISCHR(s.st_mode) && !S_ISBLK(s.st_mode)) return tl::unexpected(d.host_path + " is not a device");
@@ -93,7 +93,7 @@ std::vector<oci::device_node> all_devices() {
 }
 
 /// Adds devices that are described in /etc/cdi and /var/run/cdi to the configuration of a container.
-tl::expected<void, std::string> add_cdi_devices(api::json::object& spec, const std::vector<std::string>& names) {
+error_or<> add_cdi_devices(api::json::object& spec, const std::vector<std::string>& names) {
   if (names.empty()) return {};
   std::vector<api::json::value> descriptions;
   for (std::string directory : {"/etc/cdi", "/var/run/cdi"})
@@ -129,7 +129,7 @@ bool only_whiteouts_failed(const std::string& errors) {
 }
 
 /// `source` is empty if the image does not have the directory.
-files::outcome fill_declared_volume(const std::string& source, const std::string& volume, std::int64_t owner) {
+error_or<> fill_declared_volume(const std::string& source, const std::string& volume, std::int64_t owner) {
   if (auto done = files::make_directories(volume); !done) return done;
   if (source.empty())
     return net::owned::directory(volume).self().and_then(
@@ -143,7 +143,7 @@ files::outcome fill_declared_volume(const std::string& source, const std::string
 
 /// Creates a writable directory with a copy of the image's files for each path, and returns the mounts for them.
 /// Skips paths at or below one of `pod_mounts`: data that the pod keeps in a volume must not go elsewhere.
-tl::expected<std::vector<oci::mount_point>, std::string>
+error_or<std::vector<oci::mount_point>>
 create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::mount_point>& pod_mounts) {
   std::vector<oci::mount_point> out;
   if (volumes.paths.empty()) return out;
@@ -188,7 +188,7 @@ std::string go_text(int error) {
 }
 
 /// A profile in the form of the OCI runtime configuration, as containerd takes it.
-backend::result<api::json::object> seccomp_file(const std::string& path) {
+error_or<api::json::object> seccomp_file(const std::string& path) {
   auto refuse = [&](std::string_view why) {
     return tl::unexpected(fmt::format("cannot load seccomp profile \"{}\": {}", path, why));
   };
@@ -219,7 +219,7 @@ container_manager::container_manager(const embedded_config& config, const enviro
   limits_.huge_pages = cgroups_.limits_huge_pages();
 }
 
-backend::result<std::string> container_manager::installed_program(const std::string& handler) const {
+error_or<std::string> container_manager::installed_program(const std::string& handler) const {
   const auto program = oci::program_of_handler(handler, config_.handlers);
   if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
     return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
@@ -227,7 +227,7 @@ backend::result<std::string> container_manager::installed_program(const std::str
   return std::string(program);
 }
 
-backend::outcome container_manager::mount_root(const sandbox_record& s, const container_record& c,
+error_or<> container_manager::mount_root(const sandbox_record& s, const container_record& c,
                                                const stored_image& image) {
   auto layer = where_.layer(c.status.id);
   auto root = where_.container(c.status.id) + "/rootfs";
@@ -256,7 +256,7 @@ backend::outcome container_manager::mount_root(const sandbox_record& s, const co
 namespace {
 
 /// A file or directory of an image, as a mount of its own: what the image's links say does not count outside of it.
-backend::outcome pin_below(const std::string& root, const std::string& path, const std::string& at) {
+error_or<> pin_below(const std::string& root, const std::string& path, const std::string& at) {
   auto found = files::open_in_root(root, path, O_PATH | O_CLOEXEC);
   struct stat s{};
   if (!found || ::fstat(found.number(), &s) != 0)
@@ -270,7 +270,7 @@ backend::outcome pin_below(const std::string& root, const std::string& path, con
 
 } // namespace
 
-backend::outcome container_manager::mount_image_volumes(container_record& c) {
+error_or<> container_manager::mount_image_volumes(container_record& c) {
   auto directory = where_.container(c.status.id) + "/images";
   std::size_t number = 0;
   for (auto& m : c.status.config.mounts) {
@@ -300,7 +300,7 @@ std::string container_manager::pid_namespace(const sandbox_record& s, const cont
   return s.pause_pid != 0 ? fmt::format("/proc/{}/ns/pid", s.pause_pid) : std::string();
 }
 
-backend::result<oci::spec_input> container_manager::spec_input(const sandbox_record& s, const container_record& c,
+error_or<oci::spec_input> container_manager::spec_input(const sandbox_record& s, const container_record& c,
                                                                const stored_image& image) const {
   auto& pod = s.status.config;
   auto root = where_.container(c.status.id) + "/rootfs";
@@ -370,7 +370,7 @@ std::string program_of(const layout& where, const std::string& container) {
   return valid ? saved : std::string(oci::default_program);
 }
 
-backend::result<container_record> container_manager::create(const sandbox_record& s, container_record c) {
+error_or<container_record> container_manager::create(const sandbox_record& s, container_record c) {
   auto& config = c.status.config;
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
@@ -383,7 +383,7 @@ backend::result<container_record> container_manager::create(const sandbox_record
   c.status.image_ref = image->digests.empty() ? image->id : image->digests.front();
   c.cgroup = s.cgroup + "/" + c.status.id;
   c.stop_signal = oci::signal_number(config.stop_signal.empty() ? image->stop_signal : config.stop_signal);
-  auto make = [&]() -> outcome {
+  auto make = [&]() -> error_or<> {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
     if (auto first = s.status.config.first_user; first != 0)
       if (auto done = let_through(where_.run, where_.containers(), c.status.id, first); !done) return done;
@@ -421,7 +421,7 @@ backend::result<container_record> container_manager::create(const sandbox_record
   return c;
 }
 
-backend::result<container_record> container_manager::start(const container_record& c) {
+error_or<container_record> container_manager::start(const container_record& c) {
   auto started = c;
   auto& status = started.status;
   auto bundle = where_.container(status.id);
@@ -463,11 +463,11 @@ backend::result<container_record> container_manager::start(const container_recor
   return started;
 }
 
-backend::outcome container_manager::execute(const container_record& c) const {
+error_or<> container_manager::execute(const container_record& c) const {
   const auto& id = c.status.id;
   const auto program = program_of(where_, id), root = where_.state_of(program);
   const auto fifo = id + "/exec.fifo", fifo_path = root + "/" + fifo;
-  const auto executed = [&]() -> outcome {
+  const auto executed = [&]() -> error_or<> {
     if (wait_for_exec(c.status.pid, c.start_ticks)) return {};
     return tl::unexpected(std::string("timed out waiting for the OCI runtime to execute the command"));
   };
@@ -486,7 +486,7 @@ backend::outcome container_manager::execute(const container_record& c) const {
   return executed();
 }
 
-backend::outcome container_manager::signal(const container_record& c, int number) {
+error_or<> container_manager::signal(const container_record& c, int number) {
   signal_process(c.status.pid, c.start_ticks, number);
   if (number != SIGKILL) return {};
   // With a pid namespace of its own the kernel ends all processes with the first; without, they are ended here.
@@ -535,7 +535,7 @@ void container_manager::release(const container_record& c) {
   (void)net::owned::directory(where_.containers()).unmount(id);
 }
 
-backend::outcome container_manager::remove(const container_record& c) {
+error_or<> container_manager::remove(const container_record& c) {
   host_logs(where_.data).unlink(c.status.config, c.status.id);
   release(c);
   for (auto& parent : {where_.containers(), where_.exits(), where_.layers()})

@@ -7,6 +7,7 @@
 #include "actors/runtime/interface/layout.hpp"
 #include "policies/runtime/interface/handler.hpp"
 #include "policies/runtime/spec.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::runtime {
 
@@ -14,28 +15,27 @@ namespace troupe::actors::runtime {
 /// keeps no container state in memory, so worker threads share it without a lock.
 class container_manager {
 public:
-  using outcome = backend::outcome;
   /// `owner` receives the health problems.
   container_manager(const embedded_config& config, const environment& env, const cgroups& groups,
                     const exit_watcher& exits, const backend& owner);
 
-  backend::result<std::string> installed_program(const std::string& handler) const;
-  backend::result<container_record> create(const sandbox_record& s, container_record c);
-  backend::result<container_record> start(const container_record& c);
+  error_or<std::string> installed_program(const std::string& handler) const;
+  error_or<container_record> create(const sandbox_record& s, container_record c);
+  error_or<container_record> start(const container_record& c);
   /// Lets the process that the OCI runtime has created execute the command.
-  outcome execute(const container_record& c) const;
-  outcome signal(const container_record& c, int number);
+  error_or<> execute(const container_record& c) const;
+  error_or<> signal(const container_record& c, int number);
   container_record collect(const container_record& c);
   void release(const container_record& c);
-  outcome remove(const container_record& c);
-  outcome save(const container_record& c) const { return write_state(where_.container(c.status.id), c); }
+  error_or<> remove(const container_record& c);
+  error_or<> save(const container_record& c) const { return write_state(where_.container(c.status.id), c); }
 
 private:
-  outcome mount_root(const sandbox_record& s, const container_record& c, const stored_image& image);
+  error_or<> mount_root(const sandbox_record& s, const container_record& c, const stored_image& image);
   /// Mounts the container's image volumes, and sets their host paths.
-  outcome mount_image_volumes(container_record& c);
+  error_or<> mount_image_volumes(container_record& c);
   std::string pid_namespace(const sandbox_record& s, const container_record& c) const;
-  backend::result<policies::oci::spec_input> spec_input(const sandbox_record& s, const container_record& c,
+  error_or<policies::oci::spec_input> spec_input(const sandbox_record& s, const container_record& c,
                                                         const stored_image& image) const;
   [[nodiscard]] owned_cgroup own(const std::string& cgroup) const { return {config_.instance, cgroup}; }
   [[nodiscard]] std::int64_t now_us() const { return env_.now().time_since_epoch().count(); }

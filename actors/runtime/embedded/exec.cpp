@@ -255,7 +255,7 @@ std::shared_ptr<pump> open_attach(const layout& where, io_thread& io, const sess
 
 } // namespace
 
-backend::result<std::string> process_file(const layout& where, const std::string& container,
+error_or<std::string> process_file(const layout& where, const std::string& container,
                                           const std::vector<std::string>& command, bool tty) {
   static std::atomic<unsigned> counter{0};
   auto directory = where.container(container);

@@ -4,11 +4,12 @@
 #include "actors/runtime/embedded/pump.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include "policies/text/command_line.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::runtime {
 
 /// Writes the OCI process description of a command, and returns its path.
-[[nodiscard]] backend::result<std::string> process_file(const layout& where, const std::string& container,
+[[nodiscard]] error_or<std::string> process_file(const layout& where, const std::string& container,
                                                         const std::vector<std::string>& command, bool tty);
 /// Returns the command line that runs this process in the container.
 [[nodiscard]] text::command_line exec_arguments(const layout& where, const std::string& container,

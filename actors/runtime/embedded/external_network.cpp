@@ -21,7 +21,7 @@ constexpr int unfinished_deletes_max = 3;
 api::json::object read_saved(const std::string& path) { return api::parse_or_empty(files::read(path).value_or("")); }
 
 /// Plugins keep their leases on disk, so the request must survive a power failure too.
-backend::outcome save_request(const std::string& directory, const api::json::object& request) {
+error_or<> save_request(const std::string& directory, const api::json::object& request) {
   return files::write_durably(directory + "/request.json", api::json::serialize(request));
 }
 
@@ -30,7 +30,7 @@ backend::outcome save_request(const std::string& directory, const api::json::obj
 external_network::external_network(const embedded_config& config)
     : conf_dir_(config.cni_conf_dir), bin_path_(config.cni_bin_dir), where_(config) {}
 
-backend::result<cni::plugin_chain> external_network::load() const {
+error_or<cni::plugin_chain> external_network::load() const {
   auto chain = cni::load_network(conf_dir_);
   if (!chain) return chain;
   for (const auto& plugin : *chain)
@@ -46,14 +46,14 @@ std::string external_network::problem() const {
   return ready ? std::string() : ready.error();
 }
 
-backend::result<std::vector<std::string>> external_network::attach(const sandbox_record& sandbox,
+error_or<std::vector<std::string>> external_network::attach(const sandbox_record& sandbox,
                                                                    const std::string& netns) const {
   auto chain = load();
   if (!chain) return tl::make_unexpected("network is not ready: " + chain.error());
   return attach(sandbox, netns, std::move(*chain)).map([](const cni::result& added) { return added.ips; });
 }
 
-backend::result<cni::result> external_network::attach(const sandbox_record& sandbox, const std::string& netns,
+error_or<cni::result> external_network::attach(const sandbox_record& sandbox, const std::string& netns,
                                                       cni::plugin_chain chain) const {
   const auto& pod = sandbox.status.config;
   const auto capabilities = cni::capability_args(pod, sandbox.cgroup);
@@ -71,7 +71,7 @@ backend::result<cni::result> external_network::attach(const sandbox_record& sand
   return added;
 }
 
-backend::outcome external_network::detach(const std::string& id, const std::string& netns) const {
+error_or<> external_network::detach(const std::string& id, const std::string& netns) const {
   const auto directory = where_.attachment(id);
   if (!files::exists(directory)) return {};
   // If the request is missing or truncated, ADD has not started and the chain is empty.
@@ -87,7 +87,7 @@ backend::outcome external_network::detach(const std::string& id, const std::stri
   return forget(id);
 }
 
-backend::outcome external_network::forget(const std::string& id) const {
+error_or<> external_network::forget(const std::string& id) const {
   return net::owned::directory(where_.attachments()).remove(id);
 }
 

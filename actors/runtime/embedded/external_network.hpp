@@ -2,6 +2,7 @@
 #include "actors/runtime/backend.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include "net/cni/network.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 
 namespace troupe::actors::runtime {
@@ -17,21 +18,21 @@ public:
   /// Returns why pods cannot be attached, or an empty string.
   [[nodiscard]] std::string problem() const;
   /// Returns the pod's addresses. Call `detach` after a failure too.
-  [[nodiscard]] backend::result<std::vector<std::string>> attach(const sandbox_record& sandbox,
+  [[nodiscard]] error_or<std::vector<std::string>> attach(const sandbox_record& sandbox,
                                                                  const std::string& netns) const;
   /// As above, with the given plugins.
-  [[nodiscard]] backend::result<net::cni::result> attach(const sandbox_record& sandbox, const std::string& netns,
+  [[nodiscard]] error_or<net::cni::result> attach(const sandbox_record& sandbox, const std::string& netns,
                                                          net::cni::plugin_chain chain) const;
   /// Deletes the record of an attachment without DEL.
-  [[nodiscard]] backend::outcome forget(const std::string& id) const;
+  [[nodiscard]] error_or<> forget(const std::string& id) const;
   /// Succeeds if the sandbox is not attached. `netns` is empty if the namespace is gone.
-  [[nodiscard]] backend::outcome detach(const std::string& id, const std::string& netns) const;
+  [[nodiscard]] error_or<> detach(const std::string& id, const std::string& netns) const;
   /// Detaches sandboxes that no longer exist, because the host rebooted or DEL failed. Returns the errors. Only one
   /// thread may call this. With `last_attempt`, a failed DEL after an unfinished ADD is only logged and not retried.
   [[nodiscard]] std::vector<std::string> detach_orphans(bool last_attempt = false);
 
 private:
-  [[nodiscard]] backend::result<net::cni::plugin_chain> load() const;
+  [[nodiscard]] error_or<net::cni::plugin_chain> load() const;
 
   std::string conf_dir_, bin_path_;
   layout where_;

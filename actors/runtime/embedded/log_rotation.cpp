@@ -33,7 +33,7 @@ bool copy_compressed(int from, const std::string& to) {
 
 } // namespace
 
-files::outcome compress_file(const std::string& path) {
+error_or<> compress_file(const std::string& path) {
   net::process::fd from(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) return files::failure("open " + path);
   auto temporary = path + ".gz.tmp";
@@ -49,8 +49,8 @@ files::outcome compress_file(const std::string& path) {
   return {};
 }
 
-files::outcome rotate_log_file(const std::string& path, const std::string& time, std::uint32_t keep,
-                               const std::function<files::outcome()>& reopen) {
+error_or<> rotate_log_file(const std::string& path, const std::string& time, std::uint32_t keep,
+                               const std::function<error_or<>()>& reopen) {
   // The container would otherwise write into a deleted file until the disk is full.
   if (!files::exists(path)) return reopen();
   auto slash = path.rfind('/');

@@ -21,7 +21,7 @@ namespace {
 template <class Item, class Remove>
 std::vector<std::string> in_parallel(const std::vector<Item>& items, Remove remove) {
   constexpr std::size_t threads_max = 16;
-  std::vector<backend::outcome> outcomes(items.size());
+  std::vector<error_or<>> outcomes(items.size());
   std::atomic<std::size_t> next = 0;
   std::vector<std::future<void>> threads(std::min(threads_max, items.size()));
   for (auto& thread : threads)
@@ -62,12 +62,12 @@ std::vector<condition> machine::conditions() {
   return out;
 }
 
-backend::outcome machine::update_qos(const policies::oci::limits_by_cgroup& pods) {
+error_or<> machine::update_qos(const policies::oci::limits_by_cgroup& pods) {
   return apply_qos(pods, config_.all_pods, std::bind_front(&cgroups::make, &cgroups_));
 }
 
 /// The kernel refuses a container more than its pod has: the pod gets room first, and becomes narrower last.
-backend::outcome machine::resize(const sandbox_record& s, const policies::oci::resources& before,
+error_or<> machine::resize(const sandbox_record& s, const policies::oci::resources& before,
                                  const std::vector<container_record>& containers) {
   if (auto fits = check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
@@ -81,7 +81,7 @@ backend::outcome machine::resize(const sandbox_record& s, const policies::oci::r
   return save(s);
 }
 
-backend::outcome machine::rotate_log(const container_record& c, std::uint32_t keep) {
+error_or<> machine::rotate_log(const container_record& c, std::uint32_t keep) {
   if (auto done = host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
   return rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep,
                          [&] { return conmon_control(where_.container(c.status.id), conmon_reopen_log); });
@@ -125,7 +125,7 @@ void machine::end_everything() {
 
 std::vector<std::string> machine::purge_everything(bool images) {
   std::vector<std::string> left;
-  auto note = [&](const outcome& done) {
+  auto note = [&](const error_or<>& done) {
     if (!done) left.push_back(done.error());
   };
   auto found = recover();
@@ -149,7 +149,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
     const auto stopped = stop_sandbox(s);
     if (stopped || !files::exists(where_.attachment(s.status.id))) return stopped;
     warn(stopped.error());
-    return outcome();
+    return error_or<>();
   };
   for (auto& error : in_parallel(found.sandboxes, stop)) left.push_back(error);
   for (auto& s : found.sandboxes) note(remove_sandbox(s));

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/embedded/sandbox_network.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 
 namespace troupe::actors::runtime {
@@ -12,23 +13,23 @@ public:
 
   recovered recover() override;
   std::vector<condition> conditions() override;
-  outcome update_qos(const policies::oci::limits_by_cgroup& pods) override;
-  outcome set_pod_cidr(const std::string& cidr) override { return network_.bridge().set_cidr(cidr); }
-  result<sandbox_record> make_sandbox(sandbox_record wanted) override;
-  outcome keep_ports(const sandbox_record& s) override { return network_.keep_ports(s); }
-  outcome stop_sandbox(const sandbox_record& s) override;
-  outcome remove_sandbox(const sandbox_record& s) override;
+  error_or<> update_qos(const policies::oci::limits_by_cgroup& pods) override;
+  error_or<> set_pod_cidr(const std::string& cidr) override { return network_.bridge().set_cidr(cidr); }
+  error_or<sandbox_record> make_sandbox(sandbox_record wanted) override;
+  error_or<> keep_ports(const sandbox_record& s) override { return network_.keep_ports(s); }
+  error_or<> stop_sandbox(const sandbox_record& s) override;
+  error_or<> remove_sandbox(const sandbox_record& s) override;
   bool sandbox_lives(const sandbox_record& s) override;
-  outcome resize(const sandbox_record& s, const policies::oci::resources& before,
+  error_or<> resize(const sandbox_record& s, const policies::oci::resources& before,
                  const std::vector<container_record>& containers) override;
-  result<container_record> make_container(const sandbox_record& s, container_record wanted) override {
+  error_or<container_record> make_container(const sandbox_record& s, container_record wanted) override {
     return containers_.create(s, std::move(wanted));
   }
-  result<container_record> start_container(const container_record& c) override { return containers_.start(c); }
-  outcome signal(const container_record& c, int number) override { return containers_.signal(c, number); }
+  error_or<container_record> start_container(const container_record& c) override { return containers_.start(c); }
+  error_or<> signal(const container_record& c, int number) override { return containers_.signal(c, number); }
   container_record collect(const container_record& c) override { return containers_.collect(c); }
-  outcome remove_container(const container_record& c) override { return containers_.remove(c); }
-  outcome rotate_log(const container_record& c, std::uint32_t keep) override;
+  error_or<> remove_container(const container_record& c) override { return containers_.remove(c); }
+  error_or<> rotate_log(const container_record& c, std::uint32_t keep) override;
   std::vector<container_usage> stats(const std::vector<sandbox_record>& sandboxes,
                                      const std::vector<container_record>& containers, detail wanted) override;
   void exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
@@ -49,10 +50,10 @@ public:
   [[nodiscard]] std::vector<std::string> purge_everything(bool images);
 
 private:
-  outcome start_pause(sandbox_record& s);
-  outcome write_sandbox_files(const sandbox_record& s);
-  outcome mount_shm(const sandbox_record& s);
-  outcome save(const sandbox_record& s) const { return write_state(where_.sandbox(s.status.id), s); }
+  error_or<> start_pause(sandbox_record& s);
+  error_or<> write_sandbox_files(const sandbox_record& s);
+  error_or<> mount_shm(const sandbox_record& s);
+  error_or<> save(const sandbox_record& s) const { return write_state(where_.sandbox(s.status.id), s); }
   [[nodiscard]] owned_cgroup own(const std::string& cgroup) const { return {config_.instance, cgroup}; }
 
   std::optional<sandbox_record> recover_sandbox(const std::string& id, bool rebooted);
@@ -69,7 +70,7 @@ private:
   std::shared_ptr<io_thread> io_;
   layout where_{config_};
   cgroups cgroups_;
-  outcome cgroup_setup_ = cgroups_.open_top();
+  error_or<> cgroup_setup_ = cgroups_.open_top();
   exit_watcher exits_{io_};
   container_manager containers_{config_, *env_, cgroups_, exits_, *this};
   sandbox_network network_{config_, *this}; ///< It has threads, so it is destroyed first.

@@ -5,6 +5,7 @@
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "net/process/user_namespace.hpp"
+#include "policies/text/error.hpp"
 #include <boost/asio/ip/host_name.hpp>
 #include <fcntl.h>
 #include <filesystem>
@@ -22,7 +23,7 @@ namespace troupe::actors::runtime {
 namespace netlink = net::netlink;
 namespace oci = policies::oci;
 
-backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
+error_or<> machine::write_sandbox_files(const sandbox_record& s) {
   auto& config = s.status.config;
   auto directory = where_.sandbox(s.status.id);
   auto resolv = oci::resolv_conf(config.dns);
@@ -38,7 +39,7 @@ backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
   return {};
 }
 
-backend::outcome machine::mount_shm(const sandbox_record& s) {
+error_or<> machine::mount_shm(const sandbox_record& s) {
   auto shm = where_.sandbox(s.status.id) + "/shm";
   if (auto made = files::make_directories(shm); !made) return made;
   if (::mount("shm", shm.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=1777,size=65536k") != 0)
@@ -62,7 +63,7 @@ int sealed_pause() {
 }
 
 /// Makes `path` lead there: the process is named after it.
-backend::outcome place_pause(const std::string& path) {
+error_or<> place_pause(const std::string& path) {
   static const int fd = sealed_pause();
   if (fd < 0) return files::failure("create the in-memory pause binary");
   auto target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
@@ -76,10 +77,10 @@ backend::outcome place_pause(const std::string& path) {
 } // namespace
 
 /// The first process of the pod's pid namespace: it reaps orphans, and the namespace lives as long as it does.
-backend::outcome machine::start_pause(sandbox_record& s) {
+error_or<> machine::start_pause(sandbox_record& s) {
   auto program = where_.run + "/pause";
   if (auto done = place_pause(program); !done) return done;
-  const auto start = [&]() -> outcome {
+  const auto start = [&]() -> error_or<> {
     if (::unshare(CLONE_NEWPID) != 0) return files::failure("unshare");
     auto started = net::process::start({.argv = {program}, .new_session = true});
     if (!started) return tl::unexpected(started.error());
@@ -98,7 +99,7 @@ bool machine::sandbox_lives(const sandbox_record& s) {
   return s.status.config.host_network || netlink::is_pinned(where_.network_namespace(s.status.id));
 }
 
-backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
+error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
   auto directory = where_.sandbox(s.status.id);
   s.status.created_us = env_->now().time_since_epoch().count();
@@ -110,7 +111,7 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
           "failed to setup network for sandbox \"{}\": host port {}: SCTP is not supported", s.status.id, p.host_port));
   if (config.first_user != 0 && config.share_processes)
     return tl::unexpected(std::string("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime"));
-  auto make = [&]() -> outcome {
+  auto make = [&]() -> error_or<> {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
     // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a pod
     // CIDR or a network result, it counts as one that has to be stopped. An external network stores its result itself.
@@ -152,10 +153,10 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
   return s;
 }
 
-backend::outcome machine::stop_sandbox(const sandbox_record& s) {
+error_or<> machine::stop_sandbox(const sandbox_record& s) {
   network_.forget_ports(s.status.id);
-  outcome out;
-  auto note = [&](outcome done) {
+  error_or<> out;
+  auto note = [&](error_or<> done) {
     if (!done && out) out = std::move(done);
   };
   auto& config = s.status.config;
@@ -181,7 +182,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
   return out;
 }
 
-backend::outcome machine::remove_sandbox(const sandbox_record& s) {
+error_or<> machine::remove_sandbox(const sandbox_record& s) {
   const net::owned::directory sandboxes(where_.sandboxes());
   if (auto done = sandboxes.unmount(s.status.id); !done) return done;
   if (s.status.config.share_processes) (void)cgroups_.remove(own(oci::pause_group(s.cgroup, s.status.id)));

@@ -21,7 +21,7 @@ std::string pod_network::cidr() const {
   return cidr_;
 }
 
-pod_network::outcome pod_network::set_cidr(const std::string& cidr) {
+error_or<> pod_network::set_cidr(const std::string& cidr) {
   if (auto s = cni::parse_pod_cidrs(cidr); !s) return tl::unexpected(s.error());
   std::lock_guard guard(mutex_);
   if (cidr_ == cidr) return {};
@@ -31,7 +31,7 @@ pod_network::outcome pod_network::set_cidr(const std::string& cidr) {
 }
 
 /// Pods keep their own address towards the cluster and get the node's towards the world.
-pod_network::outcome pod_network::masquerade(bool on) const {
+error_or<> pod_network::masquerade(bool on) const {
   auto script = on ? net::nftables::masquerade(instance_, cni::bridge_name(instance_), cidr_, cluster_cidrs_)
                    : net::nftables::no_masquerade(instance_, cidr_);
   auto done = net::process::run({.argv = {"nft", "-f", "-"}, .input = script});
@@ -39,7 +39,7 @@ pod_network::outcome pod_network::masquerade(bool on) const {
   return {};
 }
 
-pod_network::outcome pod_network::prepare() {
+error_or<> pod_network::prepare() {
   std::lock_guard guard(mutex_);
   if (ready_) return {};
   const auto cidrs = cni::parse_pod_cidrs(cidr_);

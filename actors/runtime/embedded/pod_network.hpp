@@ -1,9 +1,9 @@
 #pragma once
 #include "actors/runtime/interface/embedded.hpp"
 #include "net/cni/config.hpp"
+#include "policies/text/error.hpp"
 #include <mutex>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::runtime {
 
@@ -11,15 +11,14 @@ namespace troupe::actors::runtime {
 /// block, and may be made by several threads at once.
 class pod_network {
 public:
-  using outcome = tl::expected<void, std::string>;
   /// `ipam`: where the plugin that gives out addresses keeps them.
   pod_network(const embedded_config& config, std::string ipam);
 
   [[nodiscard]] std::string cidr() const;
   /// From now on pods get addresses of this range.
-  [[nodiscard]] outcome set_cidr(const std::string& cidr);
+  [[nodiscard]] error_or<> set_cidr(const std::string& cidr);
   /// Makes the bridge and its rules, unless that is done.
-  [[nodiscard]] outcome prepare();
+  [[nodiscard]] error_or<> prepare();
   /// Perhaps somebody has removed the bridge: the next `prepare` makes it again.
   void doubt();
   /// Removes the bridge and its rules; answers what stays.
@@ -30,7 +29,7 @@ public:
   [[nodiscard]] net::cni::bridge_network description(const std::string& cidr) const;
 
 private:
-  [[nodiscard]] outcome masquerade(bool on) const;
+  [[nodiscard]] error_or<> masquerade(bool on) const;
 
   std::string instance_, ipam_;
   std::vector<std::string> cluster_cidrs_;

@@ -74,7 +74,7 @@ std::string published_network::find_wrapper(const cni::bridge_network& network,
   return wrapper;
 }
 
-tl::expected<published_network::extension, std::string> published_network::sync(const cni::bridge_network& network,
+error_or<published_network::extension> published_network::sync(const cni::bridge_network& network,
                                                                                 const health::reporter& problems) {
   if (!config_.publishes_network || config_.external_network) return {};
   const std::lock_guard guard(mutex_);
@@ -93,7 +93,7 @@ tl::expected<published_network::extension, std::string> published_network::sync(
     *bridge = plain.at("plugins").at(0); // The CIDR and the MTU can change.
   else
     list = plain;
-  const auto written = list == found ? files::outcome() : files::make_directories(config_.cni_conf_dir).and_then([&] {
+  const auto written = list == found ? error_or<>() : files::make_directories(config_.cni_conf_dir).and_then([&] {
     return files::write(path(), api::json::serialize(list), 0644);
   });
   cni_not_published.set(problems, path(), written ? "" : written.error());
@@ -115,7 +115,7 @@ tl::expected<published_network::extension, std::string> published_network::sync(
   return extension{std::move(file), std::move(*chain)};
 }
 
-tl::expected<void, std::string> published_network::withdraw(bool even_if_extended) const {
+error_or<> published_network::withdraw(bool even_if_extended) const {
   auto list = api::parse_stored(files::read(path(), network_file_max).value_or(""));
   if (!own_bridge(list, layout(config_).ipam())) return {};
   const auto own_count = cni::network_list({}).at("plugins").as_array().size();

@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/embedded.hpp"
 #include "net/cni/network.hpp"
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <mutex>
 
 namespace troupe::actors::runtime {
@@ -20,10 +21,10 @@ public:
 
   /// Updates the file, and returns the configuration for new pods. A damaged configuration is an error, because a pod
   /// that starts without its mesh plugin would bypass the mesh.
-  [[nodiscard]] tl::expected<extension, std::string> sync(const net::cni::bridge_network& network,
+  [[nodiscard]] error_or<extension> sync(const net::cni::bridge_network& network,
                                                           const health::reporter& problems);
   /// Removes the file and the copies of plugins, if they belong to this node.
-  [[nodiscard]] tl::expected<void, std::string> withdraw(bool even_if_extended) const;
+  [[nodiscard]] error_or<> withdraw(bool even_if_extended) const;
 
 private:
   [[nodiscard]] std::string path() const;

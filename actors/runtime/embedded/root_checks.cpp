@@ -31,7 +31,7 @@ policies::oci::mount_layout layout_of_root(const std::string& root, std::string&
 }
 
 /// runc reads these files. It would wait for a pipe or a terminal, and would use entries that are beyond our limit.
-files::outcome check_account_files(const policies::oci::mount_layout& mounts) {
+error_or<> check_account_files(const policies::oci::mount_layout& mounts) {
   for (const char* name : {"/etc/passwd", "/etc/group"}) {
     const auto found = mounts.resolve(name);
     if (!found) return tl::unexpected(found.error());
@@ -44,7 +44,7 @@ files::outcome check_account_files(const policies::oci::mount_layout& mounts) {
   return {};
 }
 
-files::outcome mount_nested_volumes(const std::string& tree, const api::json::array& entries) {
+error_or<> mount_nested_volumes(const std::string& tree, const api::json::array& entries) {
   std::vector<net::owned::bind_mount> mounts;
   for (const auto& each : entries)
     mounts.push_back({.source = std::string(api::string_at(each, {"source"})),
@@ -57,21 +57,21 @@ files::outcome mount_nested_volumes(const std::string& tree, const api::json::ar
 
 } // namespace
 
-files::outcome check_system_directories(const std::string& root) {
+error_or<> check_system_directories(const std::string& root) {
   for (const char* name : {"/dev", "/proc", "/sys"})
     if (const auto found = std::filesystem::symlink_status(root + name); exists(found) && !is_directory(found))
       return tl::unexpected(fmt::format("{} in the image must be a directory, not a link or a file", name));
   return {};
 }
 
-tl::expected<std::string, std::string> mount_destination(const std::string& root, const std::string& path) {
+error_or<std::string> mount_destination(const std::string& root, const std::string& path) {
   std::string failure;
   const auto found = layout_of_root(root, failure).resolve(std::filesystem::path(path).lexically_normal().native());
   if (!found || !failure.empty()) return tl::unexpected(found ? failure : found.error());
   return found->path;
 }
 
-files::outcome secure_mount_points(const std::string& program, const std::string& bundle, api::json::object& spec) {
+error_or<> secure_mount_points(const std::string& program, const std::string& bundle, api::json::object& spec) {
   std::string failure;
   auto mounts = layout_of_root(bundle + "/rootfs", failure);
   for (const auto& mount : api::list_at(spec, {"mounts"}))
@@ -88,11 +88,11 @@ files::outcome secure_mount_points(const std::string& program, const std::string
   return {};
 }
 
-files::outcome release_nested_volumes(const std::string& bundle) {
+error_or<> release_nested_volumes(const std::string& bundle) {
   return net::owned::directory(bundle + nested_volumes).unmount_content();
 }
 
-files::outcome check_device_mounts(const std::string& program, std::uint32_t pid,
+error_or<> check_device_mounts(const std::string& program, std::uint32_t pid,
                                    const policies::oci::container_config& container) {
   constexpr std::size_t bytes_max = std::size_t{16} << 20;
   const auto is_host_device = [](const auto& mount) { return policies::oci::is_at_or_above("/dev", mount.host_path); };

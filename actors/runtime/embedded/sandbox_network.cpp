@@ -35,14 +35,14 @@ void sandbox_network::start_monitor() {
   });
 }
 
-backend::result<published_network::extension> sandbox_network::publish() {
+error_or<published_network::extension> sandbox_network::publish() {
   constexpr health::problem_kind invalid{"CNIConfigurationInvalid", "Correct or remove the file."};
   auto extension = published_.sync(bridge_.description(bridge_.cidr()), owner_.problems);
   invalid.set(owner_.problems, config_.cni_conf_dir, extension ? "" : extension.error());
   return extension;
 }
 
-backend::outcome sandbox_network::attach(sandbox_record& s) {
+error_or<> sandbox_network::attach(sandbox_record& s) {
   if (config_.external_network) {
     const auto netns = netns_for_plugins(s.status.id);
     if (auto pinned = netlink::pin_shared(where_.network_namespace(s.status.id), netns); !pinned) return pinned;
@@ -63,7 +63,7 @@ backend::outcome sandbox_network::attach(sandbox_record& s) {
   return {};
 }
 
-backend::result<cni::result> sandbox_network::attach_to_bridge(const sandbox_record& s) {
+error_or<cni::result> sandbox_network::attach_to_bridge(const sandbox_record& s) {
   const auto& id = s.status.id;
   const auto extension = publish();
   if (!extension) return tl::unexpected(extension.error());
@@ -79,7 +79,7 @@ backend::result<cni::result> sandbox_network::attach_to_bridge(const sandbox_rec
   return tl::unexpected(fmt::format("{}: {}", extension->file, added.error()));
 }
 
-backend::outcome sandbox_network::detach(const sandbox_record& s) {
+error_or<> sandbox_network::detach(const sandbox_record& s) {
   const auto path = where_.network_namespace(s.status.id), shared = netns_for_plugins(s.status.id);
   const cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
   auto detached = external_.detach(to.id, netlink::is_pinned(shared) ? shared : to.netns);
@@ -98,7 +98,7 @@ backend::outcome sandbox_network::detach(const sandbox_record& s) {
   return detached ? unpinned : detached;
 }
 
-backend::outcome sandbox_network::keep_ports(const sandbox_record& s) {
+error_or<> sandbox_network::keep_ports(const sandbox_record& s) {
   auto generation = net::nftables::generation();
   {
     std::lock_guard guard(ports_mutex_);

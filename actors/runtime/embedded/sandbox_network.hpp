@@ -4,6 +4,7 @@
 #include "actors/runtime/embedded/published_network.hpp"
 #include "actors/runtime/network_monitor.hpp"
 #include "net/cni/plugin.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::runtime {
 
@@ -11,25 +12,24 @@ namespace troupe::actors::runtime {
 /// different sandboxes.
 class sandbox_network {
 public:
-  using outcome = backend::outcome;
   /// `owner` receives the health problems.
   sandbox_network(const embedded_config& config, const backend& owner) : config_(config), owner_(owner) {}
 
   [[nodiscard]] pod_network& bridge() { return bridge_; }
-  outcome attach(sandbox_record& s);
-  outcome detach(const sandbox_record& s);
-  outcome keep_ports(const sandbox_record& s);
+  error_or<> attach(sandbox_record& s);
+  error_or<> detach(const sandbox_record& s);
+  error_or<> keep_ports(const sandbox_record& s);
   void forget_ports(const std::string& sandbox);
   void start_monitor();
   void report(std::vector<condition>& conditions);
 
   /// These two are for a purge, during which the monitor does not run.
   [[nodiscard]] std::vector<std::string> detach_orphans() { return external_.detach_orphans(true); }
-  outcome withdraw(bool even_if_extended) const { return published_.withdraw(even_if_extended); }
+  error_or<> withdraw(bool even_if_extended) const { return published_.withdraw(even_if_extended); }
 
 private:
-  backend::result<net::cni::result> attach_to_bridge(const sandbox_record& s);
-  backend::result<published_network::extension> publish();
+  error_or<net::cni::result> attach_to_bridge(const sandbox_record& s);
+  error_or<published_network::extension> publish();
 
   const embedded_config& config_;
   const backend& owner_;

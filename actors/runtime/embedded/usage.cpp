@@ -57,9 +57,9 @@ std::vector<container_usage> usage_of(const cgroups& groups, const environment& 
   return out;
 }
 
-backend::outcome check_memory_limits(const cgroups& groups, const sandbox_record& pod,
+error_or<> check_memory_limits(const cgroups& groups, const sandbox_record& pod,
                                      const std::vector<container_record>& containers) {
-  const auto check = [&](const std::string& owner, const std::string& cgroup, std::int64_t limit) -> backend::outcome {
+  const auto check = [&](const std::string& owner, const std::string& cgroup, std::int64_t limit) -> error_or<> {
     if (limit <= 0) return {};
     const auto used = groups.read(cgroup, detail::resources).working_set_bytes;
     if (std::cmp_less_equal(used, limit)) return {};

@@ -2,6 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/runtime/backend.hpp"
 #include "actors/runtime/embedded/cgroups.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::runtime {
 
@@ -11,7 +12,7 @@ namespace troupe::actors::runtime {
                                                     const std::vector<container_record>& containers, detail wanted);
 
 /// Fails if the pod or one of these containers uses more memory than its new limit, which would cause an OOM kill.
-[[nodiscard]] backend::outcome check_memory_limits(const cgroups& groups, const sandbox_record& pod,
+[[nodiscard]] error_or<> check_memory_limits(const cgroups& groups, const sandbox_record& pod,
                                                    const std::vector<container_record>& containers);
 
 } // namespace troupe::actors::runtime

@@ -13,14 +13,13 @@
 namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
-using files::outcome;
 using net::process::fd;
 
 namespace {
 
 /// A copy of what is mounted there, with other users; nothing sees it yet. Who makes a mount read-only as another user
 /// may not take other limits from it, and runc does, so a copy for that has none.
-tl::expected<fd, std::string> mapped_copy(const std::string& path, const std::string& users, bool alone,
+error_or<fd> mapped_copy(const std::string& path, const std::string& users, bool alone,
                                           bool read_only = false) {
   fd tree(::open_tree(AT_FDCWD, path.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
   if (!tree) return files::failure("copy the mount of " + path);
@@ -36,7 +35,7 @@ tl::expected<fd, std::string> mapped_copy(const std::string& path, const std::st
   return tree;
 }
 
-outcome mount_mapped(const std::string& from, const std::string& to, const std::string& users, bool alone = true,
+error_or<> mount_mapped(const std::string& from, const std::string& to, const std::string& users, bool alone = true,
                      bool read_only = false) {
   auto tree = mapped_copy(from, users, alone, read_only);
   if (!tree) return tl::unexpected(tree.error());
@@ -45,7 +44,7 @@ outcome mount_mapped(const std::string& from, const std::string& to, const std::
   return {};
 }
 
-outcome give_to_user(const net::owned::directory& directory, std::int64_t user) {
+error_or<> give_to_user(const net::owned::directory& directory, std::int64_t user) {
   return directory.self().and_then([&](const net::owned::file& found) { return found.set_owner(user, user); });
 }
 
@@ -59,7 +58,7 @@ bool can_map_users(const std::string& directory, const std::string& scratch) {
   return can;
 }
 
-outcome let_through(const std::string& run, const std::string& containers, const std::string& container,
+error_or<> let_through(const std::string& run, const std::string& containers, const std::string& container,
                     std::int64_t first_user) {
   const net::owned::directory all(containers);
   for (auto& name : files::names(containers)) // Earlier versions left them open, as the way there was closed.
@@ -69,10 +68,10 @@ outcome let_through(const std::string& run, const std::string& containers, const
   return all.set_mode(0711).and_then([&] { return net::owned::directory(run).set_mode(0711); });
 }
 
-outcome mount_mapped_root(const mapped_root& r) {
+error_or<> mount_mapped_root(const mapped_root& r) {
   if (auto done = give_to_user(net::owned::directory(r.upper), r.first_user); !done) return done;
   overlay_mount overlay{.base = r.scratch, .lowers = {}, .upper = r.upper, .work = r.work, .target = r.root};
-  auto mount_all = [&]() -> outcome {
+  auto mount_all = [&]() -> error_or<> {
     for (std::size_t i = 0; i < r.layers.size(); ++i) {
       auto name = std::to_string(i);
       if (auto done = files::make_directories(r.scratch + "/" + name); !done) return done;
@@ -88,7 +87,7 @@ outcome mount_mapped_root(const mapped_root& r) {
   return out;
 }
 
-outcome map_mounts(std::vector<oci::mount_point>& mounts, const std::string& directory, const std::string& users) {
+error_or<> map_mounts(std::vector<oci::mount_point>& mounts, const std::string& directory, const std::string& users) {
   if (auto done = files::make_directories(directory, 0711); !done) return done;
   for (std::size_t i = 0; i < mounts.size(); ++i) {
     auto& m = mounts[i];

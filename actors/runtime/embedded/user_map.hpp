@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Files as a pod with users of its own sees them: what belongs to root on the disk belongs to root in the pod. The
@@ -15,7 +15,7 @@ namespace troupe::actors::runtime {
 
 /// Lets root of a pod walk to the directory of its container, which OCI runtimes do as that user. Of all others nobody
 /// but root of the node sees anything.
-[[nodiscard]] tl::expected<void, std::string> let_through(const std::string& run, const std::string& containers,
+[[nodiscard]] error_or<> let_through(const std::string& run, const std::string& containers,
                                                           const std::string& container, std::int64_t first_user);
 
 struct mapped_root {
@@ -26,10 +26,10 @@ struct mapped_root {
   std::string users;
   std::int64_t first_user = 0;
 };
-[[nodiscard]] tl::expected<void, std::string> mount_mapped_root(const mapped_root& r);
+[[nodiscard]] error_or<> mount_mapped_root(const mapped_root& r);
 
 /// Mounts what the container is to see below `directory`, and names it in the list instead.
-[[nodiscard]] tl::expected<void, std::string> map_mounts(std::vector<policies::oci::mount_point>& mounts,
+[[nodiscard]] error_or<> map_mounts(std::vector<policies::oci::mount_point>& mounts,
                                                          const std::string& directory, const std::string& users);
 
 } // namespace troupe::actors::runtime

@@ -7,9 +7,7 @@
 
 namespace troupe::actors::runtime {
 
-using view_or_error = tl::expected<std::string_view, std::string>;
-
-tl::expected<block_source, std::string> blocks_of_file(const std::string& path, const std::string& digest) {
+error_or<block_source> blocks_of_file(const std::string& path, const std::string& digest) {
   struct open_file {
     net::process::fd file;
     net::registry::digester sum;
@@ -19,7 +17,7 @@ tl::expected<block_source, std::string> blocks_of_file(const std::string& path, 
   auto from = std::make_shared<open_file>();
   from->file.reset(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from->file) return files::failure("open " + path);
-  return [from, path, digest]() -> view_or_error {
+  return [from, path, digest]() -> error_or<std::string_view> {
     if (from->ended) return std::string_view();
     auto n = ::read(from->file.number(), from->buffer.data(), from->buffer.size());
     if (n < 0) return files::failure("read " + path);
@@ -42,7 +40,7 @@ block_source unzipped(block_source packed) {
   auto s = std::make_shared<stream>();
   isal_inflate_init(&s->state);
   s->state.crc_flag = ISAL_GZIP;
-  return [s, packed = std::move(packed)]() -> view_or_error {
+  return [s, packed = std::move(packed)]() -> error_or<std::string_view> {
     auto& z = s->state;
     while (true) {
       if (z.avail_in == 0 && !s->ended) {
@@ -91,7 +89,7 @@ void block_pipe::finish(std::string error) {
   changed_.notify_all();
 }
 
-view_or_error block_pipe::next() {
+error_or<std::string_view> block_pipe::next() {
   std::unique_lock guard(mutex_);
   changed_.wait(guard, [&] { return finished_ || taken_ < written_; });
   if (taken_ < written_) {

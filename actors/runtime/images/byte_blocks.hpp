@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -7,16 +8,15 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::runtime {
 
 /// The next bytes of something, valid until the next call; none at its end. Blocks.
-using block_source = std::function<tl::expected<std::string_view, std::string>()>;
+using block_source = std::function<error_or<std::string_view>()>;
 
 /// A file whose digest is found wrong at its end; an empty digest is not checked.
-[[nodiscard]] tl::expected<block_source, std::string> blocks_of_file(const std::string& path,
+[[nodiscard]] error_or<block_source> blocks_of_file(const std::string& path,
                                                                      const std::string& digest);
 
 /// The plain bytes of a gzip file, also one of several parts.
@@ -36,7 +36,7 @@ public:
   void finish(std::string error = {});
 
   /// The reader's side: as a block source.
-  [[nodiscard]] tl::expected<std::string_view, std::string> next();
+  [[nodiscard]] error_or<std::string_view> next();
   /// The last call of the reader.
   void abandon();
 

@@ -1,6 +1,7 @@
 #include "actors/runtime/images/hosts_directory.hpp"
 #include "policies/framework/settings_objects.hpp"
 #include "policies/runtime/interface/registry_hosts.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -10,7 +11,7 @@ namespace troupe::actors::runtime {
 namespace {
 
 /// Returns the files that a hosts.toml names. Relative names get the prefix "REGISTRY/".
-tl::expected<std::set<std::string>, std::string> files_named_in(const std::string& toml, const std::string& registry) {
+error_or<std::set<std::string>> files_named_in(const std::string& toml, const std::string& registry) {
   const auto hosts = policies::oci::parse_hosts(toml, registry, registry == "_default" ? "docker.io" : registry);
   if (!hosts) return tl::unexpected(fmt::format("{}/hosts.toml: {}", registry, hosts.error()));
   std::set<std::string> out;
@@ -46,7 +47,7 @@ std::string embed_named_files(std::map<std::string, std::string>& files, const s
   return {};
 }
 
-settings::text_or_error pack_hosts_directory(const std::string& root) try {
+error_or<std::string> pack_hosts_directory(const std::string& root) try {
   std::map<std::string, std::string> files;
   std::size_t bytes = 0;
   for (const auto& directory : std::filesystem::directory_iterator(root)) {

@@ -4,6 +4,7 @@
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/registry/blob.hpp"
 #include "policies/runtime/pull_error.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -71,7 +72,7 @@ public:
   }
   layer_download(const layer_download&) = delete;
   layer_download& operator=(const layer_download&) = delete;
-  tl::expected<std::string_view, std::string> next() { return pipe_.next(); }
+  error_or<std::string_view> next() { return pipe_.next(); }
 
 private:
   block_pipe pipe_;
@@ -126,7 +127,6 @@ public:
   [[nodiscard]] bool introduced() const { return from_.introduced(); }
 
 private:
-  using outcome = tl::expected<void, std::string>;
 
   static bool is_index(const registry::document& d) {
     if (oci::is_index(d.media_type)) return true;
@@ -145,7 +145,7 @@ private:
   }
 
   /// Several layers at a time, the largest first: the last one must not be left to one thread.
-  outcome fetch(const oci::manifest_document& manifest, const std::string& config_text) {
+  error_or<> fetch(const oci::manifest_document& manifest, const std::string& config_text) {
     auto config = oci::parse_config(config_text);
     if (!config) return tl::unexpected(config.error());
     auto& ids = config->diff_ids;
@@ -187,8 +187,8 @@ private:
     return {};
   }
 
-  outcome fetch_layer(const oci::descriptor& layer, const std::string& diff_id) {
-    auto done = store_.layers_.keep(held_, diff_id, [&]() -> tl::expected<block_source, std::string> {
+  error_or<> fetch_layer(const oci::descriptor& layer, const std::string& diff_id) {
+    auto done = store_.layers_.keep(held_, diff_id, [&]() -> error_or<block_source> {
       auto download = std::make_shared<layer_download>(from_, layer, state_.done);
       return [download] { return download->next(); };
     });
@@ -204,7 +204,7 @@ private:
   pull_state& state_;
 };
 
-tl::expected<stored_image, std::string> image_store::pull(const pull_request& request) {
+error_or<stored_image> image_store::pull(const pull_request& request) {
   auto ref = oci::parse_reference(request.image);
   if (!ref) return tl::unexpected(fmt::format("couldn't parse image name \"{}\": {}", request.image, ref.error()));
   auto own = std::filesystem::path(directory_).parent_path() / "certs.d";
@@ -227,7 +227,7 @@ tl::expected<stored_image, std::string> image_store::pull(const pull_request& re
     std::lock_guard guard(mutex_);
     pulls_[request.image] = state;
   }
-  tl::expected<stored_image, std::string> out = tl::unexpected(std::string());
+  error_or<stored_image> out = tl::unexpected(std::string());
   for (std::size_t i = 0; i <= request.secrets.size(); ++i) {
     const bool known = i < request.secrets.size();
     auto who = known ? registry::login{request.secrets[i].user, request.secrets[i].password} : registry::login{};

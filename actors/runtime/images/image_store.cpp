@@ -16,7 +16,6 @@
 namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
-using outcome = tl::expected<void, std::string>;
 
 template <class Visitor> void describe(Visitor&& v, stored_image& x) {
   v("x.id, x.tags, x.digests, x.layers, x.size_bytes, x.entrypoint, x.cmd, x.env, x.volumes, x.working_dir, x.user, "
@@ -85,7 +84,7 @@ bool image_store::has_lost_index() const {
   return std::ranges::any_of(index_files, exists) && std::ranges::none_of(index_files, readable);
 }
 
-outcome image_store::write_index(const std::vector<stored_image>& all) {
+error_or<> image_store::write_index(const std::vector<stored_image>& all) {
   // The names of new layers must be durable before an index refers to them.
   if (auto done = storage::files::with_message(storage::files::sync(layer_root())); !done) return done;
   const auto text = to_json(all);
@@ -110,7 +109,7 @@ std::optional<stored_image> image_store::find(const std::string& text) const {
   return std::nullopt;
 }
 
-tl::expected<stored_image, std::string> image_store::add(const source& from) {
+error_or<stored_image> image_store::add(const source& from) {
   auto config = oci::parse_config(from.config);
   if (!config) return tl::unexpected(config.error());
   if (config->diff_ids.size() != from.layer_files.size())
@@ -129,7 +128,7 @@ tl::expected<stored_image, std::string> image_store::add(const source& from) {
   return record(from.config, size, from.tags, from.digests);
 }
 
-tl::expected<stored_image, std::string> image_store::record(const std::string& text, std::uint64_t size, names tags,
+error_or<stored_image> image_store::record(const std::string& text, std::uint64_t size, names tags,
                                                             const names& digests) {
   auto config = oci::parse_config(text);
   if (!config) return tl::unexpected(config.error());
@@ -159,7 +158,7 @@ tl::expected<stored_image, std::string> image_store::record(const std::string& t
   return image;
 }
 
-outcome image_store::add_tag(const std::string& image, const std::string& tag) {
+error_or<> image_store::add_tag(const std::string& image, const std::string& tag) {
   lock held(directory_);
   const auto found = find(image);
   if (!found) return tl::unexpected("no such image: " + image);
@@ -171,7 +170,7 @@ outcome image_store::add_tag(const std::string& image, const std::string& tag) {
   return write_index(all);
 }
 
-outcome image_store::remove(const std::string& text) {
+error_or<> image_store::remove(const std::string& text) {
   lock held(directory_);
   auto found = find(text);
   if (!found) return {};

@@ -6,13 +6,13 @@
 #include "policies/runtime/image.hpp"
 #include "policies/runtime/interface/config.hpp"
 #include "policies/runtime/platform.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::runtime {
@@ -52,10 +52,10 @@ public:
 
   /// Loads an OCI layout (directory or tar archive) or docker's save archive. All digests are checked. Of images for
   /// several platforms the node's own is taken.
-  [[nodiscard]] tl::expected<names, std::string> load(const std::string& path);
+  [[nodiscard]] error_or<names> load(const std::string& path);
   /// Fetches from a registry or its mirrors (`certs.d` beside the store, in /etc/containerd or /etc/docker). Errors are
   /// texts as in `policies/runtime/pull_error.hpp`. Layers that have come stay for the next try.
-  [[nodiscard]] tl::expected<stored_image, std::string> pull(const pull_request& request);
+  [[nodiscard]] error_or<stored_image> pull(const pull_request& request);
   /// Of a pull under way, by the image as it was asked for.
   [[nodiscard]] pull_progress progress(const std::string& image) const;
   /// Ends all pulls of this object, now and later.
@@ -65,9 +65,9 @@ public:
   /// By full or short name, name with digest, id, or the id's first digits.
   [[nodiscard]] std::optional<stored_image> find(const std::string& text) const;
   /// Gives an image another full name, and removes that name from other images.
-  [[nodiscard]] tl::expected<void, std::string> add_tag(const std::string& image, const std::string& tag);
+  [[nodiscard]] error_or<> add_tag(const std::string& image, const std::string& tag);
   /// Forgets a name or, by id, an image; layers that nothing uses go with the last one.
-  [[nodiscard]] tl::expected<void, std::string> remove(const std::string& text);
+  [[nodiscard]] error_or<> remove(const std::string& text);
   [[nodiscard]] disk_usage usage() const;
   /// Removes what processes that are gone left unfinished.
   void clean();
@@ -86,17 +86,17 @@ public:
     names layer_digests;                  ///< of the files as they are; empty: unknown
     names tags, digests;
   };
-  [[nodiscard]] tl::expected<stored_image, std::string> add(const source& from);
+  [[nodiscard]] error_or<stored_image> add(const source& from);
 
 private:
   class lock;
   friend class image_pull;
-  tl::expected<names, std::string> load_layout(const std::string& directory);
-  tl::expected<names, std::string> load_saved(const std::string& directory);
-  tl::expected<source, std::string> read_layout(const std::string& directory, const policies::oci::descriptor& at);
-  tl::expected<void, std::string> write_index(const std::vector<stored_image>& all);
+  error_or<names> load_layout(const std::string& directory);
+  error_or<names> load_saved(const std::string& directory);
+  error_or<source> read_layout(const std::string& directory, const policies::oci::descriptor& at);
+  error_or<> write_index(const std::vector<stored_image>& all);
   /// Puts an image whose layers are here into the list.
-  tl::expected<stored_image, std::string> record(const std::string& config, std::uint64_t size, names tags,
+  error_or<stored_image> record(const std::string& config, std::uint64_t size, names tags,
                                                  const names& digests);
 
   std::string directory_, hosts_directory_;
@@ -110,11 +110,11 @@ using net::registry::digest_of;
 
 /// Unpacks a layer archive, in any compression, into an empty directory as an overlay's lower directory. Nothing is
 /// written outside of it, whatever the archive says. An empty digest is not checked.
-[[nodiscard]] tl::expected<void, std::string> unpack_layer(const block_source& from, const std::string& diff_id,
+[[nodiscard]] error_or<> unpack_layer(const block_source& from, const std::string& diff_id,
                                                            const std::string& directory,
                                                            implied_directories* implied = nullptr);
 /// Unpacks the regular files of a tar archive that holds an image, in any compression.
-[[nodiscard]] tl::expected<void, std::string> unpack_archive(const std::string& file, const std::string& directory);
+[[nodiscard]] error_or<> unpack_archive(const std::string& file, const std::string& directory);
 
 /// What this machine runs.
 [[nodiscard]] policies::oci::platform machine_platform();

@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/work_directory.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <sys/utsname.h>
@@ -16,7 +17,7 @@ std::string blob_path(const std::string& directory, const std::string& digest) {
 }
 
 /// Documents are read whole and checked; layers are checked while they are unpacked.
-tl::expected<std::string, std::string> read_blob(const std::string& path, const std::string& digest) {
+error_or<std::string> read_blob(const std::string& path, const std::string& digest) {
   constexpr std::size_t document_limit = 8 * 1024 * 1024;
   auto text = files::read(path, document_limit);
   if (!text) return tl::unexpected(fmt::format("the image does not contain {}", digest));
@@ -41,7 +42,7 @@ oci::platform machine_platform() {
   return oci::platform_of_machine(u.machine);
 }
 
-tl::expected<image_store::source, std::string> image_store::read_layout(const std::string& directory,
+error_or<image_store::source> image_store::read_layout(const std::string& directory,
                                                                         const oci::descriptor& at) {
   auto text = read_blob(blob_path(directory, at.digest), at.digest);
   if (!text) return tl::unexpected(text.error());
@@ -71,7 +72,7 @@ tl::expected<image_store::source, std::string> image_store::read_layout(const st
   return out;
 }
 
-tl::expected<image_store::names, std::string> image_store::load_layout(const std::string& directory) {
+error_or<image_store::names> image_store::load_layout(const std::string& directory) {
   auto text = files::read(directory + "/index.json");
   if (!text) return tl::unexpected(fmt::format("{} has no index.json", directory));
   auto index = oci::parse_index(*text);
@@ -96,7 +97,7 @@ tl::expected<image_store::names, std::string> image_store::load_layout(const std
   return out;
 }
 
-tl::expected<image_store::names, std::string> image_store::load_saved(const std::string& directory) {
+error_or<image_store::names> image_store::load_saved(const std::string& directory) {
   auto text = files::read(directory + "/manifest.json");
   if (!text) return tl::unexpected(std::string("the archive is neither an OCI layout nor a docker archive"));
   auto images = oci::parse_saved(*text);
@@ -121,7 +122,7 @@ tl::expected<image_store::names, std::string> image_store::load_saved(const std:
   return out;
 }
 
-tl::expected<image_store::names, std::string> image_store::load(const std::string& path) {
+error_or<image_store::names> image_store::load(const std::string& path) {
   std::error_code ec;
   if (std::filesystem::is_directory(path, ec)) return load_layout(path);
   if (!std::filesystem::is_regular_file(path, ec))

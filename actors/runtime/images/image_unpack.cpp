@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/registry/digest.hpp"
 #include "policies/runtime/layer.hpp"
+#include "policies/text/error.hpp"
 #include <archive.h>
 #include <archive_entry.h>
 #include <clocale>
@@ -17,7 +18,6 @@
 namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
-using outcome = tl::expected<void, std::string>;
 
 namespace {
 
@@ -44,7 +44,7 @@ struct plain_source {
   bool pads = false;      ///< fills up the last block, which `umoci insert` leaves short and Go's reader takes so
   std::size_t given = 0;
 
-  tl::expected<std::string_view, std::string> next_packed() {
+  error_or<std::string_view> next_packed() {
     if (!first.empty()) return std::exchange(first, {});
     return packed();
   }
@@ -60,7 +60,7 @@ struct plain_source {
     return static_cast<la_ssize_t>(block->size());
   }
 
-  outcome open(block_source from) {
+  error_or<> open(block_source from) {
     packed = std::move(from);
     auto begin = packed();
     if (!begin) return tl::unexpected(begin.error());
@@ -85,7 +85,7 @@ struct plain_source {
   }
 
   /// The next block of the plain archive; none at its end.
-  tl::expected<std::string_view, std::string> next() {
+  error_or<std::string_view> next() {
     if (unzip) {
       auto block = unzip();
       if (block) plain.add(*block);
@@ -102,7 +102,7 @@ struct plain_source {
     return block;
   }
 
-  tl::expected<std::string_view, std::string> next_padded() {
+  error_or<std::string_view> next_padded() {
     static constexpr char zeros[512] = {};
     auto block = next();
     if (block && block->empty() && pads) block = std::string_view(zeros, -given % sizeof zeros);
@@ -120,7 +120,7 @@ struct plain_source {
   }
 
   /// What follows the archive's end mark belongs to the digests too.
-  outcome read_rest() {
+  error_or<> read_rest() {
     while (true) {
       auto block = next();
       if (!block) return tl::unexpected(block.error());
@@ -134,7 +134,7 @@ struct plain_source {
   }
 };
 
-outcome write_entry(archive* from, archive* to, archive_entry* entry) {
+error_or<> write_entry(archive* from, archive* to, archive_entry* entry) {
   auto r = archive_write_header(to, entry);
   if (r < ARCHIVE_WARN) return tl::unexpected(text_of(to));
   if (archive_entry_size(entry) > 0) {
@@ -152,8 +152,8 @@ outcome write_entry(archive* from, archive* to, archive_entry* entry) {
 }
 
 /// A thread of its own gives the work its own root directory and its own locale.
-outcome in_own_root(const std::string& directory, const std::function<outcome()>& work) {
-  outcome out;
+error_or<> in_own_root(const std::string& directory, const std::function<error_or<>()>& work) {
+  error_or<> out;
   std::async(std::launch::async, [&] {
     auto utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     if (utf8) ::uselocale(utf8);
@@ -171,7 +171,7 @@ outcome in_own_root(const std::string& directory, const std::function<outcome()>
 
 } // namespace
 
-outcome unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
+error_or<> unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
                      implied_directories* implied) {
   auto source = std::make_unique<plain_source>();
   source->pads = !diff_id.empty(); // Only the digest tells such a layer from one that was cut off.
@@ -195,7 +195,7 @@ outcome unpack_layer(const block_source& from, const std::string& diff_id, const
 
 namespace {
 /// Regular files and links between them; that is all that image archives are made of.
-outcome unpack_files(archive* from) {
+error_or<> unpack_files(archive* from) {
   writer to(archive_write_disk_new());
   archive_write_disk_set_options(to.get(), ARCHIVE_EXTRACT_SECURE_NODOTDOT);
   archive_entry* entry = nullptr;
@@ -220,7 +220,7 @@ outcome unpack_files(archive* from) {
 }
 } // namespace
 
-tl::expected<void, std::string> unpack_archive(const std::string& file, const std::string& directory) {
+error_or<> unpack_archive(const std::string& file, const std::string& directory) {
   auto from = blocks_of_file(file, {});
   if (!from) return tl::unexpected(from.error());
   auto source = std::make_unique<plain_source>();

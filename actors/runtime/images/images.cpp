@@ -1,6 +1,7 @@
 #include "actors/runtime/images/images.hpp"
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::runtime {
 
@@ -9,8 +10,6 @@ namespace {
 template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std::string& lane, Verb verb) {
   return s.in_lane<T>(lane, [verb, store = s.store] { return or_error([&] { return verb(*store); }); });
 }
-
-template <class T> using result = tl::expected<T, std::string>;
 
 } // namespace
 
@@ -25,7 +24,7 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
     },
     [=](list_atom) {
       using list = std::vector<image_info>;
-      return in_lane<shared<list>>(self->state, "read", [](image_store& s) -> result<shared<list>> {
+      return in_lane<shared<list>>(self->state, "read", [](image_store& s) -> error_or<shared<list>> {
         list out;
         for (auto& i : s.list()) out.push_back(i.info());
         return share(std::move(out));
@@ -39,7 +38,7 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
     },
     [=](stats_atom, const std::string& image) { return self->state.store->progress(image); },
     [=](status_atom, const std::string& text) {
-      return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> result<shared<image_info>> {
+      return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> error_or<shared<image_info>> {
         auto found = s.find(text);
         return found ? share(found->info()) : shared<image_info>{};
       });
@@ -48,7 +47,7 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
       return in_lane<void>(self->state, "remove", [=](image_store& s) { return s.remove(text); });
     },
     [=](stats_atom) {
-      return in_lane<disk_usage>(self->state, "usage", [](image_store& s) -> result<disk_usage> { return s.usage(); });
+      return in_lane<disk_usage>(self->state, "usage", [](image_store& s) -> error_or<disk_usage> { return s.usage(); });
     },
     [=](done_atom, std::uint32_t worker, const std::string& lane, const continuation& next) {
       self->state.pool->done(worker, lane, next);

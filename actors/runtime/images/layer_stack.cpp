@@ -17,7 +17,6 @@
 
 namespace troupe::actors::runtime {
 
-using files::outcome;
 using net::process::fd;
 
 namespace {
@@ -82,7 +81,7 @@ std::map<std::string, std::string> inherited_directories(const stacked_layers& l
   return out;
 }
 
-outcome copy_directory_metadata(const std::string& source, const std::string& target) {
+error_or<> copy_directory_metadata(const std::string& source, const std::string& target) {
   constexpr int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
   const fd from(::open(source.c_str(), flags)), to(::open(target.c_str(), flags));
   struct stat s{};
@@ -106,7 +105,7 @@ outcome copy_directory_metadata(const std::string& source, const std::string& ta
 std::string overlay_escaped(std::string_view path) { return text::escape_characters(path, ",:\\"); }
 
 /// Passes the layers one by one, which Linux supports since 6.8.
-outcome mount_deep_overlay(const overlay_mount& o) {
+error_or<> mount_deep_overlay(const overlay_mount& o) {
   const fd context(::fsopen("overlay", FSOPEN_CLOEXEC));
   auto set = [&](const char* key, const std::string& value) {
     return ::fsconfig(context.number(), FSCONFIG_SET_STRING, key, value.c_str(), 0) == 0;
@@ -125,7 +124,7 @@ outcome mount_deep_overlay(const overlay_mount& o) {
   return {};
 }
 
-outcome mount_overlay_here(const overlay_mount& o) {
+error_or<> mount_overlay_here(const overlay_mount& o) {
   std::string options;
   for (auto& path : o.lowers)
     options += (options.empty() ? "lowerdir=" : ":") + overlay_escaped(path);
@@ -142,7 +141,7 @@ outcome mount_overlay_here(const overlay_mount& o) {
 
 } // namespace
 
-tl::expected<std::vector<std::string>, std::string>
+error_or<std::vector<std::string>>
 stack_layers(const layer_store& store, const std::vector<std::string>& diff_ids, const std::string& scratch) {
   std::error_code error;
   const auto base = std::filesystem::canonical(store.root(), error);
@@ -168,12 +167,12 @@ stack_layers(const layer_store& store, const std::vector<std::string>& diff_ids,
   return out;
 }
 
-outcome mount_overlay(overlay_mount overlay) {
+error_or<> mount_overlay(overlay_mount overlay) {
   if (overlay.upper.empty() && overlay.lowers.size() < 2) { // The kernel needs two directories.
     if (auto done = files::make_directories(overlay.base + "/empty"); !done) return done;
     overlay.lowers.emplace_back("empty");
   }
-  const auto mount_in_base = [&]() -> outcome { // Only this thread changes its working directory.
+  const auto mount_in_base = [&]() -> error_or<> { // Only this thread changes its working directory.
     if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0) return files::failure("enter " + overlay.base);
     return mount_overlay_here(overlay);
   };

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/runtime/images/layer_store.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <vector>
 
@@ -10,7 +11,7 @@ namespace troupe::actors::runtime {
 ///
 /// Images share layers, so a layer cannot store what a directory without an entry inherits from the layers below.
 /// If the image has such directories, or no layers, an extra layer with them is created at `scratch`.
-[[nodiscard]] tl::expected<std::vector<std::string>, std::string>
+[[nodiscard]] error_or<std::vector<std::string>>
 stack_layers(const layer_store& store, const std::vector<std::string>& diff_ids, const std::string& scratch);
 
 struct overlay_mount {
@@ -19,6 +20,6 @@ struct overlay_mount {
   std::string upper, work;         ///< Empty for a read-only mount, which also allows no executables or devices.
   std::string target;
 };
-[[nodiscard]] files::outcome mount_overlay(overlay_mount overlay);
+[[nodiscard]] error_or<> mount_overlay(overlay_mount overlay);
 
 } // namespace troupe::actors::runtime

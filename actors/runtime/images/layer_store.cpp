@@ -51,7 +51,7 @@ implied_directories layer_store::implied_in(const std::string& diff_id) const {
   return out;
 }
 
-layer_store::outcome layer_store::record_implied(const std::string& name, const implied_directories& implied) const {
+error_or<> layer_store::record_implied(const std::string& name, const implied_directories& implied) const {
   if (implied.empty()) return {};
   std::string text;
   for (auto& path : implied)
@@ -66,8 +66,8 @@ void layer_store::hold::add(const std::string& layer) const {
   lock_layer(file_, layer, layer_byte::held, F_RDLCK, F_OFD_SETLKW);
 }
 
-layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_id,
-                                       const std::function<tl::expected<block_source, std::string>()>& open) {
+error_or<> layer_store::keep(const hold& by, const std::string& diff_id,
+                                       const std::function<error_or<block_source>()>& open) {
   auto name = name_of(diff_id);
   by.add(name);
   if (has(diff_id)) return {};

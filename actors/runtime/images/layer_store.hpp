@@ -1,10 +1,10 @@
 #pragma once
 #include "actors/runtime/images/byte_blocks.hpp"
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::runtime {
 
@@ -15,7 +15,6 @@ using implied_directories = std::set<std::string>;
 /// one store at once: who wants a layer that another one unpacks waits for it.
 class layer_store {
 public:
-  using outcome = tl::expected<void, std::string>;
   explicit layer_store(std::string directory);
 
   /// Short names are relative to `root()`: the kernel takes one page of mount options.
@@ -36,15 +35,15 @@ public:
   };
 
   /// Unpacks a layer unless it is here. `open` is called only if it is wanted.
-  [[nodiscard]] outcome keep(const hold& by, const std::string& diff_id,
-                             const std::function<tl::expected<block_source, std::string>()>& open);
+  [[nodiscard]] error_or<> keep(const hold& by, const std::string& diff_id,
+                             const std::function<error_or<block_source>()>& open);
   /// Removes all layers but those of these names, those in use and those held.
   void sweep(const std::set<std::string>& names);
 
 private:
   [[nodiscard]] net::process::fd lock_file() const;
   [[nodiscard]] std::string implied_file(const std::string& name) const { return directory_ + "/implied/" + name; }
-  [[nodiscard]] outcome record_implied(const std::string& name, const implied_directories& implied) const;
+  [[nodiscard]] error_or<> record_implied(const std::string& name, const implied_directories& implied) const;
   std::string directory_;
 };
 

@@ -15,7 +15,6 @@
 namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
-using files::outcome;
 using net::process::fd;
 
 namespace {
@@ -24,7 +23,7 @@ constexpr int layer_links_max = 255;
 constexpr int layer_directory_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 
 /// "a/../b" is "b". Fails for a name that leaves the root.
-tl::expected<std::string, std::string> entry_path(const char* name) {
+error_or<std::string> entry_path(const char* name) {
   if (!name) return tl::unexpected(std::string("an entry of the layer has no readable name"));
   auto safe = oci::safe_path(std::filesystem::path(name).lexically_normal().native());
   if (!safe) return tl::unexpected(fmt::format("the layer has an entry outside of its root: \"{}\"", name));
@@ -44,7 +43,7 @@ void prepend_components(std::deque<std::string>& to, const std::filesystem::path
 
 timespec entry_time(archive_entry* entry) { return {archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)}; }
 
-outcome write_regular_file(archive* from, archive_entry* entry, int parent, const std::string& name) {
+error_or<> write_regular_file(archive* from, archive_entry* entry, int parent, const std::string& name) {
   fd file(::openat(parent, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!file) return files::failure("create");
   const void* block = nullptr;
@@ -68,7 +67,7 @@ outcome write_regular_file(archive* from, archive_entry* entry, int parent, cons
   return {};
 }
 
-outcome set_entry_xattrs(archive_entry* entry, int parent, const std::string& name) {
+error_or<> set_entry_xattrs(archive_entry* entry, int parent, const std::string& name) {
   const char* key = nullptr;
   const void* value = nullptr;
   std::size_t size = 0;
@@ -84,7 +83,7 @@ outcome set_entry_xattrs(archive_entry* entry, int parent, const std::string& na
 }
 
 /// The owner comes first: changing it clears the setuid bit and file capabilities.
-outcome set_entry_metadata(archive_entry* entry, int parent, const std::string& name) {
+error_or<> set_entry_metadata(archive_entry* entry, int parent, const std::string& name) {
   const auto uid = archive_entry_uid(entry), gid = archive_entry_gid(entry);
   if (uid < 0 || uid > UINT32_MAX || gid < 0 || gid > UINT32_MAX)
     return tl::unexpected(fmt::format("owner {}:{} is out of range", uid, gid));
@@ -105,7 +104,7 @@ outcome set_entry_metadata(archive_entry* entry, int parent, const std::string& 
 
 layer_writer::layer_writer(std::string root) : root_(std::move(root)) {}
 
-tl::expected<layer_writer::directory, std::string> layer_writer::resolve(const std::string& path, bool create) {
+error_or<layer_writer::directory> layer_writer::resolve(const std::string& path, bool create) {
   auto top = [&] { return directory{fd(::open(root_.c_str(), layer_directory_flags)), {}}; };
   auto at = top();
   std::deque<std::string> pending;
@@ -140,7 +139,7 @@ tl::expected<layer_writer::directory, std::string> layer_writer::resolve(const s
   return at;
 }
 
-outcome layer_writer::enter(const std::string& path) {
+error_or<> layer_writer::enter(const std::string& path) {
   if (parent_name_ == path) return {};
   auto found = resolve(path, true);
   if (!found) return tl::unexpected(found.error());
@@ -150,7 +149,7 @@ outcome layer_writer::enter(const std::string& path) {
 }
 
 /// A later entry replaces an earlier one of the same name, except that two directories merge.
-outcome layer_writer::make_room(const std::string& name, bool for_directory) {
+error_or<> layer_writer::make_room(const std::string& name, bool for_directory) {
   struct stat s{};
   if (::fstatat(parent_.handle.number(), name.c_str(), &s, AT_SYMLINK_NOFOLLOW) != 0) return {};
   const auto path = parent_.path + name;
@@ -161,7 +160,7 @@ outcome layer_writer::make_room(const std::string& name, bool for_directory) {
   return net::owned::directory(root_).remove(path);
 }
 
-outcome layer_writer::write_hard_link(const std::string& target, const std::string& name) {
+error_or<> layer_writer::write_hard_link(const std::string& target, const std::string& name) {
   auto path = entry_path(target.c_str());
   if (!path) return tl::unexpected(path.error());
   auto [parent, file] = parent_and_name(*path);
@@ -172,13 +171,13 @@ outcome layer_writer::write_hard_link(const std::string& target, const std::stri
   return {};
 }
 
-outcome layer_writer::write_plain(archive* from, archive_entry* entry, const std::string& name) {
+error_or<> layer_writer::write_plain(archive* from, archive_entry* entry, const std::string& name) {
   const auto* linked = archive_entry_hardlink(entry);
   const auto type = linked ? AE_IFREG : archive_entry_filetype(entry);
   if (auto done = make_room(name, type == AE_IFDIR); !done) return done;
   if ((type == AE_IFCHR || type == AE_IFBLK) && net::process::in_user_namespace()) return {}; // As containerd does.
   const int parent = parent_.handle.number();
-  outcome done;
+  error_or<> done;
   if (linked) {
     done = write_hard_link(linked, name);
   } else if (type == AE_IFDIR) {
@@ -195,13 +194,13 @@ outcome layer_writer::write_plain(archive* from, archive_entry* entry, const std
   return done ? set_entry_metadata(entry, parent, name) : done;
 }
 
-outcome layer_writer::write(archive* from, archive_entry* entry) {
+error_or<> layer_writer::write(archive* from, archive_entry* entry) {
   auto path = entry_path(archive_entry_pathname(entry));
   if (!path) return tl::unexpected(path.error());
   const auto meaning = oci::classify(*path);
   // As under containerd, the root of a container does not take its mode or owner from the image.
   if (path->empty() || meaning.kind == oci::entry_kind::reserved) return {};
-  auto done = enter(parent_and_name(*path).first).and_then([&]() -> outcome {
+  auto done = enter(parent_and_name(*path).first).and_then([&]() -> error_or<> {
     const int parent = parent_.handle.number();
     const auto name = parent_and_name(meaning.path).second;
     if (meaning.kind == oci::entry_kind::plain) return write_plain(from, entry, name);
@@ -209,7 +208,7 @@ outcome layer_writer::write(archive* from, archive_entry* entry) {
     const bool marked = meaning.kind == oci::entry_kind::opaque
                             ? ::fsetxattr(parent, opaque_attribute(), "y", 1, 0) == 0
                             : ::mknodat(parent, name.c_str(), S_IFCHR, 0) == 0 || errno == EEXIST;
-    return marked ? outcome{} : files::failure("create whiteout");
+    return marked ? error_or<>{} : files::failure("create whiteout");
   });
   return done.map_error([&](const std::string& reason) { return fmt::format("unpack \"{}\": {}", *path, reason); });
 }

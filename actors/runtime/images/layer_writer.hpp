@@ -2,6 +2,7 @@
 #include "actors/runtime/images/layer_store.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 
 struct archive;
@@ -16,7 +17,7 @@ public:
   explicit layer_writer(std::string root);
 
   /// Writes the entry whose header was just read from the archive.
-  [[nodiscard]] files::outcome write(archive* from, archive_entry* entry);
+  [[nodiscard]] error_or<> write(archive* from, archive_entry* entry);
   /// Sets the times of the directories. Call it after the last entry.
   [[nodiscard]] implied_directories finish();
 
@@ -25,11 +26,11 @@ private:
     net::process::fd handle;
     std::string path; ///< Relative to the root and free of links; ends with '/' unless it is the root.
   };
-  [[nodiscard]] tl::expected<directory, std::string> resolve(const std::string& path, bool create);
-  [[nodiscard]] files::outcome enter(const std::string& path);
-  [[nodiscard]] files::outcome make_room(const std::string& name, bool for_directory);
-  [[nodiscard]] files::outcome write_plain(archive* from, archive_entry* entry, const std::string& name);
-  [[nodiscard]] files::outcome write_hard_link(const std::string& target, const std::string& name);
+  [[nodiscard]] error_or<directory> resolve(const std::string& path, bool create);
+  [[nodiscard]] error_or<> enter(const std::string& path);
+  [[nodiscard]] error_or<> make_room(const std::string& name, bool for_directory);
+  [[nodiscard]] error_or<> write_plain(archive* from, archive_entry* entry, const std::string& name);
+  [[nodiscard]] error_or<> write_hard_link(const std::string& target, const std::string& name);
 
   std::string root_;
   directory parent_;                       ///< Contains the current entry.

@@ -24,7 +24,7 @@ std::string without_token(const std::string& output, const policies::oci::provid
 
 } // namespace
 
-tl::expected<credential_providers, std::string> credential_providers::load(const std::string& file,
+error_or<credential_providers> credential_providers::load(const std::string& file,
                                                                            const std::string& directory) {
   if (file.empty()) return credential_providers();
   const auto content = files::read(file);
@@ -36,7 +36,7 @@ tl::expected<credential_providers, std::string> credential_providers::load(const
   return credential_providers(std::move(*found), directory);
 }
 
-tl::expected<policies::oci::provider_answer, std::string>
+error_or<policies::oci::provider_answer>
 credential_providers::call(const policies::oci::credential_provider& provider, const std::string& image,
                            api::time_point now, const policies::oci::pull_account& account) {
   const auto* sent = policies::oci::token_for(provider, account);

@@ -2,6 +2,7 @@
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "policies/api/time.hpp"
 #include "policies/runtime/interface/credential_provider.hpp"
+#include "policies/text/error.hpp"
 #include <tuple>
 
 namespace troupe::actors::runtime {
@@ -17,7 +18,7 @@ public:
       : directory_(std::move(directory)), providers_(std::move(providers)) {}
 
   /// `file` is a CredentialProviderConfig, and `directory` has the binaries. An empty `file` means no providers.
-  [[nodiscard]] static tl::expected<credential_providers, std::string> load(const std::string& file,
+  [[nodiscard]] static error_or<credential_providers> load(const std::string& file,
                                                                             const std::string& directory);
 
   /// Adds the logins for an image name without a tag. Errors are keyed by the provider's name.
@@ -34,7 +35,7 @@ private:
     api::time_point expiry{};
     std::size_t bytes = 0;
   };
-  tl::expected<policies::oci::provider_answer, std::string> call(const policies::oci::credential_provider& provider,
+  error_or<policies::oci::provider_answer> call(const policies::oci::credential_provider& provider,
                                                                  const std::string& image, api::time_point now,
                                                                  const policies::oci::pull_account& account);
   /// If the cache is full, this evicts the entries that expire first.

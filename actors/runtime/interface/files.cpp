@@ -42,24 +42,24 @@ std::optional<std::string> read(const std::string& path, std::size_t limit) {
   return read_all(file.number(), limit);
 }
 
-outcome write(const std::string& path, std::string_view content, unsigned mode) {
+error_or<> write(const std::string& path, std::string_view content, unsigned mode) {
   return storage::files::with_message(storage::files::replace(path, content, storage::files::durability::process_crash,
                                                               {.mode = mode, .concurrent_writers = true}));
 }
 
-outcome write_durably(const std::string& path, std::string_view content) {
+error_or<> write_durably(const std::string& path, std::string_view content) {
   return storage::files::with_message(
       storage::files::replace(path, content, storage::files::durability::power_failure, {.parent_mode = 0700}));
 }
 
-outcome put(const std::string& path, std::string_view content) {
+error_or<> put(const std::string& path, std::string_view content) {
   fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (!file) return failure("open " + path);
   if (::write(file.number(), content.data(), content.size()) < 0) return failure("write " + path);
   return {};
 }
 
-outcome make_directories(const std::string& path, unsigned mode) { return net::owned::make_directories(path, mode); }
+error_or<> make_directories(const std::string& path, unsigned mode) { return net::owned::make_directories(path, mode); }
 
 std::vector<std::string> names(const std::string& path) {
   std::vector<std::string> out;

@@ -1,26 +1,24 @@
 #pragma once
 #include "net/process/fd.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Small files of the runtime's state. All calls block for the disk.
 namespace troupe::actors::runtime::files {
 
-using outcome = tl::expected<void, std::string>;
-
 [[nodiscard]] std::optional<std::string> read(const std::string& path, std::size_t limit = 64 * 1024 * 1024);
 /// Atomically replaces a file that is rebuilt after a boot. A power failure can leave it empty.
-[[nodiscard]] outcome write(const std::string& path, std::string_view content, unsigned mode = 0600);
+[[nodiscard]] error_or<> write(const std::string& path, std::string_view content, unsigned mode = 0600);
 /// Atomically replaces a private file that the next boot needs, and creates its directory.
-[[nodiscard]] outcome write_durably(const std::string& path, std::string_view content);
+[[nodiscard]] error_or<> write_durably(const std::string& path, std::string_view content);
 /// Writes to an existing control file in one call.
-[[nodiscard]] outcome put(const std::string& path, std::string_view content);
+[[nodiscard]] error_or<> put(const std::string& path, std::string_view content);
 /// What is missing of the path is made with that mode, whatever the umask.
-[[nodiscard]] outcome make_directories(const std::string& path, unsigned mode = 0755);
+[[nodiscard]] error_or<> make_directories(const std::string& path, unsigned mode = 0755);
 /// Names in a directory, without "." and "..", sorted; empty if it is not there.
 [[nodiscard]] std::vector<std::string> names(const std::string& path);
 [[nodiscard]] bool exists(const std::string& path);

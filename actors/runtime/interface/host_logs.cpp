@@ -50,7 +50,7 @@ void host_logs::move_to_host(const std::string& pod) const {
   }
 }
 
-files::outcome host_logs::prepare(const std::string& log_path) const {
+error_or<> host_logs::prepare(const std::string& log_path) const {
   const auto container = fs::path(log_path).parent_path();
   if (container.empty()) return {};
   if (container.parent_path().parent_path() == own_) move_to_host(container.parent_path().filename());
@@ -91,7 +91,7 @@ std::vector<std::string> host_logs::remove_all() const {
   return errors;
 }
 
-files::outcome remove_pod_logs(const std::string& logs_dir, std::string_view path) {
+error_or<> remove_pod_logs(const std::string& logs_dir, std::string_view path) {
   // The rotated files of a run are removed with its log.
   if (const fs::path log(path); log.has_parent_path() && log.extension() == ".log")
     for (const auto& file : files::names(logs_dir / log.parent_path()))

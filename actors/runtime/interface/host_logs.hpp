@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/runtime/interface/files.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ public:
   explicit host_logs(const std::string& data_dir, std::string host = "/var/log");
 
   /// Creates the directories for a container's log file.
-  [[nodiscard]] files::outcome prepare(const std::string& log_path) const;
+  [[nodiscard]] error_or<> prepare(const std::string& log_path) const;
   /// Adds and removes the link of a container. A container runs without it if it cannot be created.
   void link(const policies::oci::container_config& container, const std::string& id) const;
   void unlink(const policies::oci::container_config& container, const std::string& id) const;
@@ -35,6 +36,6 @@ private:
 
 /// Removes a pod's log directory with the links to it, or one log file. `path` is relative to `logs_dir`, which is
 /// <data_dir>/logs/pods.
-[[nodiscard]] files::outcome remove_pod_logs(const std::string& logs_dir, std::string_view path);
+[[nodiscard]] error_or<> remove_pod_logs(const std::string& logs_dir, std::string_view path);
 
 } // namespace troupe::actors::runtime

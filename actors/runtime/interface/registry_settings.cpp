@@ -16,17 +16,17 @@ std::string registry_settings::record_path(std::string_view setting) const {
   return fmt::format("{}/images/{}.path", data_dir_, setting);
 }
 
-tl::expected<void, std::string> registry_settings::record(std::string_view setting, const std::string& path) const {
+error_or<> registry_settings::record(std::string_view setting, const std::string& path) const {
   const auto file = record_path(setting);
   if (!path.empty() && path != stored_path(setting)) {
     const auto absolute = std::filesystem::absolute(path).string();
-    return files::read(file) == absolute ? files::outcome() : files::write_durably(file, absolute);
+    return files::read(file) == absolute ? error_or<>() : files::write_durably(file, absolute);
   }
   if (!files::exists(file) || ::unlink(file.c_str()) == 0) return {};
   return tl::unexpected(fmt::format("remove {}: {}", file, std::generic_category().message(errno)));
 }
 
-tl::expected<std::string, std::string> registry_settings::path_of(std::string_view setting) const {
+error_or<std::string> registry_settings::path_of(std::string_view setting) const {
   const auto file = record_path(setting);
   if (!files::exists(file)) return stored_path(setting);
   auto path = files::read(file).value_or("");

@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/runtime/interface/registry_login.hpp"
+#include "policies/text/error.hpp"
 #include <map>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::runtime {
 
@@ -21,9 +21,9 @@ public:
   explicit registry_settings(std::string data_dir) : data_dir_(std::move(data_dir)) {}
 
   /// Records the path that the node uses for one of these settings. It may be empty.
-  [[nodiscard]] tl::expected<void, std::string> record(std::string_view setting, const std::string& path) const;
+  [[nodiscard]] error_or<> record(std::string_view setting, const std::string& path) const;
   /// Returns the recorded path, or else that of the node's copy of the cluster setting.
-  [[nodiscard]] tl::expected<std::string, std::string> path_of(std::string_view setting) const;
+  [[nodiscard]] error_or<std::string> path_of(std::string_view setting) const;
   /// A nonempty `auth_path` replaces the recorded one.
   [[nodiscard]] node_logins read_logins(const std::string& auth_path = "") const;
   /// Runs the credential providers that match an image name without a tag. Their responses are not cached.

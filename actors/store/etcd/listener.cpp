@@ -6,7 +6,7 @@
 
 namespace troupe::actors::etcd {
 
-tl::expected<endpoint, std::string> parse_endpoint(const std::string& text) {
+error_or<endpoint> parse_endpoint(const std::string& text) {
   auto wrong = [&](const char* why) {
     return tl::make_unexpected(fmt::format("cannot listen on '{}': {}", text, why));
   };

@@ -1,7 +1,7 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::etcd {
 
@@ -11,7 +11,7 @@ struct endpoint {
   bool operator==(const endpoint&) const = default;
 };
 /// Parses HOST:PORT.
-[[nodiscard]] tl::expected<endpoint, std::string> parse_endpoint(const std::string& text);
+[[nodiscard]] error_or<endpoint> parse_endpoint(const std::string& text);
 
 /// Whether the certificate belongs to `system:masters`, whose members can also change everything through the API.
 [[nodiscard]] bool is_master(const std::string& certificate_pem);

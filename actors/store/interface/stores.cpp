@@ -27,7 +27,7 @@ store::mvcc::range_request map_range() {
   return range;
 }
 
-tl::expected<stored_map, std::string> stored_map_in(const store::mvcc::range_response& found) {
+error_or<stored_map> stored_map_in(const store::mvcc::range_response& found) {
   if (found.kvs.empty()) return stored_map{};
   auto map = policies::cluster::decode_shard_map(*found.kvs.front()->value);
   if (!map) return tl::make_unexpected(std::move(map.error()));

@@ -2,6 +2,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/interface/client.hpp"
 #include "actors/store/interface/shards.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <map>
 #include <optional>
@@ -35,7 +36,7 @@ struct stored_map {
   store::mvcc::revision revision = 0; ///< Of the map's key, or 0 if the key does not exist.
 };
 /// Decodes the response to `map_range`. A missing key gives the default map.
-[[nodiscard]] tl::expected<stored_map, std::string> stored_map_in(const store::mvcc::range_response& found);
+[[nodiscard]] error_or<stored_map> stored_map_in(const store::mvcc::range_response& found);
 /// Writes the map if its key was last modified at revision `expected`.
 [[nodiscard]] store::mvcc::txn_request map_update(const shard_map& next, store::mvcc::revision expected);
 

@@ -7,9 +7,9 @@ namespace troupe::actors::shards {
 namespace encryption = storage::encryption;
 namespace mvcc = store::mvcc;
 
-tl::expected<api::object_ptr, std::string> object_of(const cipher_ptr& with, const mvcc::key_value& from,
+error_or<api::object_ptr> object_of(const cipher_ptr& with, const mvcc::key_value& from,
                                                      api::object_pool* pool) {
-  const auto parse = [&](std::string_view text) -> tl::expected<api::object_ptr, std::string> {
+  const auto parse = [&](std::string_view text) -> error_or<api::object_ptr> {
     auto object = pool ? pool->parse(text, from.mod_revision) : api::object::parse(text, from.mod_revision);
     // The injected bug treats each replacement character as the invalid byte that it stands for.
     if (active(policies::mutations::bug::unreadable_write) && text.find(text::replacement_character) != text.npos)
@@ -22,7 +22,7 @@ tl::expected<api::object_ptr, std::string> object_of(const cipher_ptr& with, con
   return with->open(from.key, *from.value).and_then(parse);
 }
 
-tl::expected<void, std::string> check_encryption_key(const cipher_ptr& with, const policies::cluster::shard_map* map,
+error_or<> check_encryption_key(const cipher_ptr& with, const policies::cluster::shard_map* map,
                                                      std::string_view type) {
   if (!with || !map || !map->encrypted || !map->encrypted->needs_keyring) return {};
   if (with->is_independent(map->encrypted->key) || policies::cluster::key_for(*map, type).empty()) return {};
@@ -36,7 +36,7 @@ mvcc::bytes value_of(const cipher_ptr& with, const policies::cluster::shard_map*
   return mvcc::make_bytes(id.empty() ? std::move(text) : with->seal(id, key, text));
 }
 
-tl::expected<mvcc::bytes, std::string> renewed(const cipher_ptr& with, const policies::cluster::shard_map& map,
+error_or<mvcc::bytes> renewed(const cipher_ptr& with, const policies::cluster::shard_map& map,
                                                std::string_view type, const mvcc::key_value& from) {
   auto now = encryption::key_of(*from.value);
   if (now == policies::cluster::key_for(map, type)) return nullptr;

@@ -3,6 +3,7 @@
 #include "actors/store/interface/messages.hpp"
 #include "policies/api/object_pool.hpp"
 #include "policies/store/interface/shard_map.hpp"
+#include "policies/text/error.hpp"
 #include "storage/encryption/cipher.hpp"
 #include <string_view>
 
@@ -14,11 +15,11 @@ using storage::encryption::cipher_ptr;
 
 /// Fails with a sentence if the value cannot be decrypted or decoded. Objects that are kept for long should come from
 /// a `pool`.
-[[nodiscard]] tl::expected<api::object_ptr, std::string>
+[[nodiscard]] error_or<api::object_ptr>
 object_of(const cipher_ptr& with, const store::mvcc::key_value& from, api::object_pool* pool = nullptr);
 
 /// Fails if this host lacks the secret of the key that encrypts the type. No other host could read what it writes.
-[[nodiscard]] tl::expected<void, std::string>
+[[nodiscard]] error_or<>
 check_encryption_key(const cipher_ptr& with, const policies::cluster::shard_map* map, std::string_view type);
 
 /// What is stored under `key` for an object of that type; `map` may be null where there is no cipher.
@@ -26,7 +27,7 @@ check_encryption_key(const cipher_ptr& with, const policies::cluster::shard_map*
                                           std::string_view type, std::string_view key, std::string text);
 
 /// A value as it would be written today; null if it is so already. The error is a sentence.
-[[nodiscard]] tl::expected<store::mvcc::bytes, std::string> renewed(const cipher_ptr& with,
+[[nodiscard]] error_or<store::mvcc::bytes> renewed(const cipher_ptr& with,
                                                                     const policies::cluster::shard_map& map,
                                                                     std::string_view type,
                                                                     const store::mvcc::key_value& from);

@@ -7,6 +7,7 @@
 #include "actors/store/member/backup_reader.hpp"
 #include "actors/store/member/queries.hpp"
 #include "policies/framework/tunable.hpp"
+#include "policies/text/error.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
@@ -19,7 +20,7 @@ watch_table::callbacks watch_callbacks(shard_pointer self) {
           [self](const caf::actor_addr& s) { self->demonitor(s); }};
 }
 
-tl::expected<std::unique_ptr<raft::fsm>, std::string> start_raft(const store_dependencies& with,
+error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with,
                                                                  const store_config& config) {
   auto& kv = *with.files->state;
   // The previous actor may have stopped in the middle of a turn.

@@ -52,7 +52,7 @@ bool program::selects(std::string_view variable_name, std::string_view field_nam
   return false;
 }
 
-tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
+error_or<program> compile(std::string_view source, std::span<const variable> variables,
                                            const options& how) {
   std::vector<diagnostic> errors;
   auto body = std::make_shared<program::body>();

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/cel/type.hpp"
+#include "policies/text/error.hpp"
 #include <boost/json/value.hpp>
 #include <functional>
 #include <span>
-#include <tl/expected.hpp>
 
 /// The Common Expression Language as Kubernetes has it; docs/reference/cel.md tells what is in it.
 namespace troupe::policies::cel {
@@ -47,7 +47,7 @@ private:
 };
 
 /// The error is in cel-go's words: "ERROR: <input>:1:5: undefined field 'x'\n | self.x\n | ....^".
-[[nodiscard]] tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
+[[nodiscard]] error_or<program> compile(std::string_view source, std::span<const variable> variables,
                                                          const options& how = {});
 /// What is wrong with the syntax alone, in the same words; empty if nothing is.
 [[nodiscard]] std::string syntax_errors(std::string_view source);

@@ -32,7 +32,7 @@ value converted_by(context& run, std::string_view function, std::string_view tex
 
 } // namespace
 
-tl::expected<program, std::string> compile_device_selector(std::string_view source) {
+error_or<program> compile_device_selector(std::string_view source) {
   options how;
   how.bindings = true;
   return compile(source, {&types_of_devices().device, 1}, how);

@@ -93,7 +93,7 @@ std::string prefix_text(std::string_view bytes) {
          std::to_string(static_cast<unsigned char>(bytes.back()));
 }
 
-tl::expected<url, std::string> parse_url(std::string_view text) {
+error_or<url> parse_url(std::string_view text) {
   url out;
   const auto complaint = read_url(text, out);
   if (complaint.empty()) return out;

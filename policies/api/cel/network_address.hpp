@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::cel {
 
@@ -22,6 +22,6 @@ struct url {
 };
 
 /// An absolute URL or an absolute path, as Go's `url.ParseRequestURI`, whose words the error is in.
-[[nodiscard]] tl::expected<url, std::string> parse_url(std::string_view text);
+[[nodiscard]] error_or<url> parse_url(std::string_view text);
 
 } // namespace troupe::policies::cel

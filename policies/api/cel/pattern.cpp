@@ -51,7 +51,7 @@ std::size_t count_unicode_classes(std::string_view source) {
 
 } // namespace
 
-tl::expected<pattern, std::string> pattern::compile(std::string_view source) {
+error_or<pattern> pattern::compile(std::string_view source) {
   constexpr std::size_t pattern_bytes_max = 100'000, unicode_classes_max = 500;
   if (source.size() > pattern_bytes_max || count_unicode_classes(source) > unicode_classes_max)
     return tl::unexpected<std::string>("error parsing regexp: expression too large");

@@ -1,10 +1,10 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace re2 {
 class RE2;
@@ -17,7 +17,7 @@ namespace troupe::policies::cel {
 class pattern {
 public:
   /// The error is in Go's words: "error parsing regexp: missing closing ): `(`".
-  [[nodiscard]] static tl::expected<pattern, std::string> compile(std::string_view source);
+  [[nodiscard]] static error_or<pattern> compile(std::string_view source);
 
   /// Whether some part of the text matches.
   [[nodiscard]] bool matches(std::string_view text) const;

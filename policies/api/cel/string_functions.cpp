@@ -1,6 +1,7 @@
 // Offsets count characters, not bytes.
 #include "policies/api/cel/functions.hpp"
 #include "policies/api/cel/text.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -144,7 +145,7 @@ value escaped_pointer_key(const call& c) {
 }
 
 /// The pattern of a call, with the work of compiling it and of one search counted.
-tl::expected<pattern, std::string> pattern_of(const call& c) {
+error_or<pattern> pattern_of(const call& c) {
   auto& recent = c.run.recent_pattern;
   if (!c.regex && (!recent || recent->source() != c[1].text())) {
     auto compiled = pattern::compile(c[1].text());

@@ -51,7 +51,7 @@ held_claim held_claim::read(const json::value& document) {
   return out;
 }
 
-tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_claim& entry, const api::object& claim) {
+error_or<held_claim> hold(const api::object& pod, const pod_claim& entry, const api::object& claim) {
   if (auto why = foreign_claim(pod, entry, claim); !why.empty()) return tl::unexpected(why);
   const auto allocation = allocation_of(claim);
   if (!allocation || !is_reserved_for(claim, pod.uid()))

@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/devices/claim.hpp"
+#include "policies/text/error.hpp"
 #include <set>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::dra {
 
@@ -25,7 +25,7 @@ struct held_claim {
 };
 
 /// A claim as the API has it, for a pod that is to start; or why the pod may not use it.
-[[nodiscard]] tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_claim& entry,
+[[nodiscard]] error_or<held_claim> hold(const api::object& pod, const pod_claim& entry,
                                                          const api::object& claim);
 
 /// The names of the CDI devices for the result of `requests_used_by`.

@@ -30,7 +30,7 @@ json::value describe_device(std::string_view driver, resourcev1::device device) 
   return out;
 }
 
-tl::expected<selector, std::string> selector::compile(std::string_view expression) {
+error_or<selector> selector::compile(std::string_view expression) {
   auto compiled = cel::compile_device_selector(expression);
   if (!compiled) return tl::unexpected("compilation failed: " + compiled.error());
   if (auto& type = compiled->result_type(); type.kind != cel::kind::boolean && type.kind != cel::kind::dyn)
@@ -42,7 +42,7 @@ tl::expected<selector, std::string> selector::compile(std::string_view expressio
 
 bool selector::too_complex() const noexcept { return program_->max_cost() > cel::call_cost_limit; }
 
-tl::expected<bool, std::string> selector::matches(const json::value& device, std::uint64_t& spent) const {
+error_or<bool> selector::matches(const json::value& device, std::uint64_t& spent) const {
   const cel::binding bound{"device", &device};
   auto result = cel::evaluate(*program_, {&bound, 1});
   spent += result.cost;

@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/devices/claim.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::cel {
 class program;
@@ -16,11 +16,11 @@ namespace troupe::policies::dra {
 class selector {
 public:
   /// The error is that of validation: "compilation failed: …".
-  [[nodiscard]] static tl::expected<selector, std::string> compile(std::string_view expression);
+  [[nodiscard]] static error_or<selector> compile(std::string_view expression);
   /// Whether one evaluation may cost more than Kubernetes allows.
   [[nodiscard]] bool too_complex() const noexcept;
   /// Of what `describe_device` has made. Adds its cost to `spent`.
-  [[nodiscard]] tl::expected<bool, std::string> matches(const json::value& device, std::uint64_t& spent) const;
+  [[nodiscard]] error_or<bool> matches(const json::value& device, std::uint64_t& spent) const;
 
 private:
   std::shared_ptr<const cel::program> program_;

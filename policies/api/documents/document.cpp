@@ -100,7 +100,7 @@ text_place document::at(std::string_view field) const {
   return out;
 }
 
-tl::expected<api::json::object, std::string> read_object(std::string_view body) {
+error_or<api::json::object> read_object(std::string_view body) {
   auto read = document::read(body);
   if (!read) return tl::make_unexpected(read.error().text());
   if (read->value().is_null()) return {};

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/documents/fault.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,6 +39,6 @@ private:
 };
 
 /// The body of a request that takes an object, which may be left out. The error is a sentence with the place.
-[[nodiscard]] tl::expected<api::json::object, std::string> read_object(std::string_view body);
+[[nodiscard]] error_or<api::json::object> read_object(std::string_view body);
 
 } // namespace troupe::policies::documents

@@ -3,12 +3,13 @@
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/yaml_reader.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::schema {
 
-tl::expected<conformed, std::string> conform(const json::value& document, const type_info& type,
+error_or<conformed> conform(const json::value& document, const type_info& type,
                                              const decode_limits& limits) {
   if (type.custom) {
     if (!document.is_object()) return tl::unexpected(std::string("the document is not an object"));

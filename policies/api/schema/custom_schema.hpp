@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/openapi_schema.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 
 namespace troupe::policies::schema {
@@ -15,7 +16,7 @@ public:
   virtual ~custom_schema() = default;
 
   /// Prunes what the schema does not have and fills in its defaults. Fails where metadata cannot be read.
-  [[nodiscard]] virtual tl::expected<conformed, std::string> conform(json::object body) const = 0;
+  [[nodiscard]] virtual error_or<conformed> conform(json::object body) const = 0;
   /// The schema as far as it says how fields are merged and owned.
   [[nodiscard]] virtual const type_info& fields() const = 0;
   /// Adds the schemas of the kind and of its list to those of an OpenAPI document.

@@ -51,7 +51,7 @@ std::string_view internal_package(std::string_view group) {
 }
 
 /// The kind of the body, completed from the expected one as `gvkWithDefaults` does.
-tl::expected<api::group_version_kind, std::string> complete(const request& r, const self_description& self) {
+error_or<api::group_version_kind> complete(const request& r, const self_description& self) {
   if (std::count(self.api_version.begin(), self.api_version.end(), '/') > 1)
     return tl::unexpected(fmt::format("unexpected GroupVersion string: {}", self.api_version));
   auto gvk = api::group_version_kind::parse(self.api_version, self.kind);
@@ -94,7 +94,7 @@ api::result<void> check_expected(const request& r, const api::group_version_kind
 constexpr std::string_view interpret_type =
     R"(struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" })";
 
-tl::expected<self_description, std::string> describe(const node& root) {
+error_or<self_description> describe(const node& root) {
   self_description out;
   if (root.is == node::shape::null) return out;
   if (root.is != node::shape::object)

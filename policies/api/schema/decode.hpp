@@ -3,6 +3,7 @@
 #include "policies/api/resource.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/status.hpp"
+#include "policies/text/error.hpp"
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -71,7 +72,7 @@ struct conformed {
 
 /// Checks a document, such as the result of a patch, against a type and brings it into the form of `decoded`.
 /// The error is Go's text, as `json: cannot unmarshal …`, without the sentence about the kind.
-[[nodiscard]] tl::expected<conformed, std::string> conform(const json::value& document, const type_info& type,
+[[nodiscard]] error_or<conformed> conform(const json::value& document, const type_info& type,
                                                            const decode_limits& limits = {});
 
 /// Brings an object that the program itself made or changed into the form of `decoded`: order, omissions, zero forms.

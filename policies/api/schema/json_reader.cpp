@@ -285,7 +285,7 @@ bool read_json_as_yaml(std::string_view bytes, const decode_limits& limits, docu
   return same;
 }
 
-tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
+error_or<> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
   reader read(bytes, limits, into);
   if (!read.document()) return tl::unexpected(std::move(read.error));
   return {};

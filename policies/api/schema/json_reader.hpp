@@ -1,15 +1,15 @@
 #pragma once
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/document_tree.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::schema {
 
 /// Reads one JSON text (RFC 8259) into a tree. The error is the text of Go's encoding/json:
 /// `invalid character '}' looking for beginning of object key string`. Invalid UTF-8 in a string becomes U+FFFD.
-[[nodiscard]] tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits,
+[[nodiscard]] error_or<> read_json(std::string_view bytes, const decode_limits& limits,
                                                         document_tree& into);
 
 /// Reads a YAML document that is a JSON object, as most apply requests are, several times faster than libyaml. Returns

@@ -3,9 +3,9 @@
 #include "policies/api/resource.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/type.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::schema {
 
@@ -20,11 +20,11 @@ struct protobuf_envelope {
 };
 
 /// Reads the envelope; the error is Go's text.
-[[nodiscard]] tl::expected<protobuf_envelope, std::string> open_envelope(std::string_view bytes);
+[[nodiscard]] error_or<protobuf_envelope> open_envelope(std::string_view bytes);
 
 /// Decodes one message of a type into JSON in the form of `decoded`. Unknown fields are skipped, as in proto2.
 /// Every read is checked against the input's end and the limits; the error is a text like `unexpected EOF`.
-[[nodiscard]] tl::expected<json::object, std::string> decode_message(std::string_view message, const type_info& type,
+[[nodiscard]] error_or<json::object> decode_message(std::string_view message, const type_info& type,
                                                                      const decode_limits& limits = {});
 
 /// Encodes a document of a type as a message. Members that the type does not have, or of another shape, are left out.

@@ -7,6 +7,7 @@
 #include "policies/text/base64.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include <bit>
 #include <fmt/format.h>
 #include <forward_list>
@@ -299,7 +300,7 @@ private:
 
 } // namespace
 
-tl::expected<protobuf_envelope, std::string> open_envelope(std::string_view bytes) {
+error_or<protobuf_envelope> open_envelope(std::string_view bytes) {
   if (!bytes.starts_with(magic))
     return tl::unexpected(std::string("provided data does not appear to be a protobuf message, expected prefix "
                                       "[107 56 115 0]"));
@@ -336,7 +337,7 @@ tl::expected<protobuf_envelope, std::string> open_envelope(std::string_view byte
   return out;
 }
 
-tl::expected<json::object, std::string> decode_message(std::string_view message, const type_info& type,
+error_or<json::object> decode_message(std::string_view message, const type_info& type,
                                                        const decode_limits& limits) {
   message_decoder decoder(limits);
   auto out = decoder.message(message, type, 0);

@@ -10,11 +10,10 @@ namespace {
 
 class custom_dns_parser {
 public:
-  using step = tl::expected<void, std::string>;
   custom_dns_parser(std::string_view cluster_domain, std::string_view dns_address)
       : cluster_domain_(cluster_domain), dns_address_(dns_address) {}
 
-  step add(std::string_view key, std::string_view content) {
+  error_or<> add(std::string_view key, std::string_view content) {
     if (key == "hosts") return add_hosts(content);
     if (key != "stubDomains" && key != "upstreamNameservers")
       return tl::unexpected<std::string>("unknown key; use hosts, stubDomains or upstreamNameservers");
@@ -27,7 +26,7 @@ public:
   custom_dns result;
 
 private:
-  [[nodiscard]] tl::expected<std::string, std::string> domain_name(std::string_view written) const {
+  [[nodiscard]] error_or<std::string> domain_name(std::string_view written) const {
     auto name = text::lower(text::trim(written, "."));
     if (!validation::is_dns_subdomain(text::replace_all(name, "_", "x")).empty())
       return tl::unexpected(fmt::format("\"{}\" is not a DNS name", written));
@@ -36,7 +35,7 @@ private:
     return name;
   }
 
-  step add_hosts(std::string_view content) {
+  error_or<> add_hosts(std::string_view content) {
     for (const auto line : text::split(content, '\n')) {
       const auto entry = text::replace_all(text::trim(line.substr(0, line.find('#'))), "\t", " ");
       auto words = text::split(entry, ' ');
@@ -55,7 +54,7 @@ private:
     return {};
   }
 
-  step add_stub_domains(const api::json::value& domains) {
+  error_or<> add_stub_domains(const api::json::value& domains) {
     if (!domains.is_object()) return tl::unexpected<std::string>("expected a map from domains to lists of servers");
     for (const auto& entry : domains.get_object()) {
       auto added =
@@ -65,7 +64,7 @@ private:
     return {};
   }
 
-  step add_servers(const std::string& domain, const api::json::value& list) {
+  error_or<> add_servers(const std::string& domain, const api::json::value& list) {
     if (domain.empty() && list == api::json::array()) return {};
     if (!list.is_array() || list.get_array().empty())
       return tl::unexpected<std::string>("expected a list of servers, such as [10.0.0.2, 10.0.0.3]");
@@ -104,7 +103,7 @@ const std::pair<const std::string, name_servers>* custom_dns::servers_for(std::s
   }
 }
 
-tl::expected<custom_dns, std::string> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,
+error_or<custom_dns> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,
                                                        std::string_view dns_address) {
   custom_dns_parser parser(cluster_domain, dns_address);
   for (const auto& entry : data)

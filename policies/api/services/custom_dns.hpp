@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/text/address_span.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <string>
-#include <tl/expected.hpp>
 
 /// Additional records and name servers for cluster DNS. Users write them in the ConfigMap kube-system/kube-dns. A
 /// controller copies valid settings to an annotation of the Service kube-dns, which every DNS server already watches.
@@ -30,7 +30,7 @@ struct custom_dns {
 
 /// Parses the ConfigMap's `data`, which has the keys `hosts`, `stubDomains` and `upstreamNameservers`. No name may be
 /// in `cluster_domain`, and no server may be `dns_address`.
-[[nodiscard]] tl::expected<custom_dns, std::string>
+[[nodiscard]] error_or<custom_dns>
 parse_custom_dns(const api::json::object& data, std::string_view cluster_domain, std::string_view dns_address);
 
 } // namespace troupe::policies::services

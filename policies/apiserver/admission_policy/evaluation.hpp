@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/apiserver/admission_policy/parameters.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::admission_policy {
 
@@ -11,7 +12,7 @@ struct evaluation {
   const schema::descriptor& version; ///< that the objects are in
   const api::object *object, *old;   ///< either may be null
   const api::object* home;           ///< their namespace; null outside of any
-  parameter_list parameters;
+  error_or<std::vector<api::object_ptr>> parameters;
   cel::access_review review;
 };
 

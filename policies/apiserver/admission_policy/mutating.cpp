@@ -5,6 +5,7 @@
 #include "policies/apiserver/managed_fields/merge.hpp"
 #include "policies/apiserver/webhooks/admission_request.hpp"
 #include "policies/apiserver/webhooks/patch_failure.hpp"
+#include "policies/text/error.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::admission_policy {
@@ -12,7 +13,6 @@ namespace troupe::policies::admission_policy {
 namespace {
 
 using managed_fields::shape;
-using changed_object = tl::expected<json::value, std::string>;
 
 /// Parts that would be replaced as a whole, so that what others have put there would be lost.
 void find_atomic_parts(const json::value& part, const shape& declared, const std::string& at,
@@ -28,7 +28,7 @@ void find_atomic_parts(const json::value& part, const shape& declared, const std
       find_atomic_parts((*items)[i], form.item(), fmt::format("{}[{}]", at, i), found);
 }
 
-changed_object with_configuration(const json::value& object, const json::value& configuration, const shape& type) {
+error_or<json::value> with_configuration(const json::value& object, const json::value& configuration, const shape& type) {
   if (!configuration.is_object())
     return tl::unexpected<std::string>("unsupported return type from ApplyConfiguration expression");
   if (auto wrong = managed_fields::complaints_about(configuration, type); !wrong.empty())
@@ -42,7 +42,7 @@ changed_object with_configuration(const json::value& object, const json::value& 
 }
 
 /// A test that fails leaves the object alone.
-changed_object with_operations(const json::value& object, const json::value& operations) {
+error_or<json::value> with_operations(const json::value& object, const json::value& operations) {
   auto whole = patch::apply_json_patch(object, operations);
   if (whole) return std::move(*whole);
   const auto why = webhooks::why_not(object, operations, whole.error());
@@ -66,7 +66,7 @@ std::string run_mutations(const evaluation& asked, json::value& request, const j
     // Each sees what those before it have done, also through variables.
     const auto result = scope_of(asked, request, home, parameter).evaluate(rules.compiled.mutations[i]);
     const bool patch = api::string_at(rules.spec.at("mutations").at(i), {"patchType"}) == "JSONPatch";
-    auto next = !result.ok() ? changed_object(tl::unexpect, result.error)
+    auto next = !result.ok() ? error_or<json::value>(tl::unexpect, result.error)
                 : patch      ? with_operations(object, result.value)
                              : with_configuration(object, result.value, type);
     // A field with a slip in its name would be dropped without a word.

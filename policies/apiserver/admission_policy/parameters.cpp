@@ -12,7 +12,7 @@ api::group_version_kind kind_of_parameters(const json::object& policy_spec) {
 
 } // namespace
 
-tl::expected<parameter_query, std::string> parameter_query_of(const bound_policy& bound, const schema::registry& types,
+error_or<parameter_query> parameter_query_of(const bound_policy& bound, const schema::registry& types,
                                                               std::string_view ns) {
   auto* reference = api::object_at(bound.binding->spec(), {"paramRef"});
   if (!reference || !bound.rules->spec.contains("paramKind")) return parameter_query{};
@@ -32,7 +32,7 @@ tl::expected<parameter_query, std::string> parameter_query_of(const bound_policy
       "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources");
 }
 
-parameter_list choose_parameters(const bound_policy& bound, std::vector<api::object_ptr> found) {
+error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bound, std::vector<api::object_ptr> found) {
   auto& spec = bound.binding->spec();
   if (auto* document = api::object_at(spec, {"paramRef", "selector"})) {
     const auto selector = api::label_selector::from_document(document);

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/apiserver/admission_policy/policy.hpp"
 #include "policies/apiserver/authorization/attributes.hpp"
+#include "policies/text/error.hpp"
 
 /// The objects that a binding gives to its policy as `params`.
 namespace troupe::policies::admission_policy {
@@ -11,12 +12,10 @@ struct parameter_query {
   std::string ns, name;                     ///< empty: all
 };
 /// For a request in the namespace `ns`. The error says what is wrong with the binding.
-[[nodiscard]] tl::expected<parameter_query, std::string>
+[[nodiscard]] error_or<parameter_query>
 parameter_query_of(const bound_policy& bound, const schema::registry& types, std::string_view ns);
 
-/// The policy runs once for each; null stands for a run without. Or why there are none.
-using parameter_list = tl::expected<std::vector<api::object_ptr>, std::string>;
-[[nodiscard]] parameter_list choose_parameters(const bound_policy& bound, std::vector<api::object_ptr> found);
+[[nodiscard]] error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bound, std::vector<api::object_ptr> found);
 
 /// Messages can show parameters to who writes a policy or a binding, so that takes the right to read them: this one,
 /// without its user. `bound_to` is the policy that a binding names, if it exists. Empty: none is needed.

@@ -24,7 +24,7 @@ std::string static_restriction_error(const api::object& object) {
   return {};
 }
 
-tl::expected<api::object_ptr, std::string> decode_static_manifest(const api::json::value& document) {
+error_or<api::object_ptr> decode_static_manifest(const api::json::value& document) {
   const auto kind =
       api::group_version_kind::parse(api::string_at(document, {"apiVersion"}), api::string_at(document, {"kind"}));
   if (kind.api_version() != "admissionregistration.k8s.io/v1" || !schema::registry::builtin().find(kind))
@@ -43,7 +43,7 @@ tl::expected<api::object_ptr, std::string> decode_static_manifest(const api::jso
 
 } // namespace
 
-tl::expected<std::vector<api::json::value>, std::string> manifest_documents(std::string_view content) {
+error_or<std::vector<api::json::value>> manifest_documents(std::string_view content) {
   try {
     return kubectl::read_manifests(content);
   } catch (const kubectl::failure& error) {
@@ -51,7 +51,7 @@ tl::expected<std::vector<api::json::value>, std::string> manifest_documents(std:
   }
 }
 
-tl::expected<std::vector<std::string>, std::string> manifest_directories(const api::json::value& configuration) {
+error_or<std::vector<std::string>> manifest_directories(const api::json::value& configuration) {
   const auto* plugins = api::array_at(configuration, {"plugins"});
   if (!plugins) return tl::unexpected<std::string>("an AdmissionConfiguration needs a list of plugins");
   std::vector<std::string> out;
@@ -72,7 +72,7 @@ tl::expected<std::vector<std::string>, std::string> manifest_directories(const a
   return out;
 }
 
-tl::expected<std::vector<api::object_ptr>, std::string> read_static_manifests(std::string_view content) {
+error_or<std::vector<api::object_ptr>> read_static_manifests(std::string_view content) {
   const auto parsed = manifest_documents(content);
   if (!parsed) return tl::unexpected(parsed.error());
   if (parsed->empty()) return tl::unexpected<std::string>("found no policy or webhook configuration");

@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/apiserver/authorization/attributes.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// What is written down of requests to the API: the policies and events of the API group audit.k8s.io.
@@ -66,6 +66,6 @@ struct verdict {
 
 /// Reads a document of kind Policy, YAML or JSON. Each error is a line that says where, which field, and what is wrong
 /// there.
-[[nodiscard]] tl::expected<policy, std::string> read_policy(std::string_view text);
+[[nodiscard]] error_or<policy> read_policy(std::string_view text);
 
 } // namespace troupe::policies::audit

@@ -1,6 +1,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/apiserver/audit/policy.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/formats.hpp"
 #include <array>
 #include <fmt/format.h>
@@ -177,7 +178,7 @@ void read_document(const json::value& from, policy& to, api::field_errors& error
 
 } // namespace
 
-tl::expected<policy, std::string> read_policy(std::string_view from) {
+error_or<policy> read_policy(std::string_view from) {
   auto document = documents::document::read(from);
   if (!document) return tl::make_unexpected(document.error().text());
   policy out;

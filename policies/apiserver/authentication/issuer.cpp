@@ -66,7 +66,7 @@ std::string issuer::objection(const json::value& claims, api::time_point now) co
   return broken_rule("claimValidationRules", claims);
 }
 
-tl::expected<std::vector<std::string>, std::string> issuer::mapped(const json::object* mapping,
+error_or<std::vector<std::string>> issuer::mapped(const json::object* mapping,
                                                                    const json::value& claims) const {
   if (!mapping) return {};
   const auto claim = api::string_at(*mapping, {"claim"});
@@ -81,7 +81,7 @@ tl::expected<std::vector<std::string>, std::string> issuer::mapped(const json::o
   return std::move(*out);
 }
 
-tl::expected<user, std::string> issuer::user_of(const json::object& token_claims, api::time_point now) const {
+error_or<user> issuer::user_of(const json::object& token_claims, api::time_point now) const {
   const json::value claims(token_claims);
   if (auto why = objection(claims, now); !why.empty()) return tl::unexpected("oidc: " + why);
   std::string failure;

@@ -2,6 +2,7 @@
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/status.hpp"
 #include "policies/apiserver/interface/admission_attributes.hpp"
+#include "policies/text/error.hpp"
 
 /// Users whom others vouch for: OpenID Connect providers and webhooks.
 namespace troupe::policies::authentication {
@@ -23,13 +24,13 @@ public:
   }
 
   /// From the claims of a token that one of its keys has signed; or why the token does not count.
-  [[nodiscard]] tl::expected<user, std::string> user_of(const json::object& claims, api::time_point now) const;
+  [[nodiscard]] error_or<user> user_of(const json::object& claims, api::time_point now) const;
 
 private:
   [[nodiscard]] std::string objection(const json::value& claims, api::time_point now) const;
   [[nodiscard]] std::string broken_rule(std::string_view list, const json::value& about) const;
   /// The values that a mapping gives, with its prefix.
-  [[nodiscard]] tl::expected<std::vector<std::string>, std::string> mapped(const json::object* mapping,
+  [[nodiscard]] error_or<std::vector<std::string>> mapped(const json::object* mapping,
                                                                            const json::value& claims) const;
   [[nodiscard]] cel::result evaluate(std::string_view source, const json::value& about) const;
 
@@ -38,13 +39,13 @@ private:
 };
 
 /// An AuthenticationConfiguration of apiserver.config.k8s.io. The error has the line.
-[[nodiscard]] tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view text);
+[[nodiscard]] error_or<std::vector<issuer>> read_issuers(std::string_view text);
 
 /// What kube-apiserver's flags `--oidc-…` say.
 struct oidc_flags {
   std::string issuer_url, client_id, username_claim = "sub", username_prefix, groups_claim, groups_prefix;
   std::vector<std::string> required_claims; ///< "key=value"
 };
-[[nodiscard]] tl::expected<issuer, std::string> issuer_of(const oidc_flags& flags, std::string_view authorities);
+[[nodiscard]] error_or<issuer> issuer_of(const oidc_flags& flags, std::string_view authorities);
 
 } // namespace troupe::policies::authentication

@@ -1,6 +1,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/apiserver/authentication/issuer.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/formats.hpp"
 #include <fmt/format.h>
 #include <set>
@@ -145,7 +146,7 @@ tl::expected<issuer, api::field_error> issuer::read(const json::object& declared
   return out;
 }
 
-tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view text) {
+error_or<std::vector<issuer>> read_issuers(std::string_view text) {
   auto document = documents::document::read(text);
   if (!document) return tl::unexpected(document.error().text());
   auto wrong = [&](const std::string& field, std::string_view detail) {
@@ -171,7 +172,7 @@ tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view tex
   return out;
 }
 
-tl::expected<issuer, std::string> issuer_of(const oidc_flags& flags, std::string_view authorities) {
+error_or<issuer> issuer_of(const oidc_flags& flags, std::string_view authorities) {
   if (flags.issuer_url.empty() || flags.client_id.empty())
     return tl::unexpected<std::string>("--oidc-issuer-url and --oidc-client-id must be specified together");
   // Names of different issuers must not meet each other, nor those of the cluster.

@@ -23,7 +23,7 @@ std::string token_review(std::string_view token, std::string_view version) {
   return review_of("authentication", version, "TokenReview", std::move(spec));
 }
 
-tl::expected<admission::user, std::string> reviewed_user(std::string_view answer) {
+error_or<admission::user> reviewed_user(std::string_view answer) {
   const auto review = api::parse_or_null(text::valid_utf8(answer));
   auto* who = api::object_at(review, {"status", "user"});
   if (!api::bool_at(review, {"status", "authenticated"}) || !who || api::string_at(*who, {"username"}).empty())

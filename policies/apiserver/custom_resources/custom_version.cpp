@@ -161,7 +161,7 @@ const structural& custom_version::root() const { return in_use().root; }
 
 const schema::type_info& custom_version::fields() const { return in_use().fields.root(); }
 
-tl::expected<schema::conformed, std::string> custom_version::conform(json::object body) const {
+error_or<schema::conformed> custom_version::conform(json::object body) const {
   auto out = prune(std::move(body), root());
   if (!out) return out;
   if (!set_defaults(out->body, root()))

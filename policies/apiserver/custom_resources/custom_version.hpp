@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/apiserver/custom_resources/printer_columns.hpp"
+#include "policies/text/error.hpp"
 #include <atomic>
 #include <memory>
 #include <vector>
@@ -18,7 +19,7 @@ public:
   custom_version(api::object_ptr definition, const api::json::object& declared);
   ~custom_version() override;
 
-  [[nodiscard]] tl::expected<schema::conformed, std::string> conform(api::json::object body) const override;
+  [[nodiscard]] error_or<schema::conformed> conform(api::json::object body) const override;
   [[nodiscard]] const schema::type_info& fields() const override;
   void publish(schema::openapi_version version, api::json::object& schemas) const override;
   void write_v3(const schema::schema_output& output) const override;

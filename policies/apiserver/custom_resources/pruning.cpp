@@ -142,7 +142,7 @@ bool are_members_settled(const json::object& members, const structural& of, bool
 
 } // namespace
 
-tl::expected<schema::conformed, std::string> prune(json::object body, const structural& root) {
+error_or<schema::conformed> prune(json::object body, const structural& root) {
   pruner work;
   work.prune_members(body, root, field_path(), false);
   if (!work.error.empty()) return tl::unexpected(std::move(work.error));

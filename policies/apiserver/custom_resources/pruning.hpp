@@ -1,12 +1,13 @@
 #pragma once
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/custom_resources/structural.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::custom_resources {
 
 /// Takes out what the schema does not have, and nulls where there may be none, and reads all metadata as built-in
 /// types do. `strict_errors` name the fields that were unknown. Fails where metadata has the wrong shape.
-[[nodiscard]] tl::expected<schema::conformed, std::string> prune(json::object body, const structural& root);
+[[nodiscard]] error_or<schema::conformed> prune(json::object body, const structural& root);
 /// Whether a value that is no whole object would lose a field.
 [[nodiscard]] bool has_unknown_fields(json::value value, const structural& of);
 

@@ -1,5 +1,6 @@
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/custom_resources/structural.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -60,7 +61,7 @@ void add_common_fields(const structural& of, const std::string& name, std::vecto
   fields.push_back({"metadata", cel::object_type(name + ".metadata", std::move(names))});
 }
 
-tl::expected<cel::program, std::string> compile_as(std::string_view source, std::span<const cel::variable> variables,
+error_or<cel::program> compile_as(std::string_view source, std::span<const cel::variable> variables,
                                                    bool is_message) {
   auto made = cel::compile(source, variables);
   if (!made)

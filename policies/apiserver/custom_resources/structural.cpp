@@ -102,7 +102,7 @@ void write_canonical(const json::value& value, std::string& out) {
 }
 
 /// Takes `['name']` off the front of `text`.
-tl::expected<std::string, std::string> take_quoted(std::string_view& text) {
+error_or<std::string> take_quoted(std::string_view& text) {
   if (!text.starts_with("['"))
     return tl::unexpected(fmt::format("expected single quoted string but got {}", text.substr(1)));
   std::string name;
@@ -144,7 +144,7 @@ structural read_schema(const json::object& document) {
   return out;
 }
 
-tl::expected<member_path, std::string> parse_member_path(std::string_view text, const structural* schema) {
+error_or<member_path> parse_member_path(std::string_view text, const structural* schema) {
   member_path out{{}, schema};
   while (!text.empty()) {
     if (text[0] == '[') {

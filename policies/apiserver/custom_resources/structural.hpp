@@ -2,6 +2,7 @@
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/cel/pattern.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,8 +19,8 @@ enum class json_type : std::uint8_t { any, object, array, string, integer, numbe
 /// One entry of `x-kubernetes-validations`.
 struct cel_rule {
   const json::object* source;
-  tl::expected<cel::program, std::string> test;
-  std::optional<tl::expected<cel::program, std::string>> message{}; ///< of `messageExpression`
+  error_or<cel::program> test;
+  std::optional<error_or<cel::program>> message{}; ///< of `messageExpression`
 };
 
 template <class Number> struct bounds {
@@ -46,7 +47,7 @@ struct structural {
   bounds<std::int64_t> length, item_count, property_count;
   std::optional<double> multiple_of;
   std::string_view format;
-  std::optional<tl::expected<cel::pattern, std::string>> pattern;
+  std::optional<error_or<cel::pattern>> pattern;
   std::vector<structural> all_of, any_of, one_of;
   std::unique_ptr<structural> negated;
 
@@ -70,7 +71,7 @@ struct member_path {
   std::vector<std::string> names;
   const structural* found = nullptr;
 };
-[[nodiscard]] tl::expected<member_path, std::string> parse_member_path(std::string_view text,
+[[nodiscard]] error_or<member_path> parse_member_path(std::string_view text,
                                                                        const structural* schema = nullptr);
 
 /// Compiles the rules of `x-kubernetes-validations` at all levels, each for the type that the schema has there.

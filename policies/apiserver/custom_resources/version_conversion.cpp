@@ -22,7 +22,7 @@ bool is_in_version(const schema::descriptor& type, const json::object& body) {
 }
 
 /// Of metadata a webhook may change labels and annotations; all else is as it was.
-tl::expected<json::object, std::string> accept_converted(const schema::descriptor& to, const api::object& original,
+error_or<json::object> accept_converted(const schema::descriptor& to, const api::object& original,
                                                          const json::value& converted, bool apply_defaults) {
   if (auto said = api::string_at(converted, {"apiVersion"}); said != to.gvk.api_version())
     return tl::unexpected(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
@@ -93,7 +93,7 @@ std::string conversion_review::request() const {
   return out + "]}}";
 }
 
-tl::expected<std::vector<api::object_ptr>, std::string> conversion_review::read(std::string_view answer) const {
+error_or<std::vector<api::object_ptr>> conversion_review::read(std::string_view answer) const {
   constexpr schema::decode_limits of_lists{.bytes_max = 1U << 30U, .values_max = 100'000'000};
   auto review = schema::parse_document(schema::body_format::json, answer, of_lists);
   if (!review) return tl::unexpected("failed: " + review.error().message);
@@ -119,7 +119,7 @@ tl::expected<std::vector<api::object_ptr>, std::string> conversion_review::read(
 }
 
 api::result<std::vector<api::object_ptr>>
-conversion_review::objects(const tl::expected<std::string, std::string>& answer) const {
+conversion_review::objects(const error_or<std::string>& answer) const {
   auto out = answer ? read(*answer) : tl::unexpected("failed: " + answer.error());
   if (out) return std::move(*out);
   auto& first = *objects_[sent_.front()];

@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/routing/destination.hpp"
+#include "policies/text/error.hpp"
 #include <span>
 
 namespace troupe::policies::custom_resources {
@@ -31,10 +32,10 @@ public:
   [[nodiscard]] std::string request() const;
   /// All objects in their order, from the webhook's answer or from why there is none.
   [[nodiscard]] api::result<std::vector<api::object_ptr>>
-  objects(const tl::expected<std::string, std::string>& answer) const;
+  objects(const error_or<std::string>& answer) const;
 
 private:
-  [[nodiscard]] tl::expected<std::vector<api::object_ptr>, std::string> read(std::string_view answer) const;
+  [[nodiscard]] error_or<std::vector<api::object_ptr>> read(std::string_view answer) const;
 
   schema::descriptor_ptr to_;
   std::vector<api::object_ptr> objects_;

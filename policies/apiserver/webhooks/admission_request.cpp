@@ -64,7 +64,7 @@ const schema::type_info& type_of_object(const subject& of, const schema::descrip
   return sub && sub->type ? *sub->type : *version.type;
 }
 
-tl::expected<api::object_ptr, std::string> read_back(const json::value& before, const json::value& after,
+error_or<api::object_ptr> read_back(const json::value& before, const json::value& after,
                                                      const schema::type_info& type) {
   if (after == before) return nullptr;
   auto conformed = schema::conform(after, type);

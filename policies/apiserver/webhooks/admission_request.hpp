@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/apiserver/webhooks/request_match.hpp"
+#include "policies/text/error.hpp"
 
 /// The AdmissionRequest, which webhooks are sent and expressions read.
 namespace troupe::policies::webhooks {
@@ -14,7 +15,7 @@ namespace troupe::policies::webhooks {
 /// That of the subresource, if the request is for one.
 [[nodiscard]] const schema::type_info& type_of_object(const subject& of, const schema::descriptor& version);
 /// The object of a request after a change, in the server's form; null if it is as before.
-[[nodiscard]] tl::expected<api::object_ptr, std::string>
+[[nodiscard]] error_or<api::object_ptr>
 read_back(const api::json::value& before, const api::json::value& after, const schema::type_info& type);
 
 } // namespace troupe::policies::webhooks

@@ -83,7 +83,7 @@ api::result<api::object_ptr> admission_review::patched(const json::value& operat
   return std::move(*changed);
 }
 
-tl::expected<verdict, std::string> admission_review::read(std::string_view answer) const {
+error_or<verdict> admission_review::read(std::string_view answer) const {
   auto review = schema::parse_document(schema::body_format::json, answer);
   if (!review) return tl::unexpected(review.error().message);
   auto* response = api::object_at(*review, {"response"});
@@ -122,7 +122,7 @@ tl::expected<verdict, std::string> admission_review::read(std::string_view answe
   return out;
 }
 
-verdict admission_review::judge(const tl::expected<std::string, std::string>& answer) const {
+verdict admission_review::judge(const error_or<std::string>& answer) const {
   auto said = answer ? read(*answer) : tl::unexpected(answer.error());
   if (said) return std::move(*said);
   verdict out;

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/apiserver/routing/destination.hpp"
 #include "policies/apiserver/webhooks/webhook.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <optional>
 
@@ -27,11 +28,11 @@ public:
   /// The AdmissionReview to be sent.
   [[nodiscard]] std::string request() const;
   /// From the webhook's answer, or from why there is none.
-  [[nodiscard]] verdict judge(const tl::expected<std::string, std::string>& answer) const;
+  [[nodiscard]] verdict judge(const error_or<std::string>& answer) const;
 
 private:
   [[nodiscard]] std::string api_version() const;
-  [[nodiscard]] tl::expected<verdict, std::string> read(std::string_view answer) const;
+  [[nodiscard]] error_or<verdict> read(std::string_view answer) const;
   [[nodiscard]] api::result<api::object_ptr> patched(const api::json::value& operations) const;
 
   webhook_ptr hook_;

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@ enum class outcome : std::uint8_t { anything, truth, text, text_or_null, object,
 
 struct expression {
   std::string source;
-  tl::expected<cel::program, std::string> program; ///< or what is wrong with it, in Kubernetes' words
+  error_or<cel::program> program; ///< or what is wrong with it, in Kubernetes' words
 };
 [[nodiscard]] expression compile_expression(std::string_view source, std::span<const cel::variable> variables,
                                             outcome wanted);

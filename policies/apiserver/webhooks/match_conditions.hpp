@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/apiserver/webhooks/expression.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <vector>
 
@@ -12,9 +13,9 @@ public:
                             std::span<const cel::variable> variables = request_variables());
 
   /// Whether all are true of an AdmissionRequest. One that is false goes before one that fails.
-  [[nodiscard]] tl::expected<bool, std::string> hold_for(const api::json::value& request,
+  [[nodiscard]] error_or<bool> hold_for(const api::json::value& request,
                                                          const cel::access_review& review = {}) const;
-  [[nodiscard]] tl::expected<bool, std::string> hold_in(request_scope& scope) const;
+  [[nodiscard]] error_or<bool> hold_in(request_scope& scope) const;
 
 private:
   std::vector<expression> all_;

@@ -70,7 +70,7 @@ bool pool_contains(const address_pool& pool, const any_ip& address) {
 
 } // namespace
 
-tl::expected<address_pool, std::string> parse_pool(std::string_view list) {
+error_or<address_pool> parse_pool(std::string_view list) {
   address_pool out;
   for (auto text : services::comma_separated(list)) {
     auto span = services::parse_span(text);
@@ -217,7 +217,7 @@ std::string address_book::ingress_port(corev1::service service, const api::json:
   return {};
 }
 
-address_book::outcome address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
+error_or<claim> address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   wanted.on_nodes = true;
   if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
@@ -263,7 +263,7 @@ bool address_book::defers_request(corev1::service service, const address_pool& p
          });
 }
 
-address_book::outcome address_book::from_pool(corev1::service service, const address_pool& pool,
+error_or<claim> address_book::from_pool(corev1::service service, const address_pool& pool,
                                               const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   auto of_nodes = member_addresses_;

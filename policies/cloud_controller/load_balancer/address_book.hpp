@@ -2,9 +2,9 @@
 #include "policies/api/object.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/address_span.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <set>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::load_balancer {
 
@@ -13,7 +13,7 @@ using address_pool = std::vector<services::address_span>;
 
 /// Prefixes, ranges and single addresses with commas between. The first address of a prefix is left out, and for IPv4
 /// the last: they are those of the network itself where the prefix is a whole one.
-[[nodiscard]] tl::expected<address_pool, std::string> parse_pool(std::string_view list);
+[[nodiscard]] error_or<address_pool> parse_pool(std::string_view list);
 
 inline constexpr std::string_view builtin_class = "troupe.dev/load-balancer";
 /// Services with the same value may have one address, if their ports differ.
@@ -61,7 +61,6 @@ private:
     bool operator==(const claim&) const = default;
   };
   using claims = std::map<std::string, claim, std::less<>>; ///< by uid
-  using outcome = tl::expected<claim, std::string>;
 
   static claim claim_of(corev1::service service);
   static bool clash(const claim& one, const claim& other);
@@ -72,8 +71,8 @@ private:
   [[nodiscard]] std::string reserved_port(const claim& wanted, const api::json::array& nodes) const;
   /// Why it cannot have a port on which the nodes serve Ingresses; empty if it needs none or may have it.
   [[nodiscard]] std::string ingress_port(corev1::service service, const api::json::array& nodes) const;
-  [[nodiscard]] outcome from_nodes(corev1::service service, const api::json::array& nodes) const;
-  [[nodiscard]] outcome from_pool(corev1::service service, const address_pool& pool,
+  [[nodiscard]] error_or<claim> from_nodes(corev1::service service, const api::json::array& nodes) const;
+  [[nodiscard]] error_or<claim> from_pool(corev1::service service, const address_pool& pool,
                                   const api::json::array& nodes) const;
   [[nodiscard]] api::json::object refuse(corev1::service service, const api::json::array& nodes,
                                          const std::string& why);

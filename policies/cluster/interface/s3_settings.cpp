@@ -4,7 +4,7 @@
 
 namespace troupe::policies::cluster {
 
-tl::expected<s3_location, std::string> parse_s3_url(std::string_view url) {
+error_or<s3_location> parse_s3_url(std::string_view url) {
   const auto invalid = [](std::string_view reason) {
     return tl::unexpected(fmt::format("{}; use a URL such as https://s3.example.com/BUCKET/FOLDER", reason));
   };
@@ -23,7 +23,7 @@ tl::expected<s3_location, std::string> parse_s3_url(std::string_view url) {
   return out;
 }
 
-tl::expected<s3_credentials, std::string> parse_s3_credentials(std::string_view content) {
+error_or<s3_credentials> parse_s3_credentials(std::string_view content) {
   s3_credentials out;
   bool in_default_profile = true;
   for (auto line : text::split(content, '\n')) {

@@ -1,7 +1,7 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// The address of and the credentials for an S3-compatible bucket.
 namespace troupe::policies::cluster {
@@ -13,7 +13,7 @@ struct s3_location {
 };
 
 /// Parses a path-style URL: "https://host/bucket" or "https://host/bucket/folder".
-[[nodiscard]] tl::expected<s3_location, std::string> parse_s3_url(std::string_view url);
+[[nodiscard]] error_or<s3_location> parse_s3_url(std::string_view url);
 
 struct s3_credentials {
   std::string access_key, secret_key, session_token;
@@ -21,6 +21,6 @@ struct s3_credentials {
 
 /// Reads the profile "default" of an AWS credentials file, or lines such as AWS_ACCESS_KEY_ID=value. An error never
 /// quotes the file.
-[[nodiscard]] tl::expected<s3_credentials, std::string> parse_s3_credentials(std::string_view content);
+[[nodiscard]] error_or<s3_credentials> parse_s3_credentials(std::string_view content);
 
 } // namespace troupe::policies::cluster

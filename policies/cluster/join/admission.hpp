@@ -5,6 +5,7 @@
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,7 +44,7 @@ struct cluster_view {
 
 /// Returns the record of a node that joined after the restored backup, or the reason why it must join again. It gets
 /// only components of the worker role, because its certificate does not prove more.
-[[nodiscard]] tl::expected<cluster::node_record, std::string>
+[[nodiscard]] error_or<cluster::node_record>
 readmit(const cluster::node_identity& node, const renew_request& request, const cluster_view& view);
 
 /// Why a node cannot have this name; empty if it can.

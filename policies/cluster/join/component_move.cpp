@@ -6,7 +6,7 @@
 
 namespace troupe::policies::joining {
 
-tl::expected<move_plan, std::string> plan_move(component_set moved, const std::string& from, const std::string& to,
+error_or<move_plan> plan_move(component_set moved, const std::string& from, const std::string& to,
                                                const api::json::object& listing) {
   if (from == to) return tl::make_unexpected("--from and --to name the same host");
   move_plan out;

@@ -42,7 +42,7 @@ bool sightings::add(const cluster_sighting& seen) {
   return true;
 }
 
-tl::expected<cluster_sighting, std::string> sightings::result() const {
+error_or<cluster_sighting> sightings::result() const {
   if (clusters_.size() > 1) {
     std::vector<std::string> names;
     for (auto& c : clusters_)

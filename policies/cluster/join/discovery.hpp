@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/cluster/join/join_string.hpp"
 #include "policies/framework/queueing/token_bucket.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -8,7 +9,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// How a node finds its cluster with a secret and without an address: who is answered, and which answers are believed.
@@ -46,7 +46,7 @@ public:
   /// The one cluster that has answered, with at most 16 addresses: those that the answering ones gave for themselves
   /// come first. The error names the clusters if there are several, which a secret cannot tell apart: choosing one by
   /// chance would be worse than none. Must not be empty.
-  [[nodiscard]] tl::expected<cluster_sighting, std::string> result() const;
+  [[nodiscard]] error_or<cluster_sighting> result() const;
 
 private:
   struct cluster {

@@ -12,7 +12,7 @@ bool adds_family(const cluster_settings& current, const cluster_settings& wanted
   return extends(wanted.cluster_cidr, current.cluster_cidr) || extends(wanted.service_cidr, current.service_cidr);
 }
 
-tl::expected<cluster_settings, std::string> with_second_family(cluster_settings current,
+error_or<cluster_settings> with_second_family(cluster_settings current,
                                                                const cluster_settings& wanted) {
   const auto pods = network::parse_subnets(wanted.cluster_cidr), services = network::parse_subnets(wanted.service_cidr);
   if (pods.size() != 2 || services.size() != 2 || to_text(pods[0]) != current.cluster_cidr ||

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/join/messages.hpp"
+#include "policies/text/error.hpp"
 
 /// The one change that a cluster's network allows: from one IP family to both.
 namespace troupe::policies::joining {
@@ -8,7 +9,7 @@ namespace troupe::policies::joining {
 [[nodiscard]] bool adds_family(const cluster_settings& current, const cluster_settings& wanted);
 
 /// Returns `current` with the CIDRs of `wanted`, or why they cannot be added. Requires `adds_family`.
-[[nodiscard]] tl::expected<cluster_settings, std::string> with_second_family(cluster_settings current,
+[[nodiscard]] error_or<cluster_settings> with_second_family(cluster_settings current,
                                                                              const cluster_settings& wanted);
 
 } // namespace troupe::policies::joining

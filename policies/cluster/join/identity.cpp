@@ -25,7 +25,7 @@ std::string encode(const cluster_identity& c) {
   return json::serialize(out);
 }
 
-tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_view text) {
+error_or<cluster_identity> decode_cluster_identity(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error);
   auto* o = error ? nullptr : value.if_object();

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/join/messages.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::joining {
 
@@ -18,6 +19,6 @@ struct cluster_identity {
 /// JSON with a format version.
 [[nodiscard]] std::string encode(const cluster_identity& c);
 /// Takes any input; the error is a sentence.
-[[nodiscard]] tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_view text);
+[[nodiscard]] error_or<cluster_identity> decode_cluster_identity(std::string_view text);
 
 } // namespace troupe::policies::joining

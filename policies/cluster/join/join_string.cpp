@@ -28,7 +28,7 @@ bool is_hash(std::string_view text) {
 
 std::string to_text(const address& a) { return text::join_host_port(a.host, a.port); }
 
-tl::expected<address, std::string> parse_address(std::string_view text) {
+error_or<address> parse_address(std::string_view text) {
   auto bad = [&] { return tl::make_unexpected(fmt::format("\"{}\" is not in the form HOST:PORT", text)); };
   auto colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return bad();
@@ -55,7 +55,7 @@ std::string encode(const join_string& s) {
   return std::string(mark) + text::encode_base64url(json::serialize(document));
 }
 
-tl::expected<join_string, std::string> parse_join_string(std::string_view text) {
+error_or<join_string> parse_join_string(std::string_view text) {
   text = text::trim(text);
   if (text.size() > text_max || !text.starts_with(family)) return unusable("this is not a join string");
   if (!text.starts_with(mark)) {

@@ -1,8 +1,8 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// How a node becomes a member of a cluster: what is said, and what is allowed.
@@ -17,7 +17,7 @@ struct address {
 /// "10.0.0.1:6443", "[fd00::1]:6443".
 [[nodiscard]] std::string to_text(const address& a);
 /// Nothing but that form.
-[[nodiscard]] tl::expected<address, std::string> parse_address(std::string_view text);
+[[nodiscard]] error_or<address> parse_address(std::string_view text);
 
 /// What `troupe token create` prints: where the cluster is, how to know that it is the right one, and the token.
 struct join_string {
@@ -30,6 +30,6 @@ struct join_string {
 /// "troupe1." and the base64url of a JSON document.
 [[nodiscard]] std::string encode(const join_string& s);
 /// White space around the string is forgiven. The error is a sentence with the remedy.
-[[nodiscard]] tl::expected<join_string, std::string> parse_join_string(std::string_view text);
+[[nodiscard]] error_or<join_string> parse_join_string(std::string_view text);
 
 } // namespace troupe::policies::joining

@@ -48,7 +48,7 @@ std::string keyring_pem(const keyring& keys) {
   return trust::encode_pem(keyring_block, json::serialize(document));
 }
 
-tl::expected<keyring, std::string> find_keyring(std::string_view pem) {
+error_or<keyring> find_keyring(std::string_view pem) {
   if (pem.find(keyring_block) == std::string_view::npos) return keyring{};
   const tl::unexpected<std::string> damaged("its keyring is damaged; copy the file from another API server host");
   const auto blocks = trust::parse_pem(pem);

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/framework/node_record.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::joining {
@@ -28,6 +28,6 @@ struct keyring {
 /// Returns the PEM block, or an empty string for an empty keyring.
 [[nodiscard]] std::string keyring_pem(const keyring& keys);
 /// Returns an empty keyring if the text has no such block.
-[[nodiscard]] tl::expected<keyring, std::string> find_keyring(std::string_view pem);
+[[nodiscard]] error_or<keyring> find_keyring(std::string_view pem);
 
 } // namespace troupe::policies::joining

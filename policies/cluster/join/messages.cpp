@@ -12,7 +12,7 @@ namespace json = api::json;
 
 json::value parsed(const std::string& text) { return json::parse(text); }
 
-tl::expected<json::object, std::string> read(std::string_view text, std::string_view what) {
+error_or<json::object> read(std::string_view text, std::string_view what) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 8});
   if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is not a JSON object", what));
@@ -51,7 +51,7 @@ cluster::key_version version_at(const json::object& o, std::string_view name) {
 }
 
 /// Replies contain node records in the format of the store.
-tl::expected<void, std::string> read_nodes(const json::object& reply, cluster::node_record& node,
+error_or<> read_nodes(const json::object& reply, cluster::node_record& node,
                                            std::vector<cluster::node_record>& nodes) {
   auto* own = api::object_at(reply, {"node"});
   if (!own) return tl::make_unexpected(std::string("the response has no node"));
@@ -63,7 +63,7 @@ tl::expected<void, std::string> read_nodes(const json::object& reply, cluster::n
   return cluster::decode_nodes(json::serialize(*roster)).map([&](auto all) { nodes = std::move(all); });
 }
 
-tl::expected<json::object, std::string> read_reply(std::string_view text) {
+error_or<json::object> read_reply(std::string_view text) {
   auto o = read(text, "the response");
   if (!o) return o;
   auto version = api::int_at(*o, {"protocol"});
@@ -108,7 +108,7 @@ std::string encode(const join_request& r) {
   return json::serialize(out);
 }
 
-tl::expected<join_request, std::string> decode_join_request(std::string_view text) {
+error_or<join_request> decode_join_request(std::string_view text) {
   auto o = read(text, "the join request");
   if (!o) return tl::make_unexpected(o.error());
   join_request r;
@@ -167,7 +167,7 @@ std::string encode(const join_reply& r) {
   return json::serialize(out);
 }
 
-tl::expected<join_reply, std::string> decode_join_reply(std::string_view text) {
+error_or<join_reply> decode_join_reply(std::string_view text) {
   auto o = read_reply(text);
   if (!o) return tl::make_unexpected(o.error());
   join_reply r;
@@ -203,7 +203,7 @@ std::string encode(const renew_request& r) {
   return json::serialize(out);
 }
 
-tl::expected<renew_request, std::string> decode_renew_request(std::string_view text) {
+error_or<renew_request> decode_renew_request(std::string_view text) {
   auto o = read(text, "the renewal request");
   if (!o) return tl::make_unexpected(o.error());
   renew_request r;
@@ -241,7 +241,7 @@ std::string encode(const renew_reply& r) {
   return json::serialize(out);
 }
 
-tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text) {
+error_or<renew_reply> decode_renew_reply(std::string_view text) {
   auto o = read_reply(text);
   if (!o) return tl::make_unexpected(o.error());
   renew_reply r;

@@ -2,10 +2,10 @@
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/join_string.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// What nodes and the cluster say to each other before there is a link (docs/reference/formats/joining.md).
@@ -49,7 +49,7 @@ struct join_request {
 };
 [[nodiscard]] std::string encode(const join_request& r);
 /// The error is a sentence. A protocol that is not known is no error here: the judgement tells what to do.
-[[nodiscard]] tl::expected<join_request, std::string> decode_join_request(std::string_view text);
+[[nodiscard]] error_or<join_request> decode_join_request(std::string_view text);
 
 struct join_reply {
   cluster::node_record node;
@@ -59,7 +59,7 @@ struct join_reply {
   std::vector<cluster::node_record> nodes;
 };
 [[nodiscard]] std::string encode(const join_reply& r);
-[[nodiscard]] tl::expected<join_reply, std::string> decode_join_reply(std::string_view text);
+[[nodiscard]] error_or<join_reply> decode_join_reply(std::string_view text);
 
 /// `POST /troupe/v1/renew`: a node, known by its certificate, says where it is now, and may ask for a new certificate.
 struct renew_request {
@@ -78,7 +78,7 @@ struct renew_request {
   bool reloads_keys = false; ///< See `key_status::reloads`.
 };
 [[nodiscard]] std::string encode(const renew_request& r);
-[[nodiscard]] tl::expected<renew_request, std::string> decode_renew_request(std::string_view text);
+[[nodiscard]] error_or<renew_request> decode_renew_request(std::string_view text);
 
 struct renew_reply {
   cluster::node_record node;
@@ -90,6 +90,6 @@ struct renew_reply {
   cluster_settings settings{};                        ///< Empty from older releases
 };
 [[nodiscard]] std::string encode(const renew_reply& r);
-[[nodiscard]] tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text);
+[[nodiscard]] error_or<renew_reply> decode_renew_reply(std::string_view text);
 
 } // namespace troupe::policies::joining

@@ -112,7 +112,7 @@ std::string encode(const placement_change& change) {
       {"node", change.node}, {"add", component_names(change.add)}, {"remove", component_names(change.remove)}});
 }
 
-tl::expected<placement_change, std::string> decode_placement_change(std::string_view text) {
+error_or<placement_change> decode_placement_change(std::string_view text) {
   const auto body = documents::read_object(text);
   if (!body) return tl::make_unexpected("the body must be a JSON object: " + body.error());
   const auto add = parse_components_at(*body, "add"), remove = parse_components_at(*body, "remove");

@@ -3,6 +3,7 @@
 #include "policies/api/status.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <optional>
 #include <string>
@@ -17,7 +18,7 @@ struct placement_change {
   bool operator==(const placement_change&) const = default;
 };
 [[nodiscard]] std::string encode(const placement_change& change);
-[[nodiscard]] tl::expected<placement_change, std::string> decode_placement_change(std::string_view text);
+[[nodiscard]] error_or<placement_change> decode_placement_change(std::string_view text);
 
 /// What a reachable host says about itself. An older release reports nothing, which is generation 0.
 struct host_report {

@@ -49,7 +49,7 @@ component_set components_at(const api::json::object& document, std::string_view 
   return out;
 }
 
-tl::expected<component_set, std::string> parse_components_at(const api::json::object& document, std::string_view key) {
+error_or<component_set> parse_components_at(const api::json::object& document, std::string_view key) {
   component_set out;
   if (!document.contains(key)) return out;
   const auto not_a_list = tl::make_unexpected(fmt::format("{} must be a list of component names", key));

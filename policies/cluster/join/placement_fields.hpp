@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/text/error.hpp"
 #include <string_view>
 
 /// Sets of components in JSON documents, and their relation to the roles of older releases.
@@ -22,7 +23,7 @@ using cluster::component_set;
 /// Reads the list `key`, which may be missing. Unknown names are skipped.
 [[nodiscard]] component_set components_at(const api::json::object& document, std::string_view key);
 /// Like `components_at`, but fails unless the list has only placeable components and roles.
-[[nodiscard]] tl::expected<component_set, std::string> parse_components_at(const api::json::object& document,
+[[nodiscard]] error_or<component_set> parse_components_at(const api::json::object& document,
                                                                            std::string_view key);
 
 } // namespace troupe::policies::joining

@@ -53,7 +53,7 @@ std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t l
   return same != nodes.end() ? same->id : next_id(nodes, last);
 }
 
-tl::expected<restored_members, std::string> restore_members(std::vector<node_record> nodes, node_record own,
+error_or<restored_members> restore_members(std::vector<node_record> nodes, node_record own,
                                                             const std::string& cluster_cidr) {
   restored_members out;
   const auto before = nodes;
@@ -98,7 +98,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   return out;
 }
 
-tl::expected<std::vector<node_record>, std::string> with_addresses(std::vector<node_record> nodes,
+error_or<std::vector<node_record>> with_addresses(std::vector<node_record> nodes,
                                                                    const std::vector<std::string>& assignments) {
   for (const auto& assignment : assignments) {
     const auto separator = assignment.find('=');

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/framework/node_record.hpp"
 #include "policies/store/interface/shard_map.hpp"
+#include "policies/text/error.hpp"
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::joining {
@@ -34,7 +34,7 @@ std::set<std::string> add_newer_nodes(std::vector<cluster::node_record>& nodes,
 /// ones. Workers stay. The node takes over what the cluster knew of a node with its id and name, so that its pods stay
 /// where they are; with another name it is a new node. It gets the store, the API server, and the cluster-wide
 /// components that no other node has any more. The error is a sentence.
-[[nodiscard]] tl::expected<restored_members, std::string> restore_members(std::vector<cluster::node_record> nodes,
+[[nodiscard]] error_or<restored_members> restore_members(std::vector<cluster::node_record> nodes,
                                                                           cluster::node_record own,
                                                                           const std::string& cluster_cidr);
 
@@ -47,7 +47,7 @@ std::set<std::string> add_newer_nodes(std::vector<cluster::node_record>& nodes,
 void overtake_placements(std::vector<cluster::node_record>& nodes);
 
 /// Returns the nodes with the addresses in `assignments`, each of which has the form NAME=ADDRESS.
-[[nodiscard]] tl::expected<std::vector<cluster::node_record>, std::string>
+[[nodiscard]] error_or<std::vector<cluster::node_record>>
 with_addresses(std::vector<cluster::node_record> nodes, const std::vector<std::string>& assignments);
 
 /// Volatile shards begin empty: what a backup has of them goes into shard 0. All shards are on all hosts again.

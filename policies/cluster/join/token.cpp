@@ -37,7 +37,7 @@ bool read_roles(const json::object& o, bool& control_plane, bool& worker) {
   return control_plane || worker;
 }
 
-tl::expected<json::object, std::string> read(std::string_view text, std::string_view what) {
+error_or<json::object> read(std::string_view text, std::string_view what) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 4});
   if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{}: not a JSON object", what));
@@ -78,7 +78,7 @@ std::string encode(const token_record& t) {
   return json::serialize(out);
 }
 
-tl::expected<token_record, std::string> decode_token_record(std::string_view text) {
+error_or<token_record> decode_token_record(std::string_view text) {
   auto o = read(text, "token record");
   if (!o) return tl::make_unexpected(o.error());
   auto version = api::int_at(*o, {"version"}, -1);
@@ -121,7 +121,7 @@ std::string encode(const token_wish& w) {
   return json::serialize(out);
 }
 
-tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
+error_or<token_wish> decode_token_wish(std::string_view text) {
   auto bad = [](std::string_view what) { return tl::make_unexpected(std::string(what)); };
   if (text.empty()) return bad("the token request is missing: send at least {}");
   auto o = documents::read_object(text);
@@ -149,7 +149,7 @@ tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
   return w;
 }
 
-tl::expected<roles, std::string> parse_roles(std::string_view text) {
+error_or<roles> parse_roles(std::string_view text) {
   roles out;
   for (const auto word : text::split(text, ',')) {
     if (word == "control-plane") out.control_plane = true;
@@ -166,7 +166,7 @@ std::string to_text(roles r) {
   return r.worker ? "worker" : "";
 }
 
-tl::expected<std::int64_t, std::string> parse_ttl(std::string_view text) {
+error_or<std::int64_t> parse_ttl(std::string_view text) {
   if (text == "0") return 0;
   const auto seconds = text::parse_milliseconds(text, {"s", "m", "h", "d"}).value_or(0) / 1000;
   if (seconds > 0 && seconds <= ttl_max) return seconds;

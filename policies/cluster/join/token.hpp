@@ -1,11 +1,11 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::joining {
 
@@ -35,7 +35,7 @@ inline constexpr std::string_view token_records_prefix = "/troupe/tokens/";
 
 [[nodiscard]] std::string encode(const token_record& token);
 /// Takes any input; the error is a sentence.
-[[nodiscard]] tl::expected<token_record, std::string> decode_token_record(std::string_view text);
+[[nodiscard]] error_or<token_record> decode_token_record(std::string_view text);
 /// As people and programs see it: without salt and hash.
 [[nodiscard]] api::json::object describe(const token_record& token);
 
@@ -57,16 +57,16 @@ struct token_wish {
 };
 [[nodiscard]] std::string encode(const token_wish& wish);
 /// The error is a sentence.
-[[nodiscard]] tl::expected<token_wish, std::string> decode_token_wish(std::string_view text);
+[[nodiscard]] error_or<token_wish> decode_token_wish(std::string_view text);
 
 /// "control-plane,worker" in any order; the error is a sentence.
 struct roles {
   bool control_plane = false, worker = false;
   bool operator==(const roles&) const = default;
 };
-[[nodiscard]] tl::expected<roles, std::string> parse_roles(std::string_view text);
+[[nodiscard]] error_or<roles> parse_roles(std::string_view text);
 [[nodiscard]] std::string to_text(roles r);
 /// "90s", "15m", "24h", "7d", "1h30m", or "0" for no end; seconds.
-[[nodiscard]] tl::expected<std::int64_t, std::string> parse_ttl(std::string_view text);
+[[nodiscard]] error_or<std::int64_t> parse_ttl(std::string_view text);
 
 } // namespace troupe::policies::joining

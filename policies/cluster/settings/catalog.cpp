@@ -27,7 +27,7 @@ const definition& catalog::of(std::string_view name) const {
   return found == definitions.end() ? unknown : found->second;
 }
 
-tl::expected<value_map, std::string> catalog::canonical(value_map values) const {
+error_or<value_map> catalog::canonical(value_map values) const {
   std::size_t bytes = 0;
   for (auto& [name, value] : values) {
     if (!definitions.contains(name)) return tl::unexpected(unknown_name_error(*this, name));

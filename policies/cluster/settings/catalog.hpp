@@ -3,8 +3,8 @@
 #include "policies/api/status.hpp"
 #include "policies/framework/components.hpp"
 #include "policies/framework/settings_objects.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::stored_settings {
 
@@ -21,14 +21,14 @@ struct definition {
 struct catalog {
   std::map<std::string, definition, std::less<>> definitions{};
   /// Validates the value of a known setting, and returns its canonical spelling.
-  std::function<tl::expected<std::string, std::string>(const std::string& name, const std::string& value)> parse{};
+  std::function<error_or<std::string>(const std::string& name, const std::string& value)> parse{};
   /// Returns why valid values cannot be used together, or an empty string.
   std::function<std::string(const value_map&)> conflict{};
 
   /// No component needs an unknown setting.
   [[nodiscard]] const definition& of(std::string_view name) const;
   /// Validates each value. An error starts with the name of the setting.
-  [[nodiscard]] tl::expected<value_map, std::string> canonical(value_map values) const;
+  [[nodiscard]] error_or<value_map> canonical(value_map values) const;
   /// Returns the components that need at least one setting.
   [[nodiscard]] component_set configurable() const;
 };

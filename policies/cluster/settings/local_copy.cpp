@@ -57,19 +57,18 @@ std::string encode(const local_copy& copy) {
   return api::json::serialize(out) + "\n";
 }
 
-tl::expected<local_copy, std::string> decode_local_copy(std::string_view content, std::string_view cluster_id,
+error_or<local_copy> decode_local_copy(std::string_view content, std::string_view cluster_id,
                                                         std::int64_t serial) {
-  using error = tl::unexpected<std::string>;
   boost::system::error_code syntax;
   auto parsed = api::json::parse(content, syntax);
-  if (syntax || !parsed.is_object()) return error("it is damaged");
+  if (syntax || !parsed.is_object()) return failure("it is damaged");
   auto& document = parsed.get_object();
   const std::string checksum(api::string_at(document, {"checksum"}));
   document.erase("checksum");
-  if (checksum != digest_of(api::json::serialize(document))) return error("it is damaged");
-  if (api::int_at(document, {"version"}) != 1) return error("a newer release wrote it");
-  if (api::string_at(document, {"clusterID"}) != cluster_id) return error("it belongs to another cluster");
-  if (api::int_at(document, {"serial"}) < serial) return error("it is an outdated copy");
+  if (checksum != digest_of(api::json::serialize(document))) return failure("it is damaged");
+  if (api::int_at(document, {"version"}) != 1) return failure("a newer release wrote it");
+  if (api::string_at(document, {"clusterID"}) != cluster_id) return failure("it belongs to another cluster");
+  if (api::int_at(document, {"serial"}) < serial) return failure("it is an outdated copy");
   return local_copy{
       std::string(cluster_id),
       api::int_at(document, {"serial"}),

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/settings/messages.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 
 /// A host's side of stored settings.
@@ -32,7 +33,7 @@ struct local_copy {
 
 [[nodiscard]] std::string encode(const local_copy& copy);
 /// Fails if the file is damaged, belongs to another cluster, or is older than `serial`.
-[[nodiscard]] tl::expected<local_copy, std::string> decode_local_copy(std::string_view content,
+[[nodiscard]] error_or<local_copy> decode_local_copy(std::string_view content,
                                                                       std::string_view cluster_id, std::int64_t serial);
 
 /// Removes what a host with these components must not keep.

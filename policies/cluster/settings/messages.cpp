@@ -83,7 +83,7 @@ api::json::object to_json(const sync_response& response) {
           {"differences", to_json(response.differences)}};
 }
 
-tl::expected<sync_response, std::string> read_sync_response(const api::json::object& document) {
+error_or<sync_response> read_sync_response(const api::json::object& document) {
   if (!api::object_at(document, {"values"})) return tl::unexpected<std::string>("the response has no values");
   return sync_response{api::int_at(document, {"revision"}), values_at(document, "values"),
                        cluster::known_components(api::string_at(document, {"components"})),
@@ -105,7 +105,7 @@ api::json::object to_json(const rollout_state& state) {
   return out;
 }
 
-tl::expected<rollout_state, std::string> read_rollout(const api::json::object& document) {
+error_or<rollout_state> read_rollout(const api::json::object& document) {
   const auto* desired = api::object_at(document, {"desired"});
   const auto* stable = api::object_at(document, {"stable"});
   if (api::int_at(document, {"version"}) != 1 || !desired)

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/settings/catalog.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <set>
 
@@ -71,7 +72,7 @@ struct rollout_state {
 [[nodiscard]] api::json::object to_json(const rollout_state& state);
 [[nodiscard]] host_report read_report(const api::json::object& document);
 [[nodiscard]] sync_request read_sync_request(const api::json::object& document);
-[[nodiscard]] tl::expected<sync_response, std::string> read_sync_response(const api::json::object& document);
-[[nodiscard]] tl::expected<rollout_state, std::string> read_rollout(const api::json::object& document);
+[[nodiscard]] error_or<sync_response> read_sync_response(const api::json::object& document);
+[[nodiscard]] error_or<rollout_state> read_rollout(const api::json::object& document);
 
 } // namespace troupe::policies::stored_settings

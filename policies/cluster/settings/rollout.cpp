@@ -111,7 +111,7 @@ void rollout::begin() {
   state.past_holders.clear();
 }
 
-tl::expected<void, std::string> rollout::propose(settings_version next) {
+error_or<> rollout::propose(settings_version next) {
   auto requested = known_->canonical(next.requested);
   if (!requested) return tl::unexpected(requested.error());
   next.requested = std::move(*requested);
@@ -130,7 +130,7 @@ void rollout::import_objects(value_map requested) {
   state.invalid = accepted ? "" : accepted.error();
 }
 
-tl::expected<settings_version, std::string> rollout::edited(value_map requested, const value_map& set,
+error_or<settings_version> rollout::edited(value_map requested, const value_map& set,
                                                             const value_map& unset) const {
   settings_version out{std::move(requested), state.desired.seeds};
   for (const auto& [name, value] : set)

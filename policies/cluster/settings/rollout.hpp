@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/settings/messages.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <optional>
 #include <vector>
@@ -30,11 +31,11 @@ public:
   /// Handles a request of the member `node`.
   [[nodiscard]] sync_response sync(std::uint64_t node, const sync_request& request);
   /// Validates a version and makes it the desired one.
-  [[nodiscard]] tl::expected<void, std::string> propose(settings_version next);
+  [[nodiscard]] error_or<> propose(settings_version next);
   /// Takes over the data of the API objects, or records why it is invalid.
   void import_objects(value_map requested);
   /// Returns the version that `troupe config set` or `unset` asks for.
-  [[nodiscard]] tl::expected<settings_version, std::string> edited(value_map requested, const value_map& set,
+  [[nodiscard]] error_or<settings_version> edited(value_map requested, const value_map& set,
                                                                    const value_map& unset) const;
   /// Rolls out a reverted version again.
   void retry();

@@ -16,8 +16,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using text_error = tl::unexpected<std::string>;
-
 /// What one pod uses, as its PodMetrics say.
 struct measured_pod {
   std::int64_t milli = 0;
@@ -26,9 +24,9 @@ struct measured_pod {
 };
 using measured_pods = std::map<std::string, measured_pod, std::less<>>;
 
-tl::expected<measured_pods, std::string> measure(const resource_target& target, const scaled_pods& of) {
+error_or<measured_pods> measure(const resource_target& target, const scaled_pods& of) {
   auto failed = [&](std::string_view why) {
-    return text_error(fmt::format("unable to get metrics for resource {}: {}", target.resource, why));
+    return failure(fmt::format("unable to get metrics for resource {}: {}", target.resource, why));
   };
   if (!of.metrics) return failed(of.metrics.error());
   if (of.metrics->empty()) return failed("no metrics returned from resource metrics API");
@@ -95,17 +93,17 @@ pod_groups group(const resource_target& target, const scaled_pods& of, measured_
 }
 
 /// What a pod with requests of its own asks for; those of its containers count where it says nothing.
-tl::expected<std::int64_t, std::string> request_of_whole(const api::object& pod, std::string_view resource) {
+error_or<std::int64_t> request_of_whole(const api::object& pod, std::string_view resource) {
   constexpr std::int64_t thousand = 1000;
   auto all = scheduling::pod_requests(pod.spec(), scheduling::missing_requests::count_as_zero);
   auto milli =
       resource == "cpu" ? all.milli_cpu : (resource == "memory" ? all.memory : all.scalar(resource)) * thousand;
   if (milli > 0) return milli;
-  return text_error(fmt::format("missing pod-level request for {} in Pod {}", resource, pod.name()));
+  return failure(fmt::format("missing pod-level request for {} in Pod {}", resource, pod.name()));
 }
 
 /// What a pod requests of the resource, in thousandths.
-tl::expected<std::int64_t, std::string> request_of(const api::object& pod, const resource_target& target) {
+error_or<std::int64_t> request_of(const api::object& pod, const resource_target& target) {
   const auto spec = corev1::pod(pod).spec();
   if (target.container.empty() && spec.resources().requests()) return request_of_whole(pod, target.resource);
   std::int64_t sum = 0;
@@ -116,13 +114,13 @@ tl::expected<std::int64_t, std::string> request_of(const api::object& pod, const
     if (!target.container.empty() && container.name() != target.container) continue;
     const auto request = container.resources().requests().find(target.resource);
     if (!request)
-      return text_error(fmt::format("{} {} in container {} of Pod {}", causes::missing_request.text, target.resource,
+      return failure(fmt::format("{} {} in container {} of Pod {}", causes::missing_request.text, target.resource,
                                     container.name(), pod.name()));
     sum += request->milli();
     found = true;
   }
   if (!found && !target.container.empty())
-    return text_error(fmt::format("container {} not found in Pod {}", target.container, pod.name()));
+    return failure(fmt::format("container {} not found in Pod {}", target.container, pod.name()));
   return sum;
 }
 
@@ -134,7 +132,7 @@ struct usage_ratio {
   std::int64_t utilization = 0, average_milli = 0;
 };
 
-tl::expected<usage_ratio, std::string> ratio_of(const resource_target& target, const measured_pods& figures,
+error_or<usage_ratio> ratio_of(const resource_target& target, const measured_pods& figures,
                                                 const pod_requests& requests) {
   std::int64_t used = 0, requested = 0, count = 0;
   for (auto& [name, pod] : figures) {
@@ -146,7 +144,7 @@ tl::expected<usage_ratio, std::string> ratio_of(const resource_target& target, c
     used += pod.milli;
     ++count;
   }
-  if (target.utilization > 0 && requested == 0) return text_error("no metrics returned matched known pods");
+  if (target.utilization > 0 && requested == 0) return failure("no metrics returned matched known pods");
   usage_ratio out;
   out.average_milli = count > 0 ? used / count : 0;
   if (target.utilization > 0) {
@@ -161,21 +159,21 @@ tl::expected<usage_ratio, std::string> ratio_of(const resource_target& target, c
 
 std::int64_t rounded_up(double replicas) { return static_cast<std::int64_t>(std::ceil(replicas)); }
 
-tl::expected<replica_proposal, std::string> propose_from(measured_pods figures, const resource_target& target,
+error_or<replica_proposal> propose_from(measured_pods figures, const resource_target& target,
                                                          const scaled_pods& of, const tolerances& tolerated,
                                                          const autoscaler_config& config, api::time_point now) {
-  if (of.pods.empty()) return text_error("no pods returned by selector while calculating replica count");
+  if (of.pods.empty()) return failure("no pods returned by selector while calculating replica count");
   auto groups = group(target, of, figures, config, now);
-  if (figures.empty()) return text_error("did not receive metrics for targeted pods (pods might be unready)");
+  if (figures.empty()) return failure("did not receive metrics for targeted pods (pods might be unready)");
   pod_requests requests;
   if (target.utilization > 0)
     for (auto& pod : of.pods) {
       auto request = request_of(*pod, target);
-      if (!request) return text_error(request.error());
+      if (!request) return failure(request.error());
       requests.emplace(pod->name(), *request);
     }
   auto now_used = ratio_of(target, figures, requests);
-  if (!now_used) return text_error(now_used.error());
+  if (!now_used) return failure(now_used.error());
   const double ratio = now_used->ratio;
   replica_proposal out{of.replicas, now_used->utilization, now_used->average_milli};
   const bool more_with_unready = !groups.unready.empty() && ratio > 1;
@@ -198,7 +196,7 @@ tl::expected<replica_proposal, std::string> propose_from(measured_pods figures, 
     for (auto& name : groups.unready)
       figures[name] = {};
   auto assumed = ratio_of(target, figures, requests);
-  if (!assumed) return text_error(assumed.error());
+  if (!assumed) return failure(assumed.error());
   const double again = assumed->ratio;
   if (tolerated.covers(again) || (ratio < 1 && again > 1) || (ratio > 1 && again < 1)) return out;
   auto wanted = rounded_up(again * static_cast<double>(figures.size()));
@@ -209,15 +207,15 @@ tl::expected<replica_proposal, std::string> propose_from(measured_pods figures, 
 
 } // namespace
 
-tl::expected<replica_proposal, std::string> propose_replicas(const resource_target& target, const scaled_pods& of,
+error_or<replica_proposal> propose_replicas(const resource_target& target, const scaled_pods& of,
                                                              const tolerances& tolerated,
                                                              const autoscaler_config& config, api::time_point now) {
   auto figures = measure(target, of);
-  if (!figures) return text_error(figures.error());
+  if (!figures) return failure(figures.error());
   return propose_from(std::move(*figures), target, of, tolerated, config, now);
 }
 
-tl::expected<replica_proposal, std::string>
+error_or<replica_proposal>
 propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
                  const scaled_pods& of, const tolerances& tolerated) {
   measured_pods by_pod;

@@ -1,11 +1,11 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
 #include <span>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::controllers {
 
@@ -23,16 +23,13 @@ struct tolerances {
   [[nodiscard]] bool covers(double ratio) const noexcept { return 1 - down <= ratio && ratio <= 1 + up; }
 };
 
-/// The list of figures that an adapter has for one metric, or why there is none.
-using adapter_answer = tl::expected<api::object_ptr, std::string>;
-
 /// What the autoscaler's target has.
 struct scaled_pods {
   std::int64_t replicas = 0;             ///< `spec.replicas` of its scale
   std::span<const api::object_ptr> pods; ///< those that its selector chooses
   /// Their PodMetrics, or why there are none.
-  tl::expected<std::span<const api::object_ptr>, std::string> metrics;
-  std::span<const adapter_answer> answers{}; ///< by the places of the autoscaler's metrics
+  error_or<std::span<const api::object_ptr>> metrics;
+  std::span<const error_or<api::object_ptr>> answers{}; ///< by the places of the autoscaler's metrics
 };
 
 /// What one resource metric asks for: a share of what pods request, or an amount for each.
@@ -51,11 +48,11 @@ struct replica_proposal {
 };
 
 /// Pods without figures count against a change, in either direction; pods that are not ready yet count against more.
-[[nodiscard]] tl::expected<replica_proposal, std::string>
+[[nodiscard]] error_or<replica_proposal>
 propose_replicas(const resource_target& target, const scaled_pods& of, const tolerances& tolerated,
                  const autoscaler_config& config, api::time_point now);
 /// The same for figures of another kind: thousandths by the names of pods, and what each should have.
-[[nodiscard]] tl::expected<replica_proposal, std::string>
+[[nodiscard]] error_or<replica_proposal>
 propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
                  const scaled_pods& of, const tolerances& tolerated);
 

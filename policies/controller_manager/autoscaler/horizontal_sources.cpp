@@ -42,7 +42,7 @@ std::int64_t ceiling(double number) {
 }
 
 /// What a figure for all pods together asks for. Its `average_milli` is the figure as the target speaks of it.
-tl::expected<replica_proposal, std::string> propose_for_sum(double sum, autoscalingv2::metric_target target,
+error_or<replica_proposal> propose_for_sum(double sum, autoscalingv2::metric_target target,
                                                             const scaled_pods& of, std::int64_t present,
                                                             const tolerances& tolerated) {
   if (auto each = target.average_value(); each && target.type() != "Value") {
@@ -68,7 +68,7 @@ tl::expected<replica_proposal, std::string> propose_for_sum(double sum, autoscal
 }
 
 /// The figures of an answer by what they describe, or why there are none.
-tl::expected<std::vector<std::pair<std::string, std::int64_t>>, std::string> figures_in(const adapter_answer& answer,
+error_or<std::vector<std::pair<std::string, std::int64_t>>> figures_in(const error_or<api::object_ptr>& answer,
                                                                                         std::string_view api_name) {
   if (!answer)
     return tl::unexpected(fmt::format("unable to fetch metrics from {} metrics API: {}", api_name, answer.error()));
@@ -107,7 +107,7 @@ bool needs_adapter(autoscalingv2::metric_spec metric) noexcept {
   return type == "Pods" || type == "Object" || type == "External";
 }
 
-tl::expected<metric_question, std::string> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
+error_or<metric_question> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
                                                         std::string_view selector, const schema::registry& types) {
   const auto source = source_of(metric);
   if (!source) return tl::unexpected<std::string>("the metric has no source");
@@ -160,7 +160,7 @@ judged_metric failed_metric(std::string_view reason, std::string why, const std:
   return out;
 }
 
-judged_metric judge_answer(autoscalingv2::metric_spec metric, const adapter_answer& answer, std::string_view ns,
+judged_metric judge_answer(autoscalingv2::metric_spec metric, const error_or<api::object_ptr>& answer, std::string_view ns,
                            const scaled_pods& target, std::int64_t present, const tolerances& tolerated) {
   const auto type = metric.type();
   const auto source = source_of(metric);

@@ -2,6 +2,7 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/views/autoscaling_v2.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 
 /// Metrics of an autoscaler that an adapter serves: `Pods`, `Object` and `External`.
@@ -16,7 +17,7 @@ struct metric_question {
 /// Whether one of `spec.metrics` is of such a type.
 [[nodiscard]] bool needs_adapter(autoscalingv2::metric_spec metric) noexcept;
 /// What is to be asked for it, or why nobody can be. `selector` chooses the target's pods.
-[[nodiscard]] tl::expected<metric_question, std::string> question_for(autoscalingv2::metric_spec metric,
+[[nodiscard]] error_or<metric_question> question_for(autoscalingv2::metric_spec metric,
                                                                       std::string_view ns, std::string_view selector,
                                                                       const schema::registry& types);
 
@@ -32,7 +33,7 @@ struct judged_metric {
 [[nodiscard]] judged_metric failed_metric(std::string_view reason, std::string why, const std::string& failure);
 
 /// From the adapter's answer. `present`: `status.replicas` of the target's scale.
-[[nodiscard]] judged_metric judge_answer(autoscalingv2::metric_spec metric, const adapter_answer& answer,
+[[nodiscard]] judged_metric judge_answer(autoscalingv2::metric_spec metric, const error_or<api::object_ptr>& answer,
                                          std::string_view ns, const scaled_pods& target, std::int64_t present,
                                          const tolerances& tolerated);
 

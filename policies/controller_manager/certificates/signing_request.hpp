@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::controllers {
@@ -26,8 +26,8 @@ struct certificate_use {
 
 /// The keys stay behind these functions. Texts are PEM; errors are sentences.
 struct certificate_maker {
-  std::function<tl::expected<certificate_wish, std::string>(const std::string& request)> read;
-  std::function<tl::expected<std::string, std::string>(const std::string& request, const certificate_use& use,
+  std::function<error_or<certificate_wish>(const std::string& request)> read;
+  std::function<error_or<std::string>(const std::string& request, const certificate_use& use,
                                                        api::duration lifetime)>
       sign;
   /// When a certificate ends; empty if it cannot be read.

@@ -8,6 +8,7 @@
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/framework/controller/condition.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -81,7 +82,7 @@ private:
   }
 
   /// The total number of replicas of the pods' controllers. Pods without a controller do not count.
-  tl::expected<std::int64_t, std::string> wanted_pods() {
+  error_or<std::int64_t> wanted_pods() {
     std::map<std::string_view, std::int64_t> sizes;
     bool unmanaged = false;
     for (const auto& [reference, group] : pods_.by_controller) {
@@ -112,7 +113,7 @@ private:
     return tl::unexpected(fmt::format("{} \"{}\" not found", owner.kind(), owner.name()));
   }
 
-  tl::expected<workload, std::string> workload_of(metav1::owner_reference owner) const {
+  error_or<workload> workload_of(metav1::owner_reference owner) const {
     const bool replicated = owner.kind() == "ReplicationController" && kind_of(owner).group.empty();
     const auto* table = replicated                      ? &view_.replication_controllers
                         : is_apps(owner, "StatefulSet") ? &view_.stateful_sets
@@ -128,7 +129,7 @@ private:
     return workload{found->uid(), appsv1::replica_set(*found).spec().replicas().value_or(1)};
   }
 
-  tl::expected<workload, std::string> custom_workload(metav1::owner_reference owner) const {
+  error_or<workload> custom_workload(metav1::owner_reference owner) const {
     const auto wanted = kind_of(owner);
     const scalable_type* type = nullptr;
     const api::object* found = nullptr;

@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/scenario.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/error.hpp"
 #include <charconv>
 #include <fmt/format.h>
 
@@ -10,7 +11,7 @@ namespace {
 
 constexpr std::int64_t day_ms = 24LL * 3'600'000;
 
-tl::expected<std::uint64_t, std::string> read_duration_up_to(std::string_view text, std::int64_t longest_ms) {
+error_or<std::uint64_t> read_duration_up_to(std::string_view text, std::int64_t longest_ms) {
   const auto ms = text::parse_milliseconds(text, {"ms", "s", "m", "h"});
   if (ms && *ms <= longest_ms) return static_cast<std::uint64_t>(*ms);
   return tl::make_unexpected(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
@@ -18,11 +19,11 @@ tl::expected<std::uint64_t, std::string> read_duration_up_to(std::string_view te
 
 } // namespace
 
-tl::expected<std::uint64_t, std::string> read_duration(std::string_view text) {
+error_or<std::uint64_t> read_duration(std::string_view text) {
   return read_duration_up_to(text, 7 * day_ms);
 }
 
-tl::expected<std::uint32_t, std::string> read_share(std::string_view text) {
+error_or<std::uint32_t> read_share(std::string_view text) {
   std::uint32_t n = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
   const bool right = error == std::errc{} && std::string_view(end, text.data() + text.size()) == "%";
@@ -39,7 +40,7 @@ std::string duration_text(std::uint64_t ms) {
   return out;
 }
 
-tl::expected<std::int64_t, std::string> read_signed_duration(std::string_view text) {
+error_or<std::int64_t> read_signed_duration(std::string_view text) {
   const bool minus = text.starts_with("-");
   constexpr auto longest_ms = day_ms * 365 * 50; // Clocks can be wrong by decades.
   return read_duration_up_to(minus ? text.substr(1) : text, longest_ms).map([minus](std::uint64_t d) {

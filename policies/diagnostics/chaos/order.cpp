@@ -10,7 +10,6 @@
 namespace troupe::policies::chaos {
 
 namespace json = api::json;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 
@@ -47,7 +46,7 @@ bool of_ways(fault_kind k) noexcept {
   return k == fault_kind::cut || k == fault_kind::one_way || k == fault_kind::isolate || k == fault_kind::loss;
 }
 
-tl::expected<order, std::string> read_order(const json::object& document) {
+error_or<order> read_order(const json::object& document) {
   auto name = api::string_at(document, {"fault"});
   auto kind = read_fault_kind(name);
   if (!kind) return failure(fmt::format("\"{}\" is not a known fault", name));

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::chaos {
 
@@ -21,7 +22,7 @@ inline constexpr std::uint64_t order_ms_max = 600'000;
 [[nodiscard]] bool of_ways(fault_kind k) noexcept;
 
 /// Takes any input: kinds that a node can carry out, within their bounds. The error is a sentence.
-[[nodiscard]] tl::expected<order, std::string> read_order(const api::json::object& document);
+[[nodiscard]] error_or<order> read_order(const api::json::object& document);
 [[nodiscard]] api::json::object document_of(const order& o);
 /// "cut from 10.0.0.2 for 5s".
 [[nodiscard]] std::string describe(const order& o);

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/documents/words.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <functional>
@@ -75,8 +76,7 @@ struct reader {
   }
   field duration(std::uint64_t& to) {
     return [&, this](const std::string& path, const api::json::value& v) {
-      using result = tl::expected<std::uint64_t, std::string>;
-      auto d = v.is_string() ? read_duration(v.get_string()) : result(tl::unexpect, "");
+      auto d = v.is_string() ? read_duration(v.get_string()) : error_or<std::uint64_t>(tl::unexpect, "");
       if (d)
         to = *d;
       else

@@ -275,14 +275,14 @@ scenario read_all(reader& r, const json::object& document) {
 
 } // namespace
 
-tl::expected<scenario, std::string> read_scenario(const json::object& document) {
+error_or<scenario> read_scenario(const json::object& document) {
   reader r;
   auto out = read_all(r, document);
   if (!r.wrong.empty()) return tl::make_unexpected(r.wrong);
   return out;
 }
 
-tl::expected<scenario, std::string> read_scenario(const documents::document& document) {
+error_or<scenario> read_scenario(const documents::document& document) {
   reader r;
   auto* object = document.value().if_object();
   if (!object) return tl::make_unexpected(document.wrong("", "the scenario is not a mapping").text());

@@ -2,12 +2,12 @@
 #include "policies/api/json.hpp"
 #include "policies/diagnostics/chaos/owner.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::documents {
@@ -185,16 +185,16 @@ struct scenario {
 [[nodiscard]] bool of_disk(fault_kind k) noexcept;
 
 /// Reads a scenario document; the error is a sentence that names the field. Unknown fields are errors.
-[[nodiscard]] tl::expected<scenario, std::string> read_scenario(const api::json::object& document);
+[[nodiscard]] error_or<scenario> read_scenario(const api::json::object& document);
 /// The same; the error also says where the field stands.
-[[nodiscard]] tl::expected<scenario, std::string> read_scenario(const documents::document& document);
+[[nodiscard]] error_or<scenario> read_scenario(const documents::document& document);
 /// "90s", "1m30s", "250ms", "2h" as milliseconds.
-[[nodiscard]] tl::expected<std::uint64_t, std::string> read_duration(std::string_view text);
+[[nodiscard]] error_or<std::uint64_t> read_duration(std::string_view text);
 /// The same, or with a minus before it.
-[[nodiscard]] tl::expected<std::int64_t, std::string> read_signed_duration(std::string_view text);
+[[nodiscard]] error_or<std::int64_t> read_signed_duration(std::string_view text);
 
 /// "20%", from 1 to 100.
-[[nodiscard]] tl::expected<std::uint32_t, std::string> read_share(std::string_view text);
+[[nodiscard]] error_or<std::uint32_t> read_share(std::string_view text);
 /// As `read_duration` takes it, for people: "90s" is "1m30s"; what is no whole second has milliseconds.
 [[nodiscard]] std::string duration_text(std::uint64_t ms);
 

@@ -32,7 +32,7 @@ std::string ambiguity_error(std::string_view name, const std::vector<actor_addre
 
 } // namespace
 
-tl::expected<actor_address, std::string> find_actor(const std::vector<node_sample>& nodes, std::string_view name) {
+error_or<actor_address> find_actor(const std::vector<node_sample>& nodes, std::string_view name) {
   if (name.empty()) return tl::make_unexpected("the name of the actor is empty");
   std::vector<actor_address> matches;
   for (const auto& node : nodes) {

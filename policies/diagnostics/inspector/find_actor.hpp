@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/diagnostics/inspector/sample.hpp"
+#include "policies/text/error.hpp"
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::inspection {
 
@@ -13,7 +13,7 @@ struct actor_address {
 
 /// Finds the only actor with this name. The name that a supervisor has given takes precedence over a role, and a role
 /// over a kind. Fails if a node has not responded, because it could have an actor of the same name.
-[[nodiscard]] tl::expected<actor_address, std::string> find_actor(const std::vector<node_sample>& nodes,
+[[nodiscard]] error_or<actor_address> find_actor(const std::vector<node_sample>& nodes,
                                                                   std::string_view name);
 
 } // namespace troupe::policies::inspection

@@ -1,10 +1,10 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/schema/descriptor.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::inspection {
 
@@ -22,7 +22,7 @@ struct target {
 
 /// "pod/web-1", "deploy/web", "deployments.apps/web": the type by its name, singular, short name or kind. The error is
 /// a sentence.
-[[nodiscard]] tl::expected<target, std::string>
+[[nodiscard]] error_or<target>
 find_target(std::string_view text,
             const std::function<const schema::descriptor*(std::string_view)>& type_of = find_type);
 

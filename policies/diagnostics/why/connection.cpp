@@ -5,6 +5,7 @@
 #include "policies/diagnostics/why/policy_mismatch.hpp"
 #include "policies/diagnostics/why/rules.hpp"
 #include "policies/proxy/interface/verdict.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -24,7 +25,7 @@ std::vector<json::object> running_pods(const evidence& e) {
 }
 
 /// Returns a Service port. For a destination that is not a Service, it makes one from the query or the pod's ports.
-tl::expected<json::object, std::string> find_port(const connection_query& query, const json::object& destination,
+error_or<json::object> find_port(const connection_query& query, const json::object& destination,
                                                   corev1::pod server) {
   const auto number = text::parse_integer<std::uint16_t>(query.port);
   json::array ports = corev1::service(destination).spec().ports().document();

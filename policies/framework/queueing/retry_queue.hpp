@@ -56,7 +56,7 @@ public:
 private:
   work_queue<Key> ready_;
   delaying_queue<Key> later_;
-  backoff<Key> backoff_;
+  keyed_backoff<Key> backoff_;
   token_bucket bucket_;
 };
 

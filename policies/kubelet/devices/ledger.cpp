@@ -98,7 +98,7 @@ void ledger::keep_only(const std::set<std::string>& pods) {
   std::erase_if(given_, [&](auto& a) { return !pods.contains(a.pod); });
 }
 
-tl::expected<std::optional<choice>, std::string> ledger::choose(const asker& who, const std::string& resource,
+error_or<std::optional<choice>> ledger::choose(const asker& who, const std::string& resource,
                                                                 std::size_t count) const {
   choice out;
   out.count = count;

@@ -2,12 +2,12 @@
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
 #include "policies/kubelet/node/node_object.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Which devices of a node there are, and which containers have them.
@@ -58,7 +58,7 @@ public:
   void keep_only(const std::set<std::string>& pods);
   void release(std::string_view pod);
   /// Nothing if the container has its devices already. The error is Kubernetes' text.
-  [[nodiscard]] tl::expected<std::optional<choice>, std::string> choose(const asker& who, const std::string& resource,
+  [[nodiscard]] error_or<std::optional<choice>> choose(const asker& who, const std::string& resource,
                                                                         std::size_t count) const;
   void give(allocation a) { given_.push_back(std::move(a)); }
   [[nodiscard]] std::vector<const allocation*> of(std::string_view pod, std::string_view container) const;

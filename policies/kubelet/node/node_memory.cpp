@@ -47,7 +47,7 @@ std::map<std::string, std::int64_t> huge_page_limits(corev1::container container
   return out;
 }
 
-tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium) {
+error_or<std::string> page_size_of_medium(corev1::pod pod, std::string_view medium) {
   if (medium.empty() || medium == "Memory") return std::string();
   const auto wanted = page_bytes_after(medium, "HugePages-");
   if (medium != "HugePages" && wanted == 0)

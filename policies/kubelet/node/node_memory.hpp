@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -31,6 +32,6 @@ struct node_memory {
 
 /// The size of the pages of a volume with that medium: "2Mi" of HugePages-2Mi; of HugePages the one size that
 /// containers of the pod ask for. Fails with a text for the user. Empty for "" and "Memory".
-[[nodiscard]] tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium);
+[[nodiscard]] error_or<std::string> page_size_of_medium(corev1::pod pod, std::string_view medium);
 
 } // namespace troupe::policies::node

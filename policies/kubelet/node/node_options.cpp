@@ -34,7 +34,7 @@ std::vector<std::string> list_items(std::string_view list) {
   return out;
 }
 
-tl::expected<std::map<std::string, std::string>, std::string> parse_node_labels(std::string_view list) {
+error_or<std::map<std::string, std::string>> parse_node_labels(std::string_view list) {
   constexpr std::string_view automatic[] = {"kubernetes.io/hostname", "kubernetes.io/arch", "kubernetes.io/os",
                                             "beta.kubernetes.io/arch", "beta.kubernetes.io/os"};
   std::map<std::string, std::string> out;
@@ -49,7 +49,7 @@ tl::expected<std::map<std::string, std::string>, std::string> parse_node_labels(
   return out;
 }
 
-tl::expected<std::vector<std::string>, std::string> parse_node_taints(std::string_view list) {
+error_or<std::vector<std::string>> parse_node_taints(std::string_view list) {
   constexpr std::string_view effects[] = {"NoSchedule", "PreferNoSchedule", "NoExecute"};
   auto out = list_items(list);
   std::set<std::pair<std::string, std::string>> seen;
@@ -67,7 +67,7 @@ tl::expected<std::vector<std::string>, std::string> parse_node_taints(std::strin
   return out;
 }
 
-tl::expected<reserved_resources, std::string> parse_reserved(std::string_view list) {
+error_or<reserved_resources> parse_reserved(std::string_view list) {
   std::map<std::string, api::quantity> sums{{"cpu", {}}, {"memory", {}}, {"ephemeral-storage", {}}};
   for (const auto& item : list_items(list)) {
     const auto [name, text] = split_assignment(item);

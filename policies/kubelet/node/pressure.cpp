@@ -69,7 +69,7 @@ std::int64_t requested(const container_ref& c, signal s) {
 
 } // namespace
 
-tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std::string_view text) {
+error_or<std::vector<eviction_threshold>> parse_thresholds(std::string_view text) {
   std::vector<eviction_threshold> out;
   if (text == "none") return out;
   while (!text.empty()) {

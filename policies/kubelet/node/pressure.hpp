@@ -4,11 +4,11 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// What a node does when it runs out of memory, disk or processes (the kubelet's eviction manager).
@@ -27,7 +27,7 @@ struct eviction_threshold {
   }
 };
 /// "memory.available<100Mi,nodefs.available<5%,nodefs.inodesFree<5%,pid.available<100"; "none" has none.
-[[nodiscard]] tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std::string_view text);
+[[nodiscard]] error_or<std::vector<eviction_threshold>> parse_thresholds(std::string_view text);
 
 struct shortage {
   signal what = signal::memory;

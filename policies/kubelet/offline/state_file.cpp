@@ -105,7 +105,7 @@ std::string encode_changes(const tables& before, const tables& after) {
   return batch.empty() ? batch : batch + commit_line(batch);
 }
 
-tl::expected<decoded_file, std::string> decode_file(std::string_view owner, std::string_view bytes) {
+error_or<decoded_file> decode_file(std::string_view owner, std::string_view bytes) {
   const auto damaged = [](std::size_t offset) {
     return tl::unexpected(fmt::format("it is damaged at byte {}", offset));
   };

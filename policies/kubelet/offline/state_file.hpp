@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// The format of the offline state file (docs/reference/formats/offline-state.md).
 namespace troupe::policies::offline {
@@ -34,6 +34,6 @@ struct decoded_file {
 };
 
 /// Accepts any input. The error says why the file must be ignored.
-[[nodiscard]] tl::expected<decoded_file, std::string> decode_file(std::string_view owner, std::string_view bytes);
+[[nodiscard]] error_or<decoded_file> decode_file(std::string_view owner, std::string_view bytes);
 
 } // namespace troupe::policies::offline

@@ -48,7 +48,7 @@ oci::security security_of(corev1::pod pod, corev1::container container) {
 }
 
 /// Kubernetes' fieldSeccompProfile.
-or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, const container_inputs& in) {
+error_or<std::string> seccomp_of(corev1::pod pod, corev1::container container, const container_inputs& in) {
   const auto profile =
       first_set(container.security_context().seccomp_profile(), pod.spec().security_context().seccomp_profile());
   const auto type = profile.type();
@@ -60,7 +60,7 @@ or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, co
   return fmt::format("{}{}/{}", oci::seccomp_file_prefix, in.seccomp_dir, file);
 }
 
-or_text<void> expand_command_line(corev1::pod pod, corev1::container container, oci::container_config& config) {
+error_or<> expand_command_line(corev1::pod pod, corev1::container container, oci::container_config& config) {
   const auto lookup = lookup_in(config.env);
   auto bytes_left = expansion_limit(pod);
   for (auto [written, words] : {std::pair{container.command(), &config.command}, {container.args(), &config.args}})
@@ -156,7 +156,7 @@ oci::resources pod_limits(corev1::pod pod) {
   return r;
 }
 
-or_text<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
+error_or<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
                                                    container_inputs in) {
   if (auto complaint = root_complaint(pod, container, in); !complaint.empty()) return tl::unexpected(complaint);
   const auto spec = container.spec;

@@ -4,6 +4,7 @@
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <utility>
@@ -32,7 +33,7 @@ struct container_inputs {
 
 /// The runtime's configuration of a container: command and arguments expanded, security contexts of pod and container
 /// merged, resources as kernel numbers. The error is the message of CreateContainerConfigError.
-[[nodiscard]] or_text<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
+[[nodiscard]] error_or<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
                                                                  container_inputs inputs);
 
 /// Resources of one container as kernel numbers.

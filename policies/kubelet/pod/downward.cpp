@@ -28,7 +28,7 @@ std::optional<std::string_view> subscript(std::string_view path, std::string_vie
 
 } // namespace
 
-or_text<std::string> field_value(corev1::pod pod, std::string_view path, const pod_facts& facts) {
+error_or<std::string> field_value(corev1::pod pod, std::string_view path, const pod_facts& facts) {
   auto first = [](const std::vector<std::string>& ips) { return ips.empty() ? std::string() : ips.front(); };
   if (path == "metadata.name") return std::string(pod.name());
   if (path == "metadata.namespace") return std::string(pod.ns());
@@ -46,7 +46,7 @@ or_text<std::string> field_value(corev1::pod pod, std::string_view path, const p
   return tl::unexpected(fmt::format("unsupported fieldPath: {}", path));
 }
 
-or_text<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
+error_or<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
                                     const pod_facts& facts, api::resource_list pod_limits) {
   auto dot = resource.find('.');
   auto list = resource.substr(0, dot);

@@ -1,14 +1,11 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::policies::node {
-
-/// Result of a rule whose failure is a text for the user.
-template <class T> using or_text = tl::expected<T, std::string>;
 
 /// What is known of a pod beside its object when its containers are made.
 struct pod_facts {
@@ -19,10 +16,10 @@ struct pod_facts {
 
 /// Value of a downward API field: "metadata.name", "metadata.labels['app']", "status.podIP", "spec.nodeName", … and,
 /// for volumes, whole "metadata.labels" and "metadata.annotations".
-[[nodiscard]] or_text<std::string> field_value(corev1::pod pod, std::string_view field_path, const pod_facts& facts);
+[[nodiscard]] error_or<std::string> field_value(corev1::pod pod, std::string_view field_path, const pod_facts& facts);
 
 /// Value of "limits.cpu", "requests.memory", … of a container in units of `divisor` (zero counts as 1), rounded up.
-[[nodiscard]] or_text<std::string> resource_value(corev1::container container, std::string_view resource,
+[[nodiscard]] error_or<std::string> resource_value(corev1::container container, std::string_view resource,
                                                   api::quantity divisor, const pod_facts& facts,
                                                   api::resource_list pod_limits = {});
 

@@ -32,7 +32,7 @@ struct line_reader {
 };
 
 /// From behind the opening quote to the closing one, which may be lines below.
-or_text<std::string> read_quoted(line_reader& lines, std::string_view rest) {
+error_or<std::string> read_quoted(line_reader& lines, std::string_view rest) {
   const int begun = lines.number;
   std::string value;
   for (;;) {
@@ -66,7 +66,7 @@ std::vector<env_file> env_files_of(corev1::container container) {
   return out;
 }
 
-or_text<std::optional<std::string>> value_in_env_file(std::string_view text, std::string_view key) {
+error_or<std::optional<std::string>> value_in_env_file(std::string_view text, std::string_view key) {
   line_reader lines{text};
   while (auto next = lines.next()) {
     auto line = without_blanks(*next);
@@ -90,7 +90,7 @@ or_text<std::optional<std::string>> value_in_env_file(std::string_view text, std
   return std::optional<std::string>{};
 }
 
-or_text<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
+error_or<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
                                                       const env_file_texts& files) {
   env_file file{std::string(reference.volume_name()), std::string(reference.path())};
   auto key = reference.key();

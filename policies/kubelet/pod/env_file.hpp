@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/downward.hpp"
+#include "policies/text/error.hpp"
 #include <compare>
 #include <map>
 #include <optional>
@@ -24,10 +25,10 @@ using env_file_texts = std::map<env_file, std::optional<std::string>>;
 
 /// The value of a key in such a file; nothing if it has no such key. Each value is in single quotes, which may hold
 /// several lines: KEY='value' # comment. The error names the line.
-[[nodiscard]] or_text<std::optional<std::string>> value_in_env_file(std::string_view text, std::string_view key);
+[[nodiscard]] error_or<std::optional<std::string>> value_in_env_file(std::string_view text, std::string_view key);
 
 /// The value that a `fileKeyRef` stands for; nothing where it is optional and not there.
-[[nodiscard]] or_text<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
+[[nodiscard]] error_or<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
                                                                     const env_file_texts& files);
 
 } // namespace troupe::policies::node

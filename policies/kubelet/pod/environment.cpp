@@ -53,7 +53,7 @@ struct builder {
                                       expansion_limit(pod), name));
   }
 
-  or_text<void> set(std::string_view name, std::string value) {
+  error_or<> set(std::string_view name, std::string value) {
     const auto bytes = name.size() + value.size();
     if (bytes > bytes_left) return too_large(name);
     bytes_left -= bytes;
@@ -63,7 +63,7 @@ struct builder {
     return {};
   }
 
-  or_text<api::object_ptr> find(bool secret, std::string_view name, bool optional) const {
+  error_or<api::object_ptr> find(bool secret, std::string_view name, bool optional) const {
     auto& get = secret ? source.secret : source.config_map;
     auto found = get ? get(name) : nullptr;
     if (!found && !optional)
@@ -71,7 +71,7 @@ struct builder {
     return found;
   }
 
-  template <class Source> or_text<void> add_all(Source ref, std::string_view prefix, bool secret) {
+  template <class Source> error_or<> add_all(Source ref, std::string_view prefix, bool secret) {
     if (!ref) return {};
     auto object = find(secret, ref.name(), ref.optional().value_or(false));
     if (!object) return tl::unexpected(object.error());
@@ -92,7 +92,7 @@ struct builder {
     return {};
   }
 
-  template <class Selector> or_text<std::optional<std::string>> value_of_key(Selector ref, bool secret) const {
+  template <class Selector> error_or<std::optional<std::string>> value_of_key(Selector ref, bool secret) const {
     const bool optional = ref.optional().value_or(false);
     auto object = find(secret, ref.name(), optional);
     if (!object) return tl::unexpected(object.error());
@@ -107,7 +107,7 @@ struct builder {
   }
 
   /// Empty: an optional reference to something that is not there, so no variable.
-  or_text<std::optional<std::string>> referenced(corev1::env_var_source from) const {
+  error_or<std::optional<std::string>> referenced(corev1::env_var_source from) const {
     if (const auto field = from.field_ref()) return field_value(pod, field.field_path(), facts);
     if (const auto resource = from.resource_field_ref()) {
       const auto name = resource.container_name();
@@ -121,12 +121,12 @@ struct builder {
     return std::optional<std::string>(std::string());
   }
 
-  or_text<void> add_one(corev1::env_var entry) {
+  error_or<> add_one(corev1::env_var entry) {
     auto name = entry.name();
     if (const auto from = entry.value_from()) {
       auto value = referenced(from);
       if (!value) return tl::unexpected(value.error());
-      return *value ? set(name, std::move(**value)) : or_text<void>();
+      return *value ? set(name, std::move(**value)) : error_or<>();
     }
     auto lookup = [&](std::string_view wanted) -> std::optional<std::string_view> {
       const auto found = positions.find(std::string(wanted));
@@ -141,7 +141,7 @@ struct builder {
 
 } // namespace
 
-or_text<container_environment> environment_of(corev1::pod pod, corev1::container container, const object_source& source,
+error_or<container_environment> environment_of(corev1::pod pod, corev1::container container, const object_source& source,
                                               const pod_facts& facts) {
   builder b{pod, container, source, facts, {}, {}};
   b.services = service_variables(source.services, pod.ns(), pod.spec().enable_service_links().value_or(true));

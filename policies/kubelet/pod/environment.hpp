@@ -2,6 +2,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <string>
 #include <utility>
@@ -28,7 +29,7 @@ struct container_environment {
 /// The variables of a container: services, then envFrom, then env, with references resolved and $(NAME) expanded. The
 /// error is the message of CreateContainerConfigError: `configmap "x" not found`,
 /// `couldn't find key k in ConfigMap ns/x`.
-[[nodiscard]] or_text<container_environment> environment_of(corev1::pod pod, corev1::container container,
+[[nodiscard]] error_or<container_environment> environment_of(corev1::pod pod, corev1::container container,
                                                             const object_source& source, const pod_facts& facts);
 
 } // namespace troupe::policies::node

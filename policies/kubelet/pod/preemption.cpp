@@ -35,7 +35,7 @@ bool may_preempt(corev1::pod critical, corev1::pod other) {
 
 } // namespace
 
-tl::expected<std::vector<api::object_ptr>, std::string> pods_to_preempt(corev1::pod critical,
+error_or<std::vector<api::object_ptr>> pods_to_preempt(corev1::pod critical,
                                                                         std::span<const api::object_ptr> running,
                                                                         std::span<const resource_shortage> shortages) {
   missing_amounts needed;

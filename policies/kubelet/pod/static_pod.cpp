@@ -43,7 +43,7 @@ std::string text_of(const api::field_errors& errors) {
 
 } // namespace
 
-tl::expected<api::object_ptr, std::string> read(const json::value& document, std::string_view file,
+error_or<api::object_ptr> read(const json::value& document, std::string_view file,
                                                 std::string_view node) {
   auto kind = corev1::pod(document).kind(), version = corev1::pod(document).api_version();
   if (kind != "Pod" || version != "v1")

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 /// Pods that a node runs because a file on its disk says so, and the objects by which the API shows them: mirror pods.
 namespace troupe::policies::static_pods {
@@ -13,7 +13,7 @@ inline constexpr std::string_view mirror_annotation = "kubernetes.io/config.mirr
 
 /// The pod that a document describes, as a node runs it: with defaults, named after the node, and with a uid made of
 /// its content. The error says what is wrong with it.
-[[nodiscard]] tl::expected<api::object_ptr, std::string> read(const api::json::value& document, std::string_view file,
+[[nodiscard]] error_or<api::object_ptr> read(const api::json::value& document, std::string_view file,
                                                               std::string_view node);
 
 [[nodiscard]] bool is_mirror(const api::object& pod);

@@ -77,7 +77,7 @@ std::string sysctl_name(std::string_view text) {
   return out;
 }
 
-tl::expected<std::vector<std::string>, std::string> sysctl_patterns(std::string_view list) {
+error_or<std::vector<std::string>> sysctl_patterns(std::string_view list) {
   std::vector<std::string> out;
   for (const auto part : text::split(list, ',')) {
     auto pattern = sysctl_name(part);

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Which kernel settings pods may have on a node (the kubelet's allow list).
@@ -13,7 +13,7 @@ namespace troupe::policies::node {
 
 /// "kernel.msg*,net.core.somaxconn" as its parts. The error says which of them is no pattern, or belongs to no
 /// namespace that a pod has of its own.
-[[nodiscard]] tl::expected<std::vector<std::string>, std::string> sysctl_patterns(std::string_view list);
+[[nodiscard]] error_or<std::vector<std::string>> sysctl_patterns(std::string_view list);
 
 /// Why the pod's sysctls are refused; empty if they are not. Without leave are those that Kubernetes calls safe and the
 /// kernel (its release, "6.1.0-13"; empty: any) has for each pod. `allowed` are patterns of others.

@@ -58,7 +58,7 @@ void read_restic_message(restic_output& output, std::string_view message) {
 
 } // namespace
 
-tl::expected<pod_backup_rules, std::string> backup_rules_of(corev1::pod pod) {
+error_or<pod_backup_rules> backup_rules_of(corev1::pod pod) {
   using std::chrono::minutes, std::chrono::seconds;
   pod_backup_rules rules;
   try {
@@ -112,7 +112,7 @@ std::uint64_t eviction_reserve_bytes(const std::vector<eviction_threshold>& thre
   return reserve;
 }
 
-tl::expected<void, std::string> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
+error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
                                                        const metrics::file_system& disk, std::uint64_t bytes) {
   const auto remaining = disk.available_bytes - std::min(disk.available_bytes, bytes);
   for (const auto& threshold : thresholds) {

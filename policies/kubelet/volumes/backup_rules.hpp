@@ -2,9 +2,9 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// How a node pauses a pod while it copies the pod's volumes, and when the copy or restic must stop.
@@ -18,7 +18,7 @@ struct pod_backup_rules {
 };
 
 /// Reads the pod's annotations.
-[[nodiscard]] tl::expected<pod_backup_rules, std::string> backup_rules_of(corev1::pod pod);
+[[nodiscard]] error_or<pod_backup_rules> backup_rules_of(corev1::pod pod);
 /// Returns why a backup does not do what the pod's annotations ask for, or an empty string.
 [[nodiscard]] std::string backup_caveat(const api::object& pod, bool is_running);
 
@@ -31,7 +31,7 @@ struct pod_backup_rules {
                                                    const metrics::file_system& disk);
 
 /// Fails if that file system would be within the margin of a byte or inode threshold after `bytes` more are written.
-[[nodiscard]] tl::expected<void, std::string> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
+[[nodiscard]] error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
                                                                      const metrics::file_system& disk,
                                                                      std::uint64_t bytes);
 

@@ -21,7 +21,7 @@ struct bound_pair {
   api::object_ptr claim, volume;
 };
 
-or_text<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_name, bool own,
+error_or<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_name, bool own,
                                   const object_source& source) {
   auto claim = source.claim ? source.claim(claim_name) : nullptr;
   if (!claim)
@@ -90,7 +90,7 @@ std::string claim_name_of(corev1::pod pod, corev1::volume volume) {
   return std::string(volume.persistent_volume_claim().claim_name());
 }
 
-or_text<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source) {
+error_or<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source) {
   std::vector<claimed_volume> out;
   for (auto each : pod.spec().volumes()) {
     std::string name(each.name());

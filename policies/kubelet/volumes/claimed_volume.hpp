@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/environment.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <vector>
 
@@ -22,7 +23,7 @@ struct claimed_volume {
 [[nodiscard]] bool needs_plugins(corev1::pod pod);
 
 /// All of them. The error is the message of FailedMount, which names the volume and says why it has none yet.
-[[nodiscard]] or_text<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source);
+[[nodiscard]] error_or<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source);
 
 /// How much of a volume the kubelet gives to the pod's fsGroup.
 enum class group_change { none, always, on_root_mismatch };

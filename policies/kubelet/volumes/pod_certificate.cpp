@@ -94,7 +94,7 @@ api::json::object certificate_request(corev1::pod pod, const certificate_state& 
           {"spec", std::move(spec)}};
 }
 
-or_text<void> fill_pod_certificates(volume_files& files, corev1::volume volume,
+error_or<> fill_pod_certificates(volume_files& files, corev1::volume volume,
                                     std::span<const certificate_state> states) {
   const auto fill = [&](std::string_view path, std::string bytes) {
     if (!path.empty()) files[clean_path(path)].bytes = std::move(bytes);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/kubelet/volumes/volume.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <span>
 
@@ -41,7 +42,7 @@ struct certificate_state {
                                                     std::string_view account_uid, std::string_view node_uid);
 
 /// Fills the files of the volume's `podCertificate` sources, which `volume_content` leaves empty.
-[[nodiscard]] or_text<void> fill_pod_certificates(volume_files& files, corev1::volume volume,
+[[nodiscard]] error_or<> fill_pod_certificates(volume_files& files, corev1::volume volume,
                                                   std::span<const certificate_state> states);
 
 struct certificate_warning {

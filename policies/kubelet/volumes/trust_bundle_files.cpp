@@ -11,7 +11,7 @@ namespace troupe::policies::node {
 
 namespace {
 
-or_text<std::vector<api::object_ptr>> select_bundles(corev1::cluster_trust_bundle_projection source,
+error_or<std::vector<api::object_ptr>> select_bundles(corev1::cluster_trust_bundle_projection source,
                                                      const api::object_table& bundles) {
   std::vector<api::object_ptr> out;
   const bool optional = source.optional().value_or(false);
@@ -82,7 +82,7 @@ std::optional<api::object_table> saved_bundles(const api::json::value& saved) {
   return out;
 }
 
-or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume, const api::object_table& bundles,
+error_or<> fill_trust_bundles(volume_files& files, corev1::volume volume, const api::object_table& bundles,
                                  std::size_t bytes_max, std::string_view pod_uid) {
   std::size_t bytes = 0;
   for (const auto& [path, file] : files)

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::node {
 
@@ -12,7 +13,7 @@ namespace troupe::policies::node {
 
 /// Fills the files of the volume's `clusterTrustBundle` sources, which `volume_content` leaves empty. Each file gets
 /// every selected certificate once, in a stable order. Fails if all of `files` would exceed `bytes_max`.
-[[nodiscard]] or_text<void> fill_trust_bundles(volume_files& files, corev1::volume volume,
+[[nodiscard]] error_or<> fill_trust_bundles(volume_files& files, corev1::volume volume,
                                                const api::object_table& bundles,
                                                std::size_t bytes_max = volume_content_max,
                                                std::string_view pod_uid = {});

@@ -62,7 +62,7 @@ struct collector {
   std::size_t bytes_left;
   user_id default_user;
 
-  or_text<void> add(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
+  error_or<> add(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
     const auto size = cost_of_file(path, bytes);
     if (size > bytes_left)
       return tl::unexpected(std::string(volume_content_error));
@@ -71,7 +71,7 @@ struct collector {
     return {};
   }
 
-  or_text<void> all_keys(const api::object& from, bool secret, std::uint32_t mode) {
+  error_or<> all_keys(const api::object& from, bool secret, std::uint32_t mode) {
     for (auto data : {plain_data(from, secret), base64_data(from, secret)})
       for (auto [key, text] : data)
         if (auto bytes = bytes_of_key(from, secret, key))
@@ -79,7 +79,7 @@ struct collector {
     return {};
   }
 
-  template <class Source> or_text<void> keys(Source from, std::string_view name, bool secret, std::uint32_t mode) {
+  template <class Source> error_or<> keys(Source from, std::string_view name, bool secret, std::uint32_t mode) {
     const bool optional = from.optional().value_or(false);
     auto& get = secret ? source.secret : source.config_map;
     auto object = get ? get(name) : nullptr;
@@ -101,9 +101,9 @@ struct collector {
     return {};
   }
 
-  or_text<void> downward(api::list_view<corev1::downward_api_volume_file> items, std::uint32_t mode) {
+  error_or<> downward(api::list_view<corev1::downward_api_volume_file> items, std::uint32_t mode) {
     for (auto item : items) {
-      or_text<std::string> text;
+      error_or<std::string> text;
       if (const auto field = item.field_ref()) {
         text = field_value(pod, field.field_path(), facts);
       } else if (const auto resource = item.resource_field_ref()) {
@@ -118,7 +118,7 @@ struct collector {
     return {};
   }
 
-  or_text<void> token(corev1::service_account_token_projection from, std::uint32_t mode) {
+  error_or<> token(corev1::service_account_token_projection from, std::uint32_t mode) {
     auto found = tokens.find(need_of(from));
     if (found == tokens.end()) return tl::unexpected(std::string("failed to fetch token: no token yet"));
     add_credential(from.path(), found->second, mode, from.user());
@@ -139,10 +139,10 @@ struct collector {
       if (!path.empty()) add_credential(path, {}, mode, from.user());
   }
 
-  or_text<void> projected(corev1::projected_volume_source from) {
+  error_or<> projected(corev1::projected_volume_source from) {
     const auto mode = mode_of(from.default_mode());
     for (auto each : from.sources()) {
-      or_text<void> done;
+      error_or<> done;
       if (const auto map = each.config_map())
         done = keys(map, map.name(), false, mode);
       else if (const auto secret = each.secret())
@@ -203,10 +203,10 @@ api::time_point token_refresh_time(api::time_point issued, api::time_point expir
   return issued + std::min<api::duration>(life * 8 / 10, std::chrono::hours(24) - std::chrono::minutes(15));
 }
 
-or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
+error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
                                      const pod_facts& facts, const token_table& tokens, std::size_t bytes_max) {
   collector c{pod, source, facts, tokens, {}, bytes_max, default_user_of(volume)};
-  or_text<void> done;
+  error_or<> done;
   if (const auto map = volume.config_map())
     done = c.keys(map, map.name(), false, mode_of(map.default_mode()));
   else if (const auto secret = volume.secret())

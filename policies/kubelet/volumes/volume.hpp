@@ -2,6 +2,7 @@
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/environment.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -48,7 +49,7 @@ inline constexpr std::string_view volume_content_error =
 
 /// Content of a configMap, secret, downwardAPI or projected volume. The error is the text behind
 /// `MountVolume.SetUp failed for volume "v" : `.
-[[nodiscard]] or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
+[[nodiscard]] error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
                                                    const pod_facts& facts, const token_table& tokens,
                                                    std::size_t bytes_max = volume_content_max);
 

@@ -21,7 +21,7 @@ std::string_view plugin_of(corev1::volume volume) {
   return "kubernetes.io~empty-dir";
 }
 
-or_text<std::string> expand_sub_path(std::string_view expression, const variable_lookup& lookup) {
+error_or<std::string> expand_sub_path(std::string_view expression, const variable_lookup& lookup) {
   constexpr std::size_t path_bytes_max = 4096; // PATH_MAX of Linux.
   std::string missing;
   const auto note_missing = [&](std::string_view variable) {
@@ -41,7 +41,7 @@ std::string pod_directory(std::string_view pods_dir, corev1::pod pod) {
   return fmt::format("{}/{}", pods_dir, pod.uid());
 }
 
-or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
+error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
                                                  const claimed_places& claimed) {
   std::vector<volume_place> out;
   for (auto v : pod.spec().volumes()) {
@@ -86,7 +86,7 @@ bool is_safe_sub_path(std::string_view path) {
   return std::ranges::count(text::split(path, '/'), "..") == 0;
 }
 
-or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,
+error_or<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,
                                                   const variable_lookup& lookup) {
   std::vector<planned_mount> out;
   std::unordered_map<std::string_view, const volume_place*> by_name;
@@ -133,7 +133,7 @@ or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, c
   return out;
 }
 
-or_text<std::vector<oci::device>> volume_devices(corev1::container container, const claimed_places& claimed) {
+error_or<std::vector<oci::device>> volume_devices(corev1::container container, const claimed_places& claimed) {
   std::vector<oci::device> out;
   for (auto each : container.volume_devices()) {
     auto name = each.name();

@@ -3,6 +3,7 @@
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/expansion.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -44,7 +45,7 @@ using claimed_places = std::map<std::string, claimed_place, std::less<>>;
 [[nodiscard]] std::string pod_directory(std::string_view pods_dir, corev1::pod pod);
 /// Places of the volumes of a pod below `pod_dir`, of those of claims only where plugins have brought them; fails for a
 /// volume type that nodes of Troupe cannot mount.
-[[nodiscard]] or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
+[[nodiscard]] error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
                                                                const claimed_places& claimed = {});
 
 /// Whether a sub path stays inside of its volume: relative and without "..".
@@ -58,11 +59,11 @@ struct planned_mount {
   bool has_content = false; ///< The kubelet writes the volume's files.
 };
 /// The volume mounts of a container; `lookup` expands subPathExpr.
-[[nodiscard]] or_text<std::vector<planned_mount>>
+[[nodiscard]] error_or<std::vector<planned_mount>>
 volume_mounts(corev1::container container, const std::vector<volume_place>& places, const variable_lookup& lookup);
 
 /// The block devices of a container (`volumeDevices`).
-[[nodiscard]] or_text<std::vector<oci::device>> volume_devices(corev1::container container,
+[[nodiscard]] error_or<std::vector<oci::device>> volume_devices(corev1::container container,
                                                                const claimed_places& claimed);
 
 /// Why a host path of that type cannot be used; empty if it can. `found` is what lies there: "", "Directory", "File",

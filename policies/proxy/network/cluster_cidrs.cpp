@@ -13,7 +13,7 @@ struct prefix_limits {
 
 subnet slash_16(int first, int second) { return {static_cast<std::uint32_t>(first << 24 | second << 16), 16}; }
 
-tl::expected<subnet, std::string> parse_configured_cidr(std::string_view text, prefix_limits limits) {
+error_or<subnet> parse_configured_cidr(std::string_view text, prefix_limits limits) {
   const auto slash = text.find('/');
   const auto address = services::parse_address(text.substr(0, slash));
   const auto bits = slash == text.npos ? std::nullopt : text::parse_integer<int>(text.substr(slash + 1));
@@ -31,7 +31,7 @@ tl::expected<subnet, std::string> parse_configured_cidr(std::string_view text, p
   return cidr;
 }
 
-tl::expected<std::string, std::string> parse_cidr_list(std::string_view list, prefix_limits ipv4, prefix_limits ipv6) {
+error_or<std::string> parse_cidr_list(std::string_view list, prefix_limits ipv4, prefix_limits ipv6) {
   std::string out;
   for (const auto item : text::split(list, ',')) {
     const auto family = text::family_of(item);
@@ -54,7 +54,7 @@ std::vector<cluster_cidrs> candidate_cidrs(ip_family family) {
   return out;
 }
 
-tl::expected<cluster_cidrs, std::string> choose_for_family(ip_family family, std::optional<subnet> pods,
+error_or<cluster_cidrs> choose_for_family(ip_family family, std::optional<subnet> pods,
                                                            std::optional<subnet> services,
                                                            const std::vector<used_network>& used) {
   if (pods && services && pods->overlaps(*services))
@@ -86,15 +86,15 @@ cluster_cidrs default_cidrs(int number, ip_family family) {
   return {both.at(0), both.at(1)};
 }
 
-tl::expected<std::string, std::string> parse_cluster_cidr(std::string_view list) {
+error_or<std::string> parse_cluster_cidr(std::string_view list) {
   return parse_cidr_list(list, {8, 24}, {32, 64});
 }
 
-tl::expected<std::string, std::string> parse_service_cidr(std::string_view list) {
+error_or<std::string> parse_service_cidr(std::string_view list) {
   return parse_cidr_list(list, {8, 28}, {64, 124});
 }
 
-tl::expected<std::vector<cluster_cidrs>, std::string> choose_cidrs(std::string_view pods, std::string_view services,
+error_or<std::vector<cluster_cidrs>> choose_cidrs(std::string_view pods, std::string_view services,
                                                                    const std::vector<used_network>& used,
                                                                    std::string_view node_ips) {
   auto families = services::families_in(pods.empty() ? services : pods);

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/proxy/interface/subnet.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Chooses and validates the pod and Service CIDRs of a new cluster.
@@ -29,13 +29,13 @@ inline constexpr int default_cidrs_count = 60;
 [[nodiscard]] cluster_cidrs default_cidrs(int number, ip_family family = ip_family::ipv4);
 
 /// Validate the values of --cluster-cidr and --service-cidr, and return them in canonical form.
-[[nodiscard]] tl::expected<std::string, std::string> parse_cluster_cidr(std::string_view list);
-[[nodiscard]] tl::expected<std::string, std::string> parse_service_cidr(std::string_view list);
+[[nodiscard]] error_or<std::string> parse_cluster_cidr(std::string_view list);
+[[nodiscard]] error_or<std::string> parse_service_cidr(std::string_view list);
 
 /// Returns the CIDRs of each family, the primary one first. The families are those of the lists `pods` and `services`,
 /// or else of `node_ips`, or else IPv4. For an empty list, it takes the first default that overlaps nothing in `used`.
 /// A requested CIDR must not contain a used network. It may be part of a larger one, such as a route to 10.0.0.0/8.
-[[nodiscard]] tl::expected<std::vector<cluster_cidrs>, std::string> choose_cidrs(std::string_view pods,
+[[nodiscard]] error_or<std::vector<cluster_cidrs>> choose_cidrs(std::string_view pods,
                                                                                  std::string_view services,
                                                                                  const std::vector<used_network>& used,
                                                                                  std::string_view node_ips = {});

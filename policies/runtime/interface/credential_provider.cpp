@@ -17,18 +17,17 @@ std::int64_t seconds_of(std::string_view duration, std::int64_t otherwise) {
   return parsed ? parsed->count() / nanoseconds : otherwise;
 }
 
-tl::expected<token_attributes, std::string> parse_token_attributes(const api::json::value& given,
+error_or<token_attributes> parse_token_attributes(const api::json::value& given,
                                                                    std::string_view api_version) {
-  using error = tl::unexpected<std::string>;
   if (api_version != "credentialprovider.kubelet.k8s.io/v1")
-    return error("apiVersion must be credentialprovider.kubelet.k8s.io/v1");
+    return failure("apiVersion must be credentialprovider.kubelet.k8s.io/v1");
   token_attributes out{.audience = std::string(api::string_at(given, {"serviceAccountTokenAudience"}))};
-  if (out.audience.empty()) return error("serviceAccountTokenAudience is required");
+  if (out.audience.empty()) return failure("serviceAccountTokenAudience is required");
   const auto cache_type = api::string_at(given, {"cacheType"});
   out.caches_by_token = cache_type == "Token";
-  if (!out.caches_by_token && cache_type != "ServiceAccount") return error("cacheType must be ServiceAccount or Token");
+  if (!out.caches_by_token && cache_type != "ServiceAccount") return failure("cacheType must be ServiceAccount or Token");
   const auto* required = api::find(given, {"requireServiceAccount"});
-  if (!required || !required->is_bool()) return error("requireServiceAccount must be true or false");
+  if (!required || !required->is_bool()) return failure("requireServiceAccount must be true or false");
   out.requires_account = required->get_bool();
   std::set<std::string> seen;
   for (const auto& member : given.as_object()) {
@@ -36,18 +35,18 @@ tl::expected<token_attributes, std::string> parse_token_attributes(const api::js
     if (field == "serviceAccountTokenAudience" || field == "cacheType" || field == "requireServiceAccount") continue;
     const bool is_required = field == "requiredServiceAccountAnnotationKeys";
     if (!is_required && field != "optionalServiceAccountAnnotationKeys")
-      return error(fmt::format("unknown field \"{}\"", field));
-    if (!member.value().is_null() && !member.value().is_array()) return error(fmt::format("{} must be a list", field));
+      return failure(fmt::format("unknown field \"{}\"", field));
+    if (!member.value().is_null() && !member.value().is_array()) return failure(fmt::format("{} must be a list", field));
     for (const auto& item : api::list_at(given, {field})) {
       const auto key = item.is_string() ? std::string(item.get_string()) : std::string();
       if (!validation::is_qualified_name(text::lower(key)).empty())
-        return error(fmt::format("{} is not a valid annotation key", api::json::serialize(item)));
-      if (!seen.insert(key).second) return error(fmt::format("the annotation key \"{}\" is listed twice", key));
+        return failure(fmt::format("{} is not a valid annotation key", api::json::serialize(item)));
+      if (!seen.insert(key).second) return failure(fmt::format("the annotation key \"{}\" is listed twice", key));
       (is_required ? out.required_annotations : out.optional_annotations).push_back(key);
     }
   }
   if (!out.requires_account && !out.required_annotations.empty())
-    return error("requiredServiceAccountAnnotationKeys needs requireServiceAccount: true");
+    return failure("requiredServiceAccountAnnotationKeys needs requireServiceAccount: true");
   return out;
 }
 
@@ -60,7 +59,7 @@ api::json::object annotations_as_json(const provider_token& sent) {
 
 } // namespace
 
-tl::expected<std::vector<credential_provider>, std::string>
+error_or<std::vector<credential_provider>>
 parse_credential_providers(const api::json::object& config) {
   std::vector<credential_provider> out;
   auto* list = api::array_at(config, {"providers"});
@@ -96,7 +95,7 @@ bool knows_image(const credential_provider& p, std::string_view image) {
   return std::any_of(p.images.begin(), p.images.end(), [&](auto& place) { return covers(place, image); });
 }
 
-tl::expected<std::map<std::string, std::string>, std::string>
+error_or<std::map<std::string, std::string>>
 provider_annotations(const token_attributes& attributes, const api::json::object& service_account) {
   const auto& all = api::object_or_empty(service_account, {"metadata", "annotations"});
   std::map<std::string, std::string> out;
@@ -135,7 +134,7 @@ std::string provider_request(const credential_provider& p, std::string_view imag
   return api::json::serialize(out);
 }
 
-tl::expected<provider_answer, std::string> parse_provider_answer(const credential_provider& p, std::string_view image,
+error_or<provider_answer> parse_provider_answer(const credential_provider& p, std::string_view image,
                                                                  std::string_view output, const provider_token* sent) {
   auto document = api::parse_or_null(output);
   if (api::string_at(document, {"kind"}) != "CredentialProviderResponse")

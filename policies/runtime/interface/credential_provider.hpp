@@ -1,12 +1,12 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/registry_login.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -42,13 +42,13 @@ struct credential_provider {
   std::optional<token_attributes> token{};
 };
 /// A CredentialProviderConfig. The error is a sentence.
-[[nodiscard]] tl::expected<std::vector<credential_provider>, std::string>
+[[nodiscard]] error_or<std::vector<credential_provider>>
 parse_credential_providers(const api::json::object& config);
 
 /// Whether it is asked about an image, by its name without tag.
 [[nodiscard]] bool knows_image(const credential_provider& p, std::string_view image);
 /// Returns the annotations of a ServiceAccount that a provider receives. The error is a missing required key.
-[[nodiscard]] tl::expected<std::map<std::string, std::string>, std::string>
+[[nodiscard]] error_or<std::map<std::string, std::string>>
 provider_annotations(const token_attributes& attributes, const api::json::object& service_account);
 /// Whether the provider runs for this ServiceAccount, or for the lack of one.
 [[nodiscard]] bool serves_account(const credential_provider& p, const pull_account& account);
@@ -65,7 +65,7 @@ struct provider_answer {
   std::string valid_for; ///< an image, a registry, or empty: everything
   std::int64_t cache_seconds = 0;
 };
-[[nodiscard]] tl::expected<provider_answer, std::string> parse_provider_answer(const credential_provider& p,
+[[nodiscard]] error_or<provider_answer> parse_provider_answer(const credential_provider& p,
                                                                                std::string_view image,
                                                                                std::string_view output,
                                                                                const provider_token* sent = nullptr);

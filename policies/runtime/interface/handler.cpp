@@ -6,7 +6,7 @@
 
 namespace troupe::policies::oci {
 
-tl::expected<custom_handlers, std::string> parse_custom_handlers(std::string_view list) {
+error_or<custom_handlers> parse_custom_handlers(std::string_view list) {
   custom_handlers out;
   for (const auto part : text::split(list, ',')) {
     const auto item = text::trim(part, " ");

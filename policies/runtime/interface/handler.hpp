@@ -1,9 +1,9 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <array>
 #include <map>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::oci {
 
@@ -21,7 +21,7 @@ inline constexpr std::array<std::string_view, 4> runtime_programs{default_progra
 using custom_handlers = std::map<std::string, std::string, std::less<>>;
 
 /// Parses a comma-separated list of NAME=PATH.
-[[nodiscard]] tl::expected<custom_handlers, std::string> parse_custom_handlers(std::string_view list);
+[[nodiscard]] error_or<custom_handlers> parse_custom_handlers(std::string_view list);
 
 /// Returns the path of a custom handler's runtime, one of `runtime_programs`, or an empty string.
 [[nodiscard]] std::string_view program_of_handler(std::string_view handler, const custom_handlers& custom);

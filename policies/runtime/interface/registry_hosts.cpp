@@ -11,8 +11,6 @@ namespace troupe::policies::oci {
 
 namespace {
 
-using outcome = tl::expected<void, std::string>;
-
 std::string path_in(std::string_view directory, std::string_view name) {
   return name.starts_with('/') ? std::string(name) : fmt::format("{}/{}", directory, name);
 }
@@ -38,7 +36,7 @@ std::vector<std::string> strings_of(const toml::node* node) {
   return out;
 }
 
-outcome read_capabilities(const toml::table& from, registry_host& to) {
+error_or<> read_capabilities(const toml::table& from, registry_host& to) {
   auto found = strings_of(from.get("capabilities"));
   if (found.empty()) return {};
   to.can_pull = to.can_resolve = false;
@@ -67,7 +65,7 @@ void read_client(const toml::table& from, std::string_view directory, registry_h
                                    pair.size() < 2 || pair[1].empty() ? "" : path_in(directory, pair[1]));
 }
 
-outcome read_host(const toml::table& from, std::string_view directory, registry_host& to) {
+error_or<> read_host(const toml::table& from, std::string_view directory, registry_host& to) {
   if (auto done = read_capabilities(from, to); !done) return done;
   to.skip_verify = from["skip_verify"].value_or(to.skip_verify);
   for (auto& file : strings_of(from.get("ca")))
@@ -104,7 +102,7 @@ registry_host own_host(std::string_view registry) {
   return out;
 }
 
-tl::expected<std::vector<registry_host>, std::string> parse_hosts(std::string_view text, std::string_view directory,
+error_or<std::vector<registry_host>> parse_hosts(std::string_view text, std::string_view directory,
                                                                   std::string_view registry) {
   auto parsed = toml::parse(text);
   if (!parsed)

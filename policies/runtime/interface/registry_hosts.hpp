@@ -1,8 +1,8 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -32,7 +32,7 @@ struct registry_host {
 
 /// The servers in a `hosts.toml`, in their order: mirrors, then the registry. Relative names of files count from
 /// `directory`. The error is a sentence.
-[[nodiscard]] tl::expected<std::vector<registry_host>, std::string>
+[[nodiscard]] error_or<std::vector<registry_host>>
 parse_hosts(std::string_view text, std::string_view directory, std::string_view registry);
 
 /// The registry with the certificates that docker keeps in such a folder: "*.crt" of authorities, "*.cert" with "*.key"

@@ -28,24 +28,23 @@ bool device_budget::add_charges(std::vector<candidate::charge>& out, balance& fr
   return true;
 }
 
-tl::expected<candidate, std::string> device_budget::price(const alternative& wanted, const device& d,
+error_or<candidate> device_budget::price(const alternative& wanted, const device& d,
                                                           amounts consumed) {
-  using unavailable = tl::unexpected<std::string>;
   const bool taken = all_.is_taken(d);
-  if (!wanted.admin && taken && (!d.is_shareable() || all_.usage_of(d).exclusive > 0)) return unavailable("is in use");
+  if (!wanted.admin && taken && (!d.is_shareable() || all_.usage_of(d).exclusive > 0)) return failure("is in use");
   if (const auto taint = blocking_taint(wanted, all_.taints_of(d)))
-    return unavailable(std::string("has a taint that is not tolerated: ").append(taint.key()));
+    return failure(std::string("has a taint that is not tolerated: ").append(taint.key()));
   candidate out{&d, std::move(consumed)};
   if (wanted.admin) return out;
   if (d.is_shareable() && !add_charges(out.capacity, capacity_balance(d), out.consumed))
-    return unavailable("has too little capacity left");
+    return failure("has too little capacity left");
   if (d.counters.empty()) return out;
   auto needed = d.counters;
   if (taken) // Another share needs no more, but must not join a device whose counters are overcommitted.
     for (auto& counter : needed)
       counter.second = {};
   if (!add_charges(out.counters, counter_balance(*d.owner), needed))
-    return unavailable("needs shared counters that are not available");
+    return failure("needs shared counters that are not available");
   return out;
 }
 

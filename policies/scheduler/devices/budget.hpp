@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/scheduler/devices/request.hpp"
-#include <tl/expected.hpp>
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::dra {
 
@@ -22,7 +22,7 @@ public:
   explicit device_budget(const inventory& all) : all_(all) {}
 
   /// The error says why the device is unavailable, whatever else the search takes: "is in use".
-  [[nodiscard]] tl::expected<candidate, std::string> price(const alternative& wanted, const device& d,
+  [[nodiscard]] error_or<candidate> price(const alternative& wanted, const device& d,
                                                            amounts consumed);
   /// Changes nothing and returns false if too little remains.
   [[nodiscard]] bool take(const candidate& c);

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/devices/selector.hpp"
 #include "policies/scheduler/devices/inventory.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::dra {
 
@@ -26,7 +27,7 @@ struct wanted_devices {
 };
 
 /// The error says why no node can do.
-[[nodiscard]] tl::expected<wanted_devices, std::string> read_requests(const api::object_ptr& claim,
+[[nodiscard]] error_or<wanted_devices> read_requests(const api::object_ptr& claim,
                                                                       const api::object_table& classes);
 
 /// Returns a taint that blocks allocation and that the request does not tolerate, or an absent view.

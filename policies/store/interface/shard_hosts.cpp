@@ -19,7 +19,7 @@ std::string shard_problem(std::uint32_t shard, std::string_view problem) {
   return fmt::format("shard {} of the store {}; 'troupe store shards' shows its hosts", shard, problem);
 }
 
-tl::expected<node_ids, std::string> resolve_hosts(const std::vector<std::string>& names,
+error_or<node_ids> resolve_hosts(const std::vector<std::string>& names,
                                                   std::span<const node_record> nodes, const node_ids& reachable) {
   node_ids out;
   for (const auto& name : names) {
@@ -43,7 +43,7 @@ tl::expected<node_ids, std::string> resolve_hosts(const std::vector<std::string>
   return out;
 }
 
-tl::expected<shard_map, std::string> with_hosts(shard_map map, std::uint32_t id, node_ids hosts) {
+error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts) {
   const auto found = std::ranges::find(map.shards, id, &shard::id);
   if (found == map.shards.end())
     return tl::make_unexpected(fmt::format("there is no shard {}; 'troupe store shards' lists the shards", id));

@@ -2,6 +2,7 @@
 #include "policies/framework/node_record.hpp"
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/shard_map.hpp"
+#include "policies/text/error.hpp"
 #include <span>
 
 /// Which nodes have a member of a shard, how the members move, and which member serves a host's requests.
@@ -13,11 +14,11 @@ using node_ids = std::set<std::uint64_t>;
 [[nodiscard]] node_ids hosts_of(const shard& s, std::span<const node_record> nodes);
 
 /// Returns the IDs of the named nodes, if a shard can be placed on all of them now.
-[[nodiscard]] tl::expected<node_ids, std::string>
+[[nodiscard]] error_or<node_ids>
 resolve_hosts(const std::vector<std::string>& names, std::span<const node_record> nodes, const node_ids& reachable);
 
 /// Places a shard on `hosts`, or on all nodes with the store if that is empty.
-[[nodiscard]] tl::expected<shard_map, std::string> with_hosts(shard_map map, std::uint32_t id, node_ids hosts);
+[[nodiscard]] error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts);
 
 /// Whether every host that stays is a live member that has caught up. Until then, the former hosts keep their votes.
 [[nodiscard]] bool hosts_are_ready(const group_view& view, const node_ids& hosts, const autopilot_config& config);

@@ -76,7 +76,7 @@ shard_map with_volatile_shard(shard_map map) {
   return map;
 }
 
-tl::expected<shard_map, std::string> with_move(shard_map map, const std::string& type, std::uint32_t to, loss how) {
+error_or<shard_map> with_move(shard_map map, const std::string& type, std::uint32_t to, loss how) {
   auto bad = [](std::string why) { return tl::make_unexpected(std::move(why)); };
   auto* target = map.find(to);
   if (!target) return bad(fmt::format("there is no shard {}; create one with 'troupe store shards add'", to));
@@ -96,7 +96,7 @@ tl::expected<shard_map, std::string> with_move(shard_map map, const std::string&
   return map;
 }
 
-tl::expected<shard_map, std::string> with_large_layout(shard_map map, std::uint64_t founder) {
+error_or<shard_map> with_large_layout(shard_map map, std::uint64_t founder) {
   const std::vector<std::vector<std::string_view>> groups{{pods}, {leases, events}};
   for (auto& group : groups) {
     auto to = goes_to_memory(map, group.front()) ? 0 : goal_of(map, group.front());

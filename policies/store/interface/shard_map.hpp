@@ -1,13 +1,13 @@
 #pragma once
 #include "policies/store/interface/encryption.hpp"
 #include "policies/store/interface/volatile_group.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Which Raft group ("shard") keeps which resource types. A type lives wholly in one shard, so that its list and its
@@ -76,7 +76,7 @@ struct whereabouts {
 
 /// JSON with a format number. Reading refuses unknown formats, unknown members and maps that contradict themselves.
 [[nodiscard]] std::string encode(const shard_map& map);
-[[nodiscard]] tl::expected<shard_map, std::string> decode_shard_map(std::string_view text);
+[[nodiscard]] error_or<shard_map> decode_shard_map(std::string_view text);
 
 // What people ask for. The error is a sentence.
 /// One more shard, with the next free number.
@@ -87,12 +87,12 @@ struct whereabouts {
 enum class loss : std::uint8_t { refused, accepted };
 /// Begins a move. Services are refused: their addresses are handed out by transactions with a key of shard 0. Into a
 /// volatile shard go events; other types only if their loss is accepted.
-[[nodiscard]] tl::expected<shard_map, std::string> with_move(shard_map map, const std::string& type, std::uint32_t to,
+[[nodiscard]] error_or<shard_map> with_move(shard_map map, const std::string& type, std::uint32_t to,
                                                              loss how = loss::refused);
 /// The layout for large clusters: pods in one shard, leases and events in another, shard 0 has the rest. Shards that
 /// are missing are made; the map stays as it was if everything is in its place already. What is in a volatile shard
 /// stays there.
-[[nodiscard]] tl::expected<shard_map, std::string> with_large_layout(shard_map map, std::uint64_t founder);
+[[nodiscard]] error_or<shard_map> with_large_layout(shard_map map, std::uint64_t founder);
 
 // What has been done. Each changes nothing that does not fit; all but `with_attempt` are idempotent.
 [[nodiscard]] shard_map with_running(shard_map map, std::uint32_t id);

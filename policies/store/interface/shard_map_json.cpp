@@ -1,6 +1,7 @@
 #include "policies/api/json.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/store/interface/shard_map_format.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -232,7 +233,7 @@ std::string encode(const shard_map& map) {
   return json::serialize(out);
 }
 
-tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
+error_or<shard_map> decode_shard_map(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 8});
   if (error) return tl::make_unexpected("shard map: invalid JSON: " + error.message());

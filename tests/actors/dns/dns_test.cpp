@@ -21,7 +21,7 @@ struct dns_test : actor_fixture {
   dns_config config;
   caf::actor d;
   void start() {
-    d = own(sys.spawn(dns, dir, config, [this]() -> tl::expected<running_server, std::string> {
+    d = own(sys.spawn(dns, dir, config, [this]() -> error_or<running_server> {
       if (failures > 0) {
         --failures;
         return tl::unexpected(std::string("address in use"));

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/runtime/backend.hpp"
+#include "policies/text/error.hpp"
 #include <fmt/format.h>
 #include <set>
 #include <string>
@@ -17,7 +18,7 @@ struct fake_backend final : backend {
   recovered before;
   std::set<std::string> ended;         ///< containers that `collect` finds ended
 
-  outcome verb(const std::string& name, const std::string& what) {
+  error_or<> verb(const std::string& name, const std::string& what) {
     diary.push_back(name + " " + what);
     if (throwing.contains(name)) throw std::runtime_error(name + " threw");
     if (failing.contains(name)) return tl::unexpected(name + " failed");
@@ -25,19 +26,19 @@ struct fake_backend final : backend {
   }
   recovered recover() override { return before; }
   std::vector<condition> conditions() override { return {}; }
-  outcome update_qos(const policies::oci::limits_by_cgroup&) override { return {}; }
-  outcome set_pod_cidr(const std::string& cidr) override { return verb("cidr", cidr); }
-  result<sandbox_record> make_sandbox(sandbox_record s) override {
+  error_or<> update_qos(const policies::oci::limits_by_cgroup&) override { return {}; }
+  error_or<> set_pod_cidr(const std::string& cidr) override { return verb("cidr", cidr); }
+  error_or<sandbox_record> make_sandbox(sandbox_record s) override {
     if (auto done = verb("make_sandbox", s.status.config.name); !done) return tl::unexpected(done.error());
     s.status.ready = true;
     s.status.ips = {"10.0.0.2"};
     s.pod_cidr = "10.0.0.0/24";
     return s;
   }
-  outcome stop_sandbox(const sandbox_record& s) override { return verb("stop_sandbox", s.status.config.name); }
-  outcome remove_sandbox(const sandbox_record& s) override { return verb("remove_sandbox", s.status.config.name); }
-  outcome keep_ports(const sandbox_record& s) override { return verb("keep_ports", s.status.config.name); }
-  outcome resize(const sandbox_record& s, const policies::oci::resources&,
+  error_or<> stop_sandbox(const sandbox_record& s) override { return verb("stop_sandbox", s.status.config.name); }
+  error_or<> remove_sandbox(const sandbox_record& s) override { return verb("remove_sandbox", s.status.config.name); }
+  error_or<> keep_ports(const sandbox_record& s) override { return verb("keep_ports", s.status.config.name); }
+  error_or<> resize(const sandbox_record& s, const policies::oci::resources&,
                  const std::vector<container_record>& containers) override {
     std::string all = s.status.config.name;
     for (auto& c : containers)
@@ -46,18 +47,18 @@ struct fake_backend final : backend {
   }
   std::set<std::string> broken;        ///< sandboxes that are found broken
   bool sandbox_lives(const sandbox_record& s) override { return !broken.contains(s.status.id); }
-  result<container_record> make_container(const sandbox_record&, container_record c) override {
+  error_or<container_record> make_container(const sandbox_record&, container_record c) override {
     if (auto done = verb("make", c.status.config.name); !done) return tl::unexpected(done.error());
     return c;
   }
-  result<container_record> start_container(const container_record& c) override {
+  error_or<container_record> start_container(const container_record& c) override {
     if (auto done = verb("start", c.status.config.name); !done) return tl::unexpected(done.error());
     auto out = c;
     out.status.state = container_state::running;
     out.status.pid = 7;
     return out;
   }
-  outcome signal(const container_record& c, int number) override {
+  error_or<> signal(const container_record& c, int number) override {
     auto done = verb("signal", c.status.config.name + " " + std::to_string(number));
     if (deadly.contains(number)) {
       ended.insert(c.status.id);
@@ -74,8 +75,8 @@ struct fake_backend final : backend {
     out.status.reason = "Error";
     return out;
   }
-  outcome remove_container(const container_record& c) override { return verb("remove", c.status.config.name); }
-  outcome rotate_log(const container_record& c, std::uint32_t) override { return verb("rotate", c.status.config.name); }
+  error_or<> remove_container(const container_record& c) override { return verb("remove", c.status.config.name); }
+  error_or<> rotate_log(const container_record& c, std::uint32_t) override { return verb("rotate", c.status.config.name); }
   std::vector<container_usage> stats(const std::vector<sandbox_record>&,
                                      const std::vector<container_record>& c, detail) override {
     std::vector<container_usage> out;

@@ -30,7 +30,7 @@ struct image_store_test : testing::Test {
     EXPECT_TRUE(files::write((dir / name).string(), content));
     return (dir / name).string();
   }
-  tl::expected<void, std::string> unpack(const std::string& archive, const std::string& diff_id = {},
+  error_or<> unpack(const std::string& archive, const std::string& diff_id = {},
                                          const std::string& digest = {}) {
     fs::remove_all(dir / "target");
     fs::create_directories(dir / "target");

@@ -18,8 +18,8 @@ struct log_rotation_test : testing::Test {
   void SetUp() override { fs::create_directories(directory); }
   void TearDown() override { fs::remove_all(directory); }
 
-  files::outcome rotate(int second, std::uint32_t keep) {
-    return rotate_log_file(log, fmt::format("2026-01-01T00:00:{:02}Z", second), keep, [this]() -> files::outcome {
+  error_or<> rotate(int second, std::uint32_t keep) {
+    return rotate_log_file(log, fmt::format("2026-01-01T00:00:{:02}Z", second), keep, [this]() -> error_or<> {
       if (!writer_listens) return tl::unexpected(std::string("nobody listens"));
       return files::write(log, "");
     });

@@ -41,26 +41,26 @@ public:
 
   recovered recover() override { return all; }
   std::vector<runtime::condition> conditions() override { return {}; }
-  outcome keep_ports(const runtime::sandbox_record&) override { return {}; }
-  outcome update_qos(const policies::oci::limits_by_cgroup&) override { return {}; }
-  outcome set_pod_cidr(const std::string&) override { return {}; }
-  result<runtime::sandbox_record> make_sandbox(runtime::sandbox_record wanted) override { return wanted; }
-  outcome stop_sandbox(const runtime::sandbox_record&) override { return {}; }
-  outcome remove_sandbox(const runtime::sandbox_record&) override { return {}; }
+  error_or<> keep_ports(const runtime::sandbox_record&) override { return {}; }
+  error_or<> update_qos(const policies::oci::limits_by_cgroup&) override { return {}; }
+  error_or<> set_pod_cidr(const std::string&) override { return {}; }
+  error_or<runtime::sandbox_record> make_sandbox(runtime::sandbox_record wanted) override { return wanted; }
+  error_or<> stop_sandbox(const runtime::sandbox_record&) override { return {}; }
+  error_or<> remove_sandbox(const runtime::sandbox_record&) override { return {}; }
   bool sandbox_lives(const runtime::sandbox_record&) override { return true; }
-  outcome resize(const runtime::sandbox_record&, const policies::oci::resources&,
+  error_or<> resize(const runtime::sandbox_record&, const policies::oci::resources&,
                  const std::vector<runtime::container_record>&) override {
     return {};
   }
-  result<runtime::container_record> make_container(const runtime::sandbox_record&,
+  error_or<runtime::container_record> make_container(const runtime::sandbox_record&,
                                                    runtime::container_record wanted) override {
     return wanted;
   }
-  result<runtime::container_record> start_container(const runtime::container_record& c) override { return c; }
-  outcome signal(const runtime::container_record&, int) override { return {}; }
+  error_or<runtime::container_record> start_container(const runtime::container_record& c) override { return c; }
+  error_or<> signal(const runtime::container_record&, int) override { return {}; }
   runtime::container_record collect(const runtime::container_record& c) override { return c; }
-  outcome remove_container(const runtime::container_record&) override { return {}; }
-  outcome rotate_log(const runtime::container_record&, std::uint32_t) override { return {}; }
+  error_or<> remove_container(const runtime::container_record&) override { return {}; }
+  error_or<> rotate_log(const runtime::container_record&, std::uint32_t) override { return {}; }
   std::vector<runtime::container_usage> stats(const std::vector<runtime::sandbox_record>& sandboxes,
                                               const std::vector<runtime::container_record>& containers,
                                               runtime::detail wanted) override {

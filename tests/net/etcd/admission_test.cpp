@@ -68,10 +68,10 @@ protected:
     pb::PutResponse a;
     return pb::KV::NewStub(channel)->Put(&context, {}, &a);
   }
-  tl::expected<void, std::string> fetch(const certificates::credential& who) {
+  error_or<> fetch(const certificates::credential& who) {
     client_config c{"127.0.0.1:" + std::to_string(running->port()),
                     client_tls{all().authority.certificate_pem, who.certificate_pem, who.key.private_pem()}};
-    return fetch_snapshot(c, [](std::string_view) { return tl::expected<void, std::string>(); });
+    return fetch_snapshot(c, [](std::string_view) { return error_or<>(); });
   }
   obliging answers;
   std::atomic<int> judged{0};
@@ -114,7 +114,7 @@ TEST_F(admission_test, a_renewed_certificate_is_shown_to_new_connections_and_old
   auto seen = [&](const certificates::credential& trusted) {
     client_config c{"127.0.0.1:" + std::to_string(running->port()),
                     client_tls{trusted.certificate_pem, all().master.certificate_pem, all().master.key.private_pem()}};
-    return fetch_snapshot(c, [](std::string_view) { return tl::expected<void, std::string>(); }).has_value();
+    return fetch_snapshot(c, [](std::string_view) { return error_or<>(); }).has_value();
   };
   EXPECT_TRUE(seen(other));
   EXPECT_FALSE(seen(all().authority));

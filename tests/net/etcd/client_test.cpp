@@ -39,7 +39,7 @@ protected:
   }
   void TearDown() override { running->stop(0ms); }
   piece_sink keep() {
-    return [this](std::string_view piece) -> tl::expected<void, std::string> {
+    return [this](std::string_view piece) -> error_or<> {
       got += piece;
       return {};
     };
@@ -64,7 +64,7 @@ TEST_F(client_test, a_snapshot_that_the_server_breaks_off_is_an_error_with_its_r
 }
 
 TEST_F(client_test, what_the_sink_says_ends_it) {
-  auto done = fetch_snapshot(where, [](std::string_view) -> tl::expected<void, std::string> {
+  auto done = fetch_snapshot(where, [](std::string_view) -> error_or<> {
     return tl::make_unexpected("the disk is full");
   });
   ASSERT_FALSE(done.has_value());

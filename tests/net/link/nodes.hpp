@@ -1,6 +1,7 @@
 #pragma once
 #include "net/certificates/certificate.hpp"
 #include "net/link/endpoint.hpp"
+#include "policies/text/error.hpp"
 #include <condition_variable>
 #include <deque>
 #include <future>
@@ -75,8 +76,8 @@ public:
     std::lock_guard guard(mutex_);
     return came_.size();
   }
-  [[nodiscard]] tl::expected<connection_ptr, std::string> dial(const std::string& address, std::uint16_t port) const {
-    auto answer = std::make_shared<std::promise<tl::expected<connection_ptr, std::string>>>();
+  [[nodiscard]] error_or<connection_ptr> dial(const std::string& address, std::uint16_t port) const {
+    auto answer = std::make_shared<std::promise<error_or<connection_ptr>>>();
     auto out = answer->get_future();
     door->dial(address, port, [answer](auto got) { answer->set_value(std::move(got)); });
     if (out.wait_for(patience) != std::future_status::ready) return tl::make_unexpected("never answered");

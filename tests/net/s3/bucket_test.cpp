@@ -37,7 +37,7 @@ TEST_F(bucket_test, lists_names_relative_to_the_folder) {
 TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {
   const auto one_byte = [](char* to, std::size_t) {
     *to = 'x';
-    return outcome<std::size_t>(1);
+    return error_or<std::size_t>(1);
   };
   const auto error = client.put("a1", [&] { return curl::body_stream{3, one_byte}; }, "00").error();
   EXPECT_THAT(error, HasSubstr("status 403: AccessDenied: PUT /backups/lab/a1 xxx AWS4-HMAC-SHA256 Credential=id/"));
@@ -47,7 +47,7 @@ TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {
 
 TEST_F(bucket_test, repeats_a_throttled_upload_with_its_content_and_checksum) {
   const auto source = [rest = std::string_view("abc")](char* to, std::size_t max) mutable {
-    return outcome<std::size_t>(std::exchange(rest, "").copy(to, max));
+    return error_or<std::size_t>(std::exchange(rest, "").copy(to, max));
   };
   const auto open = [&] { return curl::body_stream{3, source}; };
   EXPECT_TRUE(client.put("busy", open, "00"));
@@ -60,7 +60,7 @@ TEST_F(bucket_test, reports_the_error_after_three_attempts) {
 }
 
 TEST_F(bucket_test, aborts_an_upload_whose_source_fails) {
-  const auto failing = [](char*, std::size_t) { return outcome<std::size_t>(tl::unexpect, "the disk failed"); };
+  const auto failing = [](char*, std::size_t) { return error_or<std::size_t>(tl::unexpect, "the disk failed"); };
   EXPECT_THAT(
       client.put("a1", [&] { return curl::body_stream{3, failing}; }, "00").error(), HasSubstr("the disk failed"));
 }

@@ -61,9 +61,9 @@ struct signed_requests_test : testing::Test {
   }
 
   /// The object's content is its name.
-  outcome<void> put(const std::string& name) {
+  error_or<> put(const std::string& name) {
     const auto source = [rest = std::string_view(name)](char* to, std::size_t max) mutable {
-      return outcome<std::size_t>(std::exchange(rest, "").copy(to, max));
+      return error_or<std::size_t>(std::exchange(rest, "").copy(to, max));
     };
     return client.put(name, [&] { return curl::body_stream{name.size(), source}; }, certificates::sha256(name));
   }

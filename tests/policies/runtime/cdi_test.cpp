@@ -6,7 +6,7 @@ namespace {
 
 namespace json = api::json;
 
-tl::expected<device_node, std::string> find(const device& d) {
+error_or<device_node> find(const device& d) {
   if (d.host_path == "/dev/none") return tl::unexpected(std::string("no such device"));
   return device_node{.path = d.container_path, .major = 1, .minor = 3, .permissions = d.permissions};
 }

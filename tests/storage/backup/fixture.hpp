@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "storage/backup/reader.hpp"
 #include "storage/backup/writer.hpp"
 #include <algorithm>
@@ -50,7 +51,7 @@ inline reader::source from(const std::string& bytes, std::size_t step = 1 << 20)
     auto n = std::min({max, step, bytes.size() - at});
     std::memcpy(to, bytes.data() + at, n);
     at += n;
-    return tl::expected<std::size_t, std::string>(n);
+    return error_or<std::size_t>(n);
   };
 }
 

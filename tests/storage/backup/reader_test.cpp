@@ -175,7 +175,7 @@ TEST(reader, survives_noise) {
 }
 
 TEST(reader, passes_on_why_the_file_could_not_be_read) {
-  auto r = verify([](char*, std::size_t) -> tl::expected<std::size_t, std::string> {
+  auto r = verify([](char*, std::size_t) -> error_or<std::size_t> {
     return tl::make_unexpected("the disk is gone");
   });
   EXPECT_EQ(r.error().text(), "reading or writing failed: the disk is gone");

@@ -19,13 +19,13 @@ protected:
     w.end();
     bytes = w.take();
   }
-  tl::expected<mvcc::revision, std::string> run(const std::string& target,
+  error_or<mvcc::revision> run(const std::string& target,
                                                 const storage::backup::restore_config& c = {}) {
     storage::backup::reader r([this, at = std::size_t(0)](char* to, std::size_t max) mutable {
       auto n = std::min(max, bytes.size() - at);
       std::memcpy(to, bytes.data() + at, n);
       at += n;
-      return tl::expected<std::size_t, std::string>(n);
+      return error_or<std::size_t>(n);
     });
     return restore_directory(r, target, c);
   }

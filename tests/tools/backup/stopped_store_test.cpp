@@ -42,7 +42,7 @@ std::string keys_of(const std::string& dir, std::uint64_t own = 1) {
   std::string bytes, out;
   while (auto piece = *file.next()) bytes += *piece;
   std::size_t at = 0;
-  storage::backup::reader r([&](char* to, std::size_t max) -> tl::expected<std::size_t, std::string> {
+  storage::backup::reader r([&](char* to, std::size_t max) -> error_or<std::size_t> {
     auto n = std::min(max, bytes.size() - at);
     std::memcpy(to, bytes.data() + at, n);
     at += n;

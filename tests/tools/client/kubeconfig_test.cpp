@@ -53,7 +53,7 @@ struct kubeconfig : testing::Test {
     kubectl::write_file(path, text);
     return path;
   }
-  tl::expected<endpoint, std::string> parse(const std::string& context, const std::string& text = config) {
+  error_or<endpoint> parse(const std::string& context, const std::string& text = config) {
     return resolve({.kubeconfig = write(".kube/config", text), .context = context});
   }
 };

@@ -58,7 +58,7 @@ TEST(etcd_service, a_backup_of_a_store_within_a_process_is_for_masters) {
       ASSERT_TRUE(tls.has_value()) << tls.error();
       std::size_t bytes = 0;
       auto done = net::etcd::fetch_snapshot({"127.0.0.1:" + std::to_string((*service)->port()), *tls},
-                                            [&](std::string_view piece) -> tl::expected<void, std::string> {
+                                            [&](std::string_view piece) -> error_or<> {
                                               bytes += piece.size();
                                               return {};
                                             });

@@ -18,7 +18,7 @@ void api_servers::inbox::put(std::function<void()> what) {
   news.notify_one();
 }
 
-tl::expected<void, std::string> api_servers::add(const endpoint& to) {
+error_or<> api_servers::add(const endpoint& to) {
   auto config = to.http_config();
   if (!config) return tl::make_unexpected(config.error());
   config->connections_max = http::client_config().connections_max; // Bounds the load on a server that is paused.

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/http/client.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/endpoint.hpp"
 #include <chrono>
 #include <condition_variable>
@@ -32,7 +33,7 @@ public:
   explicit api_servers(std::shared_ptr<net::http::loop> io) : io_(std::move(io)) {}
   ~api_servers();
 
-  [[nodiscard]] tl::expected<void, std::string> add(const endpoint& to);
+  [[nodiscard]] error_or<> add(const endpoint& to);
   [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
   void call(std::size_t server, request what, std::function<void(const reply&)> then);
   /// Each line of a watch, until `end`; the function ends it early.

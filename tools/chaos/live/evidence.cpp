@@ -34,7 +34,7 @@ void find_lost_updates(const watch_record& record, const chaos::store_history& h
 
 } // namespace
 
-tl::expected<std::vector<finding>, std::string> judge_writes(const watch_record& record, watch_record::revision upto,
+error_or<std::vector<finding>> judge_writes(const watch_record& record, watch_record::revision upto,
                                                              const std::vector<written>& acknowledged,
                                                              const std::vector<written>& refused) {
   std::vector<finding> out;

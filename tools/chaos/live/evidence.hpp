@@ -1,10 +1,10 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/chaos/live/watch_record.hpp"
 #include "tools/chaos/scenario_run.hpp"
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// What must hold, of what clients were answered and watches told.
@@ -26,7 +26,7 @@ struct finding {
 
 /// Of the config maps: the record of their watches up to a revision, and the writes of the clients. An error, a
 /// sentence: the record is not enough to tell.
-[[nodiscard]] tl::expected<std::vector<finding>, std::string> judge_writes(const watch_record& record,
+[[nodiscard]] error_or<std::vector<finding>> judge_writes(const watch_record& record,
                                                                            watch_record::revision upto,
                                                                            const std::vector<written>& acknowledged,
                                                                            const std::vector<written>& refused);

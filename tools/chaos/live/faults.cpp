@@ -48,7 +48,7 @@ std::vector<std::string> bad_ways(const fault& f) {
 
 } // namespace
 
-tl::expected<measures, std::string> measures_of(const fault& f, std::string_view id, std::uint64_t hosts,
+error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_t hosts,
                                                 abilities can) {
   const auto bridge = namespace_of(id, 0), host = namespace_of(id, f.node);
   measures out;

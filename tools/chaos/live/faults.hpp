@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/chaos/live/layout.hpp"
 
 namespace troupe::tools::chaos::live {
@@ -22,7 +23,7 @@ struct measures {
 };
 
 /// The error says why a fault is not possible here.
-[[nodiscard]] tl::expected<measures, std::string> measures_of(const policies::chaos::fault& f, std::string_view id,
+[[nodiscard]] error_or<measures> measures_of(const policies::chaos::fault& f, std::string_view id,
                                                               std::uint64_t hosts, abilities can);
 
 /// The rules of nftables at the bridge for all faults that are under way, as a script that replaces those of before.

@@ -15,7 +15,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace process = net::process;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 
@@ -56,13 +55,13 @@ std::string said_by(int from) {
 
 } // namespace
 
-tl::expected<first_process, std::string> first_process::boot(const std::string& network, const std::string& name,
+error_or<first_process> first_process::boot(const std::string& network, const std::string& name,
                                                              const std::string& folder) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return failure(fmt::format("cannot create a pipe: {}", std::strerror(errno)));
   process::fd reading(ends[0]), writing(ends[1]);
   process::fd there(::open(("/run/netns/" + network).c_str(), O_RDONLY | O_CLOEXEC));
-  tl::expected<process::child, std::string> made = failure("");
+  error_or<process::child> made = failure("");
   std::thread([&] {
     // The namespaces are this thread's, and end with it where no child has them.
     if (::setns(there.number(), CLONE_NEWNET) != 0 ||
@@ -117,8 +116,8 @@ bool first_process::inside(const std::function<void()>& what) const {
   return entered;
 }
 
-tl::expected<process::child, std::string> first_process::start(const process::launch& what) const {
-  tl::expected<process::child, std::string> out = failure("the host is not running");
+error_or<process::child> first_process::start(const process::launch& what) const {
+  error_or<process::child> out = failure("the host is not running");
   static_cast<void>(inside([&] { out = process::start(what); }));
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/process.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <string>
 
@@ -12,7 +13,7 @@ public:
   first_process() = default;
   /// In the network namespace of that name, with the files of `folder`/etc over those of the machine. The error is a
   /// sentence.
-  [[nodiscard]] static tl::expected<first_process, std::string> boot(const std::string& network,
+  [[nodiscard]] static error_or<first_process> boot(const std::string& network,
                                                                      const std::string& name,
                                                                      const std::string& folder);
   first_process(first_process&& other) noexcept;
@@ -24,7 +25,7 @@ public:
   void stop();
 
   /// Starts a program among the host's processes; it is a child of ours.
-  [[nodiscard]] tl::expected<net::process::child, std::string> start(const net::process::launch& what) const;
+  [[nodiscard]] error_or<net::process::child> start(const net::process::launch& what) const;
   [[nodiscard]] net::process::outcome run(const net::process::command& what) const;
 
 private:

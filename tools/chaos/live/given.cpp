@@ -7,7 +7,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace json = api::json;
-using failure = tl::unexpected<std::string>;
 using policies::chaos::fault_kind;
 
 namespace {
@@ -22,7 +21,7 @@ std::string refusal_of(const json::object& faults, std::string_view name) {
 
 } // namespace
 
-tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& nodes, const json::object& faults,
+error_or<std::vector<place>> choose_nodes(const json::object& nodes, const json::object& faults,
                                                            const policies::chaos::shape& wanted) {
   std::vector<place> masters, workers;
   for (auto& n : api::list_at(nodes, {"items"})) {
@@ -43,7 +42,7 @@ tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& n
   return masters;
 }
 
-tl::expected<std::vector<node_order>, std::string> orders_of(const policies::chaos::fault& f,
+error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f,
                                                              const std::vector<place>& nodes) {
   node_order one{.fault = std::string(policies::chaos::text(f.what)), .by_ms = f.amount_ms, .actor = f.actor};
   if (f.node > 0) one.node = nodes[f.node - 1].name;

@@ -57,7 +57,7 @@ void release_reserved(const std::string& folder) {
 }
 
 /// The same program for the whole run, even if its file is replaced.
-done keep_program(const std::string& file) {
+error_or<> keep_program(const std::string& file) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(file).parent_path(), error);
   auto own = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -71,7 +71,7 @@ done keep_program(const std::string& file) {
   return {};
 }
 
-done carry_out(const words& argv) {
+error_or<> carry_out(const words& argv) {
   auto got = run(argv);
   if (got.ok()) return {};
   return failure(fmt::format("{}: {}{}", text::join(argv, " "), got.err, got.out));
@@ -79,7 +79,7 @@ done carry_out(const words& argv) {
 
 } // namespace
 
-tl::expected<std::unique_ptr<hosts>, std::string> hosts::make(const policies::chaos::shape& shape, bool small_disks) {
+error_or<std::unique_ptr<hosts>> hosts::make(const policies::chaos::shape& shape, bool small_disks) {
   if (::geteuid() != 0) return failure("the live engine creates namespaces, which requires root");
   for (const char* program : {"ip", "nft", "tc", "mount"})
     if (process::find_program(program).empty())
@@ -118,7 +118,7 @@ hosts::~hosts() {
 std::string hosts::name(std::uint64_t node) const { return policies::chaos::node_name(node, shape_); }
 std::string hosts::data(std::uint64_t node) const { return fmt::format("{}/{}/data", folder(), name(node)); }
 
-done hosts::start_keeper() {
+error_or<> hosts::start_keeper() {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return failure("cannot create a pipe for the cleanup process");
   process::fd reading(ends[0]);
@@ -132,7 +132,7 @@ done hosts::start_keeper() {
   return {};
 }
 
-done hosts::prepare() {
+error_or<> hosts::prepare() {
   if (auto ok = write_state(state_); !ok) return ok;
   if (auto ok = start_keeper(); !ok) return ok;
   if (auto ok = keep_program(program_); !ok) return ok;
@@ -158,7 +158,7 @@ done hosts::prepare() {
   return {};
 }
 
-done hosts::add_loop_disk(std::uint64_t node) {
+error_or<> hosts::add_loop_disk(std::uint64_t node) {
   if (small_disks_ && node <= shape_.control_plane) return failure("its disk is a tmpfs for the fullDisk fault");
   state_.mounts.push_back(data(node));
   if (auto ok = write_state(state_); !ok) return ok;
@@ -168,11 +168,11 @@ done hosts::add_loop_disk(std::uint64_t node) {
   return {};
 }
 
-done hosts::cut_power(std::uint64_t node) {
+error_or<> hosts::cut_power(std::uint64_t node) {
   check_bystanders_of(node); // A power failure destroys the evidence.
   auto& h = all_[node];
   // The disk fails first, because unmounting a container's overlay syncs it.
-  auto cut = h.has_loop_disk ? cut_disk_power(data(node)) : done{};
+  auto cut = h.has_loop_disk ? cut_disk_power(data(node)) : error_or<>{};
   h.first.stop();
   if (!cut || !h.has_loop_disk) return cut;
   if (auto ok = net::owned::directory(folder()).unmount(name(node) + "/data"); !ok) return ok;
@@ -189,7 +189,7 @@ void hosts::at_bridge(const std::function<void()>& make) const {
   if (moved && ::setns(home.number(), CLONE_NEWNET) != 0) std::abort(); // Nothing after this would be where it should.
 }
 
-done hosts::boot(std::uint64_t node) {
+error_or<> hosts::boot(std::uint64_t node) {
   auto& h = all_[node];
   if (h.first.running()) return {};
   h.first.stop();
@@ -229,7 +229,7 @@ const std::string& hosts::harm_to_bystanders() {
   return harm_;
 }
 
-done hosts::start(std::uint64_t node, const words& arguments) {
+error_or<> hosts::start(std::uint64_t node, const words& arguments) {
   if (auto ok = boot(node); !ok) return ok;
   auto& h = all_[node];
   auto place = fmt::format("{}/{}", folder(), name(node));
@@ -250,7 +250,7 @@ done hosts::start(std::uint64_t node, const words& arguments) {
   return {};
 }
 
-tl::expected<std::string, std::string> hosts::call(std::uint64_t node, const words& arguments) {
+error_or<std::string> hosts::call(std::uint64_t node, const words& arguments) {
   if (auto ok = boot(node); !ok) return failure(ok.error());
   words argv{program_};
   argv.insert(argv.end(), arguments.begin(), arguments.end());
@@ -298,7 +298,7 @@ void hosts::disk_size(std::uint64_t node, bool full) const {
   static_cast<void>(run({"mount", "-o", "remount,size=" + size, data(node)}));
 }
 
-done hosts::apply_rules() const {
+error_or<> hosts::apply_rules() const {
   return carry_out(within(namespace_of(state_.id, 0), {"nft", rules_of(active_, size())}));
 }
 
@@ -308,7 +308,7 @@ void hosts::note(const std::string& text, bool begins) {
   static_cast<void>(write_state(state_));
 }
 
-done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
+error_or<> hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   auto what = measures_of(f, state_.id, size(), can_);
   if (what && what->fills_disk && (!small_disks_ || f.node > shape_.control_plane))
     what = failure("the host has no dedicated disk");
@@ -324,7 +324,7 @@ done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   if (what->kills) stop(f.node);
   if (what->darkens) return cut_power(f.node);
   if (what->kills_container) return kill_container(f);
-  return what->cuts ? apply_rules() : done{};
+  return what->cuts ? apply_rules() : error_or<>{};
 }
 
 void hosts::end(const policies::chaos::fault& f, const std::string& text) {
@@ -341,7 +341,7 @@ void hosts::end(const policies::chaos::fault& f, const std::string& text) {
   note(text, false);
 }
 
-done hosts::kill_container(const policies::chaos::fault& f) const {
+error_or<> hosts::kill_container(const policies::chaos::fault& f) const {
   auto all = actors::runtime::living_containers();
   std::erase_if(all, [own = instance(f.node)](auto& c) { return c.instance != own; });
   if (all.empty()) return failure("no container is running on the node");

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/process/process.hpp"
+#include "policies/text/error.hpp"
 #include "tools/chaos/live/faults.hpp"
 #include "tools/chaos/live/first_process.hpp"
 #include "tools/chaos/live/state.hpp"
@@ -13,7 +14,7 @@ namespace troupe::tools::chaos::live {
 class hosts {
 public:
   /// Makes the network; the error is a sentence.
-  [[nodiscard]] static tl::expected<std::unique_ptr<hosts>, std::string> make(const policies::chaos::shape& shape,
+  [[nodiscard]] static error_or<std::unique_ptr<hosts>> make(const policies::chaos::shape& shape,
                                                                              bool small_disks);
   ~hosts();
   hosts(hosts&&) = delete;
@@ -31,12 +32,12 @@ public:
   void at_bridge(const std::function<void()>& make) const;
 
   /// Gives a host a disk that loses unsynced data in a power fault. Call it before the host boots.
-  [[nodiscard]] done add_loop_disk(std::uint64_t node);
+  [[nodiscard]] error_or<> add_loop_disk(std::uint64_t node);
 
   /// Starts `troupe` with these arguments as the host's process. A host that is dark boots first.
-  [[nodiscard]] done start(std::uint64_t node, const words& arguments);
+  [[nodiscard]] error_or<> start(std::uint64_t node, const words& arguments);
   /// As the host's user would; the error is what it said.
-  [[nodiscard]] tl::expected<std::string, std::string> call(std::uint64_t node, const words& arguments);
+  [[nodiscard]] error_or<std::string> call(std::uint64_t node, const words& arguments);
   [[nodiscard]] bool running(std::uint64_t node);
   /// How the last process of the host ended: exit code, or 128 and the signal.
   [[nodiscard]] int ended(std::uint64_t node) const;
@@ -45,7 +46,7 @@ public:
   [[nodiscard]] const std::string& harm_to_bystanders();
 
   // Faults. Several may hold one host: it is back when the last one lets go.
-  [[nodiscard]] done begin(const policies::chaos::fault& f, const std::string& text);
+  [[nodiscard]] error_or<> begin(const policies::chaos::fault& f, const std::string& text);
   void end(const policies::chaos::fault& f, const std::string& text);
   /// A fault wants the host to have no process.
   [[nodiscard]] bool down(std::uint64_t node) const;
@@ -61,17 +62,17 @@ private:
     int down = 0, paused = 0, full = 0; ///< faults that hold it
   };
   hosts(const policies::chaos::shape& shape, bool small_disks);
-  [[nodiscard]] done prepare();
-  [[nodiscard]] done start_keeper();
-  [[nodiscard]] done boot(std::uint64_t node);
-  [[nodiscard]] done cut_power(std::uint64_t node);
+  [[nodiscard]] error_or<> prepare();
+  [[nodiscard]] error_or<> start_keeper();
+  [[nodiscard]] error_or<> boot(std::uint64_t node);
+  [[nodiscard]] error_or<> cut_power(std::uint64_t node);
   void stop(std::uint64_t node);
   [[nodiscard]] std::string bystander_directory(std::uint64_t node) const;
   void check_bystanders_of(std::uint64_t node);
-  [[nodiscard]] done kill_container(const policies::chaos::fault& f) const;
+  [[nodiscard]] error_or<> kill_container(const policies::chaos::fault& f) const;
   void signal(std::uint64_t node, int number);
   void disk_size(std::uint64_t node, bool full) const;
-  [[nodiscard]] done apply_rules() const;
+  [[nodiscard]] error_or<> apply_rules() const;
   void note(const std::string& text, bool begins);
 
   policies::chaos::shape shape_;

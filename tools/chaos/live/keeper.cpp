@@ -23,7 +23,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace files = std::filesystem;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 
@@ -73,7 +72,7 @@ std::string instance_in(const std::string& data_dir) {
 
 std::string state_file(const std::string& id) { return fmt::format("{}/{}.json", state_folder, id); }
 
-tl::expected<void, std::string> write_state(const run_state& s) {
+error_or<> write_state(const run_state& s) {
   return storage::files::with_message(storage::files::replace(
       state_file(s.id), text_of(s), storage::files::durability::process_crash, {.mode = 0644, .parent_mode = 0755}));
 }
@@ -85,7 +84,7 @@ bool runs(const process_mark& p) {
   return p.pid > 0 && started != 0 && started == p.started;
 }
 
-tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
+error_or<std::vector<std::string>> clear(const run_state& s) {
   std::vector<std::string> cleaned, wrong;
   std::size_t ended = 0;
   for (auto& name : s.namespaces)

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "tools/chaos/live/state.hpp"
 #include <cstdint>
 #include <string>
@@ -11,7 +12,7 @@ namespace troupe::tools::chaos::live {
 inline constexpr const char* state_folder = "/run/troupe-chaos";
 [[nodiscard]] std::string state_file(const std::string& id);
 /// In one step: whoever reads the file sees the state before or after. The error is a sentence.
-[[nodiscard]] tl::expected<void, std::string> write_state(const run_state& s);
+[[nodiscard]] error_or<> write_state(const run_state& s);
 
 /// The name that a data directory's node has in the kernel; empty if there is none yet.
 [[nodiscard]] std::string instance_in(const std::string& data_dir);
@@ -25,7 +26,7 @@ inline constexpr const char* state_folder = "/run/troupe-chaos";
 
 /// Ends all processes of the run, and removes its mounts, namespaces, files and at last its state. What was there, in
 /// sentences; what could not be removed is in the error.
-[[nodiscard]] tl::expected<std::vector<std::string>, std::string> clear(const run_state& s);
+[[nodiscard]] error_or<std::vector<std::string>> clear(const run_state& s);
 
 /// Waits for the end of its input, which is that of the run, however it came, and clears up. Answers an exit status.
 [[nodiscard]] int keep(const std::string& file);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -10,8 +11,6 @@
 namespace troupe::tools::chaos::live {
 
 using words = std::vector<std::string>;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 [[nodiscard]] std::string namespace_prefix(std::string_view id);
 /// Of host 1 to n; 0: the bridge's.

@@ -95,7 +95,7 @@ bool live_run::answers(std::size_t server) {
   return ask(server, {.path = "/readyz", .limit = milliseconds(1'000)}).code == 200;
 }
 
-done live_run::await(std::uint64_t node, const std::string& what, const std::function<bool()>& until) {
+error_or<> live_run::await(std::uint64_t node, const std::string& what, const std::function<bool()>& until) {
   for (auto end = now_ms() + scenario_.ready_ms; now_ms() < end;) {
     if (until()) return {};
     if (!hosts_->running(node) || interrupted()) break;
@@ -104,7 +104,7 @@ done live_run::await(std::uint64_t node, const std::string& what, const std::fun
   return failure(fmt::format("{}: {} did not happen: {}", hosts_->name(node), what, hosts_->last_words(node)));
 }
 
-done live_run::add_server(std::uint64_t node) {
+error_or<> live_run::add_server(std::uint64_t node) {
   auto to = resolve({.kubeconfig = hosts_->data(1) + "/kubeconfig"});
   if (!to) return failure(to.error());
   to->host = address_of(node);
@@ -112,7 +112,7 @@ done live_run::add_server(std::uint64_t node) {
   return servers_->add(*to);
 }
 
-done live_run::start_cluster() {
+error_or<> live_run::start_cluster() {
   if (scenario_.cluster.random_placement)
     return failure("the live engine cannot start a random placement: use --engine sim, or remove cluster.placement");
   if (scenario_.cluster.tiny_limits)
@@ -215,7 +215,7 @@ void live_run::come_to_rest() {
   report_.rest_ms = now_ms() - report_.end_ms;
 }
 
-tl::expected<report, std::string> live_run::run() {
+error_or<report> live_run::run() {
   auto no_begin = [](const std::string& why) {
     return failure(interrupted() ? "interrupted before the run began" : why);
   };
@@ -271,7 +271,7 @@ void live_run::order(node_order what, const std::string& text, std::uint64_t unt
 
 // The cluster of a run that makes none, and the place for the load in any.
 
-done live_run::find_cluster() {
+error_or<> live_run::find_cluster() {
   auto to = resolve({.kubeconfig = options_.kubeconfig, .context = options_.context});
   if (!to) return failure(to.error());
   auto api = api_client::connect(*to);
@@ -308,7 +308,7 @@ bool live_run::ask_until(const request& what, int code) {
 }
 
 /// Whatever a run before has left goes, and pods may be made.
-done live_run::make_room() {
+error_or<> live_run::make_room() {
   if (auto ok = clear_room(); !ok) return ok;
   // That it is there already is as good as an answer that it was made.
   request create{"POST", "/api/v1/namespaces", json::serialize(manifest("v1", "Namespace", load_namespace))};
@@ -318,7 +318,7 @@ done live_run::make_room() {
   return {};
 }
 
-done live_run::clear_room() {
+error_or<> live_run::clear_room() {
   // A cluster of our own is new, and ends with the run.
   if (hosts_) return {};
   static_cast<void>(ask(any_server(), {"DELETE", load_path, {}}));

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/chaos/live/api.hpp"
 #include "tools/chaos/live/evidence.hpp"
 #include "tools/chaos/live/given.hpp"
@@ -35,7 +36,7 @@ public:
   live_run(const policies::chaos::scenario& what, std::uint64_t seed, live_options options);
   ~live_run() override;
   /// Blocks. The error: no cluster could be made, which says nothing about what holds.
-  [[nodiscard]] tl::expected<report, std::string> run();
+  [[nodiscard]] error_or<report> run();
 
 private:
   /// Lists of one type at one revision after another, in place of a watch.
@@ -59,17 +60,17 @@ private:
   void step();
   void skip(const std::string& what);
   void supervise();
-  [[nodiscard]] done start_cluster();
-  [[nodiscard]] done await(std::uint64_t node, const std::string& what, const std::function<bool()>& until);
-  [[nodiscard]] done add_server(std::uint64_t node);
+  [[nodiscard]] error_or<> start_cluster();
+  [[nodiscard]] error_or<> await(std::uint64_t node, const std::string& what, const std::function<bool()>& until);
+  [[nodiscard]] error_or<> add_server(std::uint64_t node);
   [[nodiscard]] bool answers(std::size_t server);
   [[nodiscard]] words again(std::uint64_t node) const;
   void plan_faults();
   void come_to_rest();
   void order(node_order what, const std::string& text, std::uint64_t until_ms);
-  [[nodiscard]] done find_cluster();
-  [[nodiscard]] done make_room();
-  [[nodiscard]] done clear_room();
+  [[nodiscard]] error_or<> find_cluster();
+  [[nodiscard]] error_or<> make_room();
+  [[nodiscard]] error_or<> clear_room();
   [[nodiscard]] reply ask(std::size_t server, request what);
   [[nodiscard]] bool ask_until(const request& what, int code);
   [[nodiscard]] bool containers() const { return scenario_.cluster.pods == policies::chaos::pod_kind::embedded; }
@@ -91,7 +92,7 @@ private:
   void post(const std::string& path, const json::object& object, std::function<void(const reply&)> then = {});
   /// Returns the only container of a pod, which differs for each revision.
   [[nodiscard]] json::object container_of(const std::string& app, std::uint64_t revision) const;
-  [[nodiscard]] done load_image(std::uint64_t node);
+  [[nodiscard]] error_or<> load_image(std::uint64_t node);
   void place_services();
   void look_at_services();
 

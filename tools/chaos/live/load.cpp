@@ -1,4 +1,5 @@
 #include "tools/chaos/live/live_run.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/endpoint.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -162,7 +163,7 @@ void live_run::own_strangers() {
 // What is there only with real containers: their image, and services that answer.
 
 /// Into a host's store of images, whether its node has begun or not.
-done live_run::load_image(std::uint64_t node) {
+error_or<> live_run::load_image(std::uint64_t node) {
   if (!containers()) return {};
   // What runs on a host is not where we are.
   auto file = std::filesystem::absolute(options_.image).string();

@@ -32,7 +32,7 @@ std::vector<words> create_disk_commands(const std::string& mount_point) {
           mount_disk_command(mount_point)};
 }
 
-done cut_disk_power(const std::string& mount_point) {
+error_or<> cut_disk_power(const std::string& mount_point) {
   const net::process::fd root(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat status{};
   if (!root || ::fstat(root.number(), &status) != 0)

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include <string>
 
@@ -10,7 +11,7 @@ namespace troupe::tools::chaos::live {
 [[nodiscard]] std::vector<words> create_disk_commands(const std::string& mount_point);
 
 /// Fails all further writes, without flushing anything. Rejects a directory that is not the mount of such a disk.
-[[nodiscard]] done cut_disk_power(const std::string& mount_point);
+[[nodiscard]] error_or<> cut_disk_power(const std::string& mount_point);
 
 /// The commands that mount the disk again, after it has lost power and was unmounted.
 [[nodiscard]] std::vector<words> restore_disk_commands(const std::string& mount_point);

@@ -46,7 +46,7 @@ std::string text_of(const run_state& s) {
   return json::serialize(out) + "\n";
 }
 
-tl::expected<run_state, std::string> read_state(std::string_view text) {
+error_or<run_state> read_state(std::string_view text) {
   auto document = api::parse_or_null(text);
   if (!document.is_object()) return failure("it is not a JSON object");
   auto& o = document.get_object();

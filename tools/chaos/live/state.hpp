@@ -1,8 +1,8 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::tools::chaos::live {
@@ -27,7 +27,7 @@ struct run_state {
 [[nodiscard]] std::string text_of(const run_state& s);
 /// What it names is going to be removed by root, so that nothing counts but what a run may have made; the error is a
 /// sentence.
-[[nodiscard]] tl::expected<run_state, std::string> read_state(std::string_view text);
+[[nodiscard]] error_or<run_state> read_state(std::string_view text);
 
 /// The start of a process in `/proc/PID/stat`; 0 if the text is none.
 [[nodiscard]] std::uint64_t start_in_stat(std::string_view stat);

@@ -91,7 +91,7 @@ std::vector<std::string> addresses_with_services(const object_list& pods, const 
   return out;
 }
 
-tl::expected<std::set<std::string>, std::string> choose_nodes(const fault& wanted, const object_list& nodes,
+error_or<std::set<std::string>> choose_nodes(const fault& wanted, const object_list& nodes,
                                                               const std::set<std::string>& control_planes,
                                                               const object_list& running, std::uint64_t seed) {
   if (wanted.type == fault_type::control_plane_outage) return control_planes;

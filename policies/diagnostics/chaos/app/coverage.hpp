@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/chaos/app/targets.hpp"
+#include "policies/text/error.hpp"
 #include <set>
 
 /// Decides what a fault hits while pods come and go.
@@ -35,7 +36,7 @@ inline constexpr std::string_view zone_label = "topology.kubernetes.io/zone";
 
 /// Returns the names of the nodes that a node fault hits. `running` are the pods that its selector matches. Pods whose
 /// loss spares the `control_planes` are preferred, so that a test of one node does not also stop the API.
-[[nodiscard]] tl::expected<std::set<std::string>, std::string>
+[[nodiscard]] error_or<std::set<std::string>>
 choose_nodes(const fault& wanted, const object_list& nodes, const std::set<std::string>& control_planes,
              const object_list& running, std::uint64_t seed);
 

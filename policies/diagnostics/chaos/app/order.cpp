@@ -91,10 +91,9 @@ std::string describe(fault_type type, std::int64_t amount) {
 
 bool is_network_fault(fault_type type) { return type == partition || type == loss || type == delay || type == dns; }
 
-tl::expected<std::string, std::string> evidence_of(fault_type type, std::int64_t hits) {
-  using result = tl::expected<std::string, std::string>;
+error_or<std::string> evidence_of(fault_type type, std::int64_t hits) {
   const auto counted = [&](std::string_view one, std::string_view many, std::string_view verb, const char* otherwise) {
-    if (hits <= 0) return result(tl::unexpect, otherwise);
+    if (hits <= 0) return error_or<std::string>(tl::unexpect, otherwise);
     return result(fmt::format("{} {} {}", hits, hits == 1 ? one : many, verb));
   };
   constexpr const char* no_request = "no matching request arrived during the fault";
@@ -121,12 +120,11 @@ tl::expected<std::string, std::string> evidence_of(fault_type type, std::int64_t
   }
 }
 
-tl::expected<order, std::string> read_order(const api::json::value& document) {
-  using rejected = tl::unexpected<std::string>;
+error_or<order> read_order(const api::json::value& document) {
   const auto name = api::string_at(document, {"fault"});
   const auto* info = find_fault(name);
   if (!info || info->runs_in == executor::harness || info->runs_in == executor::supervisor)
-    return rejected(fmt::format("a node cannot inject \"{}\"", name));
+    return failure(fmt::format("a node cannot inject \"{}\"", name));
   order out{.type = info->type,
             .id = std::string(api::string_at(document, {"id"})),
             .target = std::string(api::string_at(document, {"target"})),
@@ -138,22 +136,22 @@ tl::expected<order, std::string> read_order(const api::json::value& document) {
             .pod_ip = std::string(api::string_at(document, {"podIP"})),
             .selector = std::string(api::string_at(document, {"selector"}))};
   if (info->has_duration && (out.for_ms < 1 || out.for_ms > order_ms_max))
-    return rejected(fmt::format("a fault must last from 1 to {} ms", order_ms_max));
+    return failure(fmt::format("a fault must last from 1 to {} ms", order_ms_max));
   if (info->unit != none && (out.amount < 1 || out.amount > amount_max(info->unit)))
-    return rejected(fmt::format("{} needs an amount from 1 to {}", name, amount_max(info->unit)));
-  if (out.id.size() > id_bytes_max) return rejected(fmt::format("the ID is longer than {} bytes", id_bytes_max));
+    return failure(fmt::format("{} needs an amount from 1 to {}", name, amount_max(info->unit)));
+  if (out.id.size() > id_bytes_max) return failure(fmt::format("the ID is longer than {} bytes", id_bytes_max));
   if (out.selector.empty()) {
-    if (info->runs_in == executor::node && !is_pod_uid(out.target)) return rejected("the target is not a pod's UID");
-    if (out.target.empty() && out.type != slow_webhook) return rejected("the target is missing");
+    if (info->runs_in == executor::node && !is_pod_uid(out.target)) return failure("the target is not a pod's UID");
+    if (out.target.empty() && out.type != slow_webhook) return failure("the target is missing");
   } else if (!is_network_fault(out.type) || !out.target.empty() || !api::label_selector::parse(out.selector)) {
-    return rejected("a selector must be valid, and replaces the target of a network fault");
+    return failure("a selector must be valid, and replaces the target of a network fault");
   }
   for (const auto address : api::string_list(api::find(document, {"addresses"}))) {
-    if (!text::parse_ip(address)) return rejected(fmt::format("\"{}\" is not an IP address", address));
+    if (!text::parse_ip(address)) return failure(fmt::format("\"{}\" is not an IP address", address));
     out.addresses.emplace_back(address);
   }
   if (out.addresses.size() > peer_addresses_max)
-    return rejected(fmt::format("a fault can have at most {} peer addresses", peer_addresses_max));
+    return failure(fmt::format("a fault can have at most {} peer addresses", peer_addresses_max));
   return out;
 }
 

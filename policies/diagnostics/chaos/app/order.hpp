@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <span>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Chaos tests of a user's application: faults that hit its pods, and checks of its behavior.
@@ -55,7 +55,7 @@ struct fault_info {
 /// Whether the fault acts on a pod's network namespace, and so needs no running container.
 [[nodiscard]] bool is_network_fault(fault_type type);
 /// Returns text such as "214 packets dropped" for the hits that nodes counted. Without hits, the error says so.
-[[nodiscard]] tl::expected<std::string, std::string> evidence_of(fault_type type, std::int64_t hits);
+[[nodiscard]] error_or<std::string> evidence_of(fault_type type, std::int64_t hits);
 
 inline constexpr std::size_t peer_addresses_max = 200;
 
@@ -76,7 +76,7 @@ struct order {
 };
 
 /// Validates all fields, because they come from the network.
-[[nodiscard]] tl::expected<order, std::string> read_order(const api::json::value& document);
+[[nodiscard]] error_or<order> read_order(const api::json::value& document);
 [[nodiscard]] api::json::object document_of(const order& fault);
 
 } // namespace troupe::policies::chaos::app

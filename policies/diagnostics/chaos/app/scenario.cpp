@@ -213,7 +213,7 @@ std::set<std::string> scenario::fault_namespaces() const {
 
 bool is_app_scenario(const documents::document& document) { return api::find(document.value(), {"app"}) != nullptr; }
 
-tl::expected<scenario, std::string> read_scenario(const documents::document& document) {
+error_or<scenario> read_scenario(const documents::document& document) {
   reader r;
   scenario out;
   const auto mapping = [&](const reader::field_map& fields) -> reader::field {

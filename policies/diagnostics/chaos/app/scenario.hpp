@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/documents/document.hpp"
 #include "policies/diagnostics/chaos/app/order.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <set>
 
@@ -56,7 +57,7 @@ struct scenario {
 /// Whether the document tests an application instead of Troupe itself.
 [[nodiscard]] bool is_app_scenario(const documents::document& document);
 /// The error names the field and its position.
-[[nodiscard]] tl::expected<scenario, std::string> read_scenario(const documents::document& document);
+[[nodiscard]] error_or<scenario> read_scenario(const documents::document& document);
 /// Returns the scenario file `original` with the faults, duration and directory of `reduced`.
 [[nodiscard]] api::json::object rewritten(api::json::object original, const scenario& reduced);
 

@@ -119,7 +119,7 @@ public:
       if (api::string_at(port, {"protocol"}, "TCP") == "TCP") add_http_checks(service, port, **backend);
   }
 
-  tl::expected<starter_scenario, std::string> finish() {
+  error_or<starter_scenario> finish() {
     if (workloads_.empty()) return tl::make_unexpected("found no Deployment, StatefulSet or DaemonSet with pods");
     for (const auto* each : workloads_)
       if (!checked_.contains(each)) add_readiness_check(*each);
@@ -226,7 +226,7 @@ private:
 
 } // namespace
 
-tl::expected<starter_scenario, std::string> derive_scenario(const object_list& objects, const json::object& app) {
+error_or<starter_scenario> derive_scenario(const object_list& objects, const json::object& app) {
   if (const auto ns = api::string_at(app, {"namespace"}); !validation::is_dns_label(ns).empty())
     return tl::make_unexpected(fmt::format("\"{}\" is not a namespace name", ns));
   starter_builder builder(app);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/chaos/app/targets.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::chaos::app {
 
@@ -11,7 +12,7 @@ struct starter_scenario {
 
 /// Derives a first scenario from the workloads and Services among `objects`, which need a `kind`. `app` becomes the
 /// scenario's `app`, and its `namespace` applies to objects without one.
-[[nodiscard]] tl::expected<starter_scenario, std::string> derive_scenario(const object_list& objects,
+[[nodiscard]] error_or<starter_scenario> derive_scenario(const object_list& objects,
                                                                           const api::json::object& app);
 
 } // namespace troupe::policies::chaos::app

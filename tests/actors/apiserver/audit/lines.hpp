@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/audit/writer.hpp"
+#include "policies/text/error.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::audit {
@@ -7,7 +8,7 @@ namespace troupe::actors::audit {
 /// Lines in memory, or an error.
 struct lines : line_sink {
   std::string text, failure;
-  tl::expected<void, std::string> write(std::string_view more, api::time_point) override {
+  error_or<> write(std::string_view more, api::time_point) override {
     if (!failure.empty()) return tl::make_unexpected(failure);
     text += more;
     return {};

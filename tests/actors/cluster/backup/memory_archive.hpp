@@ -15,7 +15,7 @@ struct memory_files {
   }
 
   std::map<std::string, std::string> files;
-  outcome<void> status; ///< The result of writing a cluster backup
+  error_or<> status; ///< The result of writing a cluster backup
   /// Can throw before a file changes. A deletion has the size 0.
   std::function<void(const std::string& name, std::size_t bytes)> before_change = [](const auto&, auto) {};
 };
@@ -24,7 +24,7 @@ inline storage::backup::reader::source memory_source(std::string_view bytes) {
   return [bytes](char* to, std::size_t max) mutable {
     const auto count = bytes.copy(to, max);
     bytes.remove_prefix(count);
-    return outcome<std::size_t>(count);
+    return error_or<std::size_t>(count);
   };
 }
 
@@ -57,7 +57,7 @@ template <class Archive> struct memory_objects : Archive {
     content.before_change(name, 0);
     content.files.erase(name);
   }
-  outcome<void> stream(const std::string& name, const archive::consumer& consume) override {
+  error_or<> stream(const std::string& name, const archive::consumer& consume) override {
     return consume(memory_source(content.files.at(name)));
   }
 
@@ -68,11 +68,11 @@ template <class Archive> struct memory_objects : Archive {
 struct memory_archive final : memory_files, memory_objects<local_archive> {
   struct memory_draft final : draft {
     memory_draft(memory_archive& to, std::string file) : place(to), name(std::move(file)) {}
-    outcome<void> write(std::string_view piece) override {
+    error_or<> write(std::string_view piece) override {
       bytes += piece;
       return place.status;
     }
-    outcome<void> commit() override {
+    error_or<> commit() override {
       if (const auto verified = storage::backup::verify(memory_source(bytes)); !verified)
         return tl::unexpected(verified.error().text());
       place.write(name, bytes);
@@ -83,17 +83,17 @@ struct memory_archive final : memory_files, memory_objects<local_archive> {
   };
 
   memory_archive() : memory_objects(static_cast<memory_files&>(*this)) {}
-  outcome<std::unique_ptr<draft>> create(const std::string& name) override {
+  error_or<std::unique_ptr<draft>> create(const std::string& name) override {
     return std::make_unique<memory_draft>(*this, name);
   }
-  outcome<storage::backup::reader::source> open(const std::string& name) override {
+  error_or<storage::backup::reader::source> open(const std::string& name) override {
     return memory_source(files.at(name));
   }
 };
 
 struct memory_bucket final : memory_objects<remote_archive> {
   using memory_objects::memory_objects;
-  outcome<void> copy(local_archive& from, const std::string& file, const std::string& name) override {
+  error_or<> copy(local_archive& from, const std::string& file, const std::string& name) override {
     return content.status.map([&] { write(name, from.read(file, 0, 0).value()); });
   }
 };

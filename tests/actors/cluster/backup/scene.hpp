@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/backup/backup.hpp"
+#include "policies/text/error.hpp"
 #include "storage/backup/reader.hpp"
 #include "tests/actors/store/shards/scene.hpp"
 #include <cstring>
@@ -45,7 +46,7 @@ struct scene : shards::sharded<actor_fixture> {
       auto n = std::min(max, bytes.size() - at);
       std::memcpy(to, bytes.data() + at, n);
       at += n;
-      return tl::expected<std::size_t, std::string>(n);
+      return error_or<std::size_t>(n);
     };
   }
   /// "shard:keys ", or why it is no backup.

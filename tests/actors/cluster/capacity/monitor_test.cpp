@@ -10,9 +10,9 @@ struct fake_capacity final : capacity_probe {
   policies::capacity::memory_limit memory_limit() override { return {limit_mebibytes << 20, "cgroup"}; }
   std::uint64_t memory_used() override { return (live_mebibytes + free_mebibytes) << 20; }
   void release_memory() override { free_mebibytes = 0; }
-  tl::expected<std::uint64_t, std::string> free_disk_bytes() override { return 0; }
+  error_or<std::uint64_t> free_disk_bytes() override { return 0; }
   unsigned saved_pauses() override { return pauses; }
-  tl::expected<void, std::string> save_pauses(unsigned count) override {
+  error_or<> save_pauses(unsigned count) override {
     pauses = count;
     return {};
   }

@@ -23,7 +23,7 @@ struct beacon_test : join_fixture {
     c.node_id = node;
     c.token_id = "0123456789abcdef";
     c.token_secret = "derived";
-    beacon_starter starter = [this]() -> tl::expected<address_publisher, std::string> {
+    beacon_starter starter = [this]() -> error_or<address_publisher> {
       ++started;
       if (broken) return tl::make_unexpected("broken");
       return [this](addresses a) { published.push_back(std::move(a)); };

@@ -25,7 +25,7 @@ struct renewal_test : actor_fixture {
                                              {env->now(), life}, certificates::system_random())
                          .value()};
     };
-    c.keep = [this](const certificates::credential& fresh) -> tl::expected<void, std::string> {
+    c.keep = [this](const certificates::credential& fresh) -> error_or<> {
       kept.push_back(fresh);
       return {};
     };

@@ -10,6 +10,7 @@
 #include "net/http/server.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/framework/identity.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -168,7 +169,7 @@ struct machine {
   [[nodiscard]] std::string file(const std::string& name) const {
     return certificates::load(std::filesystem::path(config.data_dir) / name).value_or("");
   }
-  [[nodiscard]] tl::expected<cluster_config, std::string> join(const std::string& text,
+  [[nodiscard]] error_or<cluster_config> join(const std::string& text,
                                                                std::string_view roles = "worker") const {
     join_options o;
     o.join = text;

@@ -36,7 +36,7 @@ struct store_drill_test : testing::Test {
     return out.take();
   }
   drilled_store drill(std::string_view bytes, std::uintmax_t free_bytes_min = 0) const {
-    const auto source = [&](char* to, std::size_t max) -> tl::expected<std::size_t, std::string> {
+    const auto source = [&](char* to, std::size_t max) -> error_or<std::size_t> {
       const auto count = bytes.copy(to, max);
       bytes.remove_prefix(count);
       return count;
@@ -86,7 +86,7 @@ TEST_F(store_drill_test, keeps_disk_space_free) {
 
 TEST_F(store_drill_test, runs_one_drill_at_a_time) {
   std::string second;
-  const auto source = [&](char*, std::size_t) -> tl::expected<std::size_t, std::string> {
+  const auto source = [&](char*, std::size_t) -> error_or<std::size_t> {
     second = std::async(std::launch::async, [this] { return host_error(0); }).get();
     return tl::make_unexpected(std::string("canceled"));
   };

@@ -26,7 +26,7 @@ struct chaos_test : actor_fixture {
   std::vector<std::string> done; ///< by the means
   std::shared_ptr<seams> where = std::make_shared<seams>();
   std::optional<std::int64_t> helper_result = 7;
-  means::outcome undo_result;
+  error_or<> undo_result;
   chaos_actor one = own(sys.spawn(chaos, env, dir, config()));
 
   chaos_config config() {
@@ -34,19 +34,19 @@ struct chaos_test : actor_fixture {
     c.how.crash = [this] { done.emplace_back("crash"); };
     c.how.hold = [this](std::chrono::milliseconds t) {
       done.push_back("hold " + std::to_string(t.count()));
-      return means::outcome();
+      return error_or<>();
     };
     c.how.cut = [this](std::uint64_t n, const std::vector<std::string>& from, bool both, std::chrono::milliseconds t,
                       std::uint32_t percent) {
       done.push_back(fmt::format("cut {} {} {} {} {}%", n, from.at(0), both, t.count(), percent));
-      return means::outcome();
+      return error_or<>();
     };
     c.how.mend = [this](std::uint64_t n) {
       done.push_back("mend " + std::to_string(n));
-      return means::outcome();
+      return error_or<>();
     };
     c.how.kill_container = [](random_source&) {
-      return means::outcome(tl::unexpect, "no container is running on the node");
+      return error_or<>(tl::unexpect, "no container is running on the node");
     };
     c.how.disturb_pod = [this](const policies::chaos::app::order&) {
       done.emplace_back("disturb");

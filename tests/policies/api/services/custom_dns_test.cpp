@@ -5,7 +5,7 @@
 namespace troupe::policies::services {
 namespace {
 
-tl::expected<custom_dns, std::string> parsed_dns(const api::json::object& data) {
+error_or<custom_dns> parsed_dns(const api::json::object& data) {
   return parse_custom_dns(data, "cluster.local", "10.96.0.10");
 }
 

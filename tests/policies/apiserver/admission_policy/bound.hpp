@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
+#include "policies/text/error.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
@@ -24,7 +25,7 @@ inline webhooks::subject creation(std::string_view api_group, std::string_view p
 
 /// What the policy says of a new pod.
 inline webhooks::verdict verdict_of(const bound_policy& what,
-                                    parameter_list parameters = std::vector<api::object_ptr>(1)) {
+                                    error_or<std::vector<api::object_ptr>> parameters = std::vector<api::object_ptr>(1)) {
   const auto of = creation("", "pods");
   const auto pod = written(
                  "{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: a, image: i}]}}"),

@@ -4,7 +4,7 @@
 namespace troupe::policies::joining {
 namespace {
 
-tl::expected<move_plan, std::string> planned_move(component moved, const std::string& from, const std::string& to) {
+error_or<move_plan> planned_move(component moved, const std::string& from, const std::string& to) {
   const auto listing = api::json::parse(R"({"leaders": {"scheduler": "b"}, "items": [
     {"name": "a", "components": ["scheduler", "dns"]}, {"name": "b", "components": ["scheduler", "dns"]},
     {"name": "c", "components": ["scheduler"]}, {"name": "d", "components": []}]})");

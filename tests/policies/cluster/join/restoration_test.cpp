@@ -15,7 +15,7 @@ node_record starting(std::uint64_t id, std::string name, std::string pod_cidr = 
   return {.id = id, .name = std::move(name), .pod_cidr = std::move(pod_cidr)};
 }
 /// "1 a 10.244.0.0/24, 2 b removed, lost b"
-std::string told(const tl::expected<restored_members, std::string>& r) {
+std::string told(const error_or<restored_members>& r) {
   if (!r) return r.error();
   std::string out;
   for (auto& n : r->nodes)

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/settings/catalog.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::stored_settings {
 
@@ -9,7 +10,7 @@ inline const catalog& sample_catalog() {
       {{"audit", definition{{component::apiserver}}},
        {"port", definition{{component::ingress}, "80"}},
        {"token", definition{{component::cloud_controller}, "", true, true}}},
-      [](const std::string&, const std::string& value) -> tl::expected<std::string, std::string> {
+      [](const std::string&, const std::string& value) -> error_or<std::string> {
         if (value == "invalid") return tl::unexpected<std::string>("not valid");
         return value;
       },

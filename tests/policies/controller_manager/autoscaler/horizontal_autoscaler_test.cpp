@@ -20,7 +20,7 @@ struct scene {
              "{'cpu':'1'}}}]},'status':{'phase':'Running','startTime':'2020-01-01T00:00:00Z','conditions':[{'type':"
              "'Ready','status':'True','lastTransitionTime':'2020-01-01T00:00:00Z'}]}}")};
   std::vector<api::object_ptr> metrics;
-  std::vector<adapter_answer> answers{
+  std::vector<error_or<api::object_ptr>> answers{
       nullptr, tl::unexpected<std::string>("no custom metrics API (custom.metrics.k8s.io) registered")};
   std::vector<std::string> rivals;
   autoscaler_memory memory;

@@ -25,7 +25,7 @@ struct node_approval : testing::Test {
                                "'usages':['digital signature','{} auth']}}}}",
                                user, serving ? kubelet_serving_signer : kubelet_client_signer,
                                serving ? "server" : "client")));
-    const certificate_maker maker{[&](auto&) { return tl::expected<certificate_wish, std::string>(wish); }, {}, {}};
+    const certificate_maker maker{[&](auto&) { return error_or<certificate_wish>(wish); }, {}, {}};
     const auto p = plan_node_approval(
         {w.table(signing_requests_type), w.table(nodes), w.table(service_cidrs), members, reserved, maker}, {"", "r"},
         w.now);

@@ -15,8 +15,8 @@ struct signing_request : testing::Test {
   world w;
   certificate_wish wish{"jane", {"team"}, {}};
   std::string made; ///< what was asked for last
-  certificate_maker maker{[this](auto&) { return tl::expected<certificate_wish, std::string>(wish); },
-                          [this](auto& request, auto& use, auto lifetime) -> tl::expected<std::string, std::string> {
+  certificate_maker maker{[this](auto&) { return error_or<certificate_wish>(wish); },
+                          [this](auto& request, auto& use, auto lifetime) -> error_or<std::string> {
                             made = fmt::format("{} {} {} {} h", request, use.usages, use.extended,
                                                std::chrono::duration_cast<std::chrono::hours>(lifetime).count());
                             return "CERTIFICATE";

@@ -4,7 +4,7 @@
 namespace troupe::policies::chaos {
 namespace {
 
-tl::expected<order, std::string> read(const char* text) { return read_order(api::json::parse(text).as_object()); }
+error_or<order> read(const char* text) { return read_order(api::json::parse(text).as_object()); }
 
 TEST(read_order, takes_what_a_node_can_do_to_itself) {
   struct good {

@@ -10,7 +10,7 @@ using cluster::component_set;
 
 constexpr shape random_shape{.control_plane = 3, .workers = 3, .random_placement = true};
 
-tl::expected<scenario, std::string> parse_scenario(const std::string& fields) {
+error_or<scenario> parse_scenario(const std::string& fields) {
   return read_scenario(api::json::parse(R"({"name": "test", )" + fields + "}").as_object());
 }
 

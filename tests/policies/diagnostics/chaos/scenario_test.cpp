@@ -7,7 +7,7 @@ namespace {
 
 namespace json = api::json;
 
-tl::expected<scenario, std::string> read(const char* text) { return read_scenario(json::parse(text).as_object()); }
+error_or<scenario> read(const char* text) { return read_scenario(json::parse(text).as_object()); }
 
 TEST(read_scenario, reads_every_field) {
   auto s = read(R"({"name":"n","description":"d","cluster":{"controlPlane":1,"workers":2},"run":"10s","ready":"20s",

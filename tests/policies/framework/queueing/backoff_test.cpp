@@ -8,7 +8,7 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(backoff, doubles_from_5_ms_to_1000_s) {
-  backoff<int> delays;
+  keyed_backoff<int> delays;
   for (auto expected : {5ms, 10ms, 20ms, 40ms}) EXPECT_EQ(delays.next(1), expected);
   for (int i = 0; i < 100; ++i) EXPECT_LE(delays.next(1), 1000s);
   EXPECT_EQ(delays.next(1), 1000s);
@@ -16,7 +16,7 @@ TEST(backoff, doubles_from_5_ms_to_1000_s) {
 }
 
 TEST(backoff, keys_fail_independently_and_success_forgets) {
-  backoff<int> delays(1s, 3s);
+  keyed_backoff<int> delays(1s, 3s);
   EXPECT_EQ(delays.next(1), 1s);
   EXPECT_EQ(delays.next(1), 2s);
   EXPECT_EQ(delays.next(2), 1s);

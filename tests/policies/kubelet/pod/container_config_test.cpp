@@ -4,7 +4,7 @@
 namespace troupe::policies::node {
 namespace {
 
-or_text<oci::container_config> make(std::string_view spec, container_inputs in = {}) {
+error_or<oci::container_config> make(std::string_view spec, container_inputs in = {}) {
   auto pod = make_pod(spec);
   return container_config_of(*pod, container_named(*pod, "app"), std::move(in));
 }

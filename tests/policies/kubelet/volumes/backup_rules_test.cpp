@@ -4,7 +4,7 @@
 namespace troupe::policies::node {
 namespace {
 
-tl::expected<pod_backup_rules, std::string> backup_rules_with(const std::string& name, const char* value) {
+error_or<pod_backup_rules> backup_rules_with(const std::string& name, const char* value) {
   auto pod = api::parse_or_empty(R"({"spec":{"containers":[{"name":"db"},{"name":"proxy"}]}})");
   api::set_at(pod, {"metadata", "annotations", "troupe.dev/backup-" + name}, value);
   return backup_rules_of(pod);

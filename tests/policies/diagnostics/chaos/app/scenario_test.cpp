@@ -4,7 +4,7 @@
 namespace troupe::policies::chaos::app {
 namespace {
 
-tl::expected<scenario, std::string> parse_app(const std::string& faults,
+error_or<scenario> parse_app(const std::string& faults,
                                               const std::string& checks = "{command: 'true'}") {
   return read_scenario(*documents::document::read("name: test\napp: {namespace: shop}\nfaults: [" + faults +
                                                   "]\nchecks: [" + checks + "]"));
