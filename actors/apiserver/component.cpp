@@ -32,13 +32,18 @@ std::optional<supervisor::child_spec> cache_child(const environment_ptr& env,
   return child_of(role, watch_cache::watch_cache, std::move(config), directory);
 }
 
+using cache_reaper_actor = caf::typed_actor<
+    /// The resource types have changed.
+    caf::reacts_to<changed_atom, types::type_set>>;
+
 struct cache_reaper_state {
   static inline const char* name = "cache_reaper";
 };
 
 /// Keeps the supervisor of caches and informers in step with the resource types.
-caf::behavior cache_reaper(stateful<cache_reaper_state>* self, const directory::directory_actor& directory,
-                           const weak_handle<>& owner, caf::actor_id owner_id) {
+cache_reaper_actor::behavior_type cache_reaper(stateful<cache_reaper_state, cache_reaper_actor::base>* self,
+                                               const directory::directory_actor& directory,
+                                               const weak_handle<>& owner, caf::actor_id owner_id) {
   // Watchers of a deleted type have this long to receive its last events.
   static constexpr caf::timespan grace = std::chrono::seconds(10);
   dependencies(self, directory).subscribe(roles::resource_types);
@@ -49,10 +54,7 @@ caf::behavior cache_reaper(stateful<cache_reaper_state>* self, const directory::
         if (!caches) return;
         for (auto prefix : {cache_prefix, informer_prefix})
           self->send(directory, make_atom::value, std::string(prefix), caches);
-        self->delayed_send(self, grace, tick_atom::value);
-      },
-      [=](tick_atom) {
-        if (auto caches = owner.lock()) self->send(caches, remove_atom::value);
+        self->after("remove_caches", grace, [self, owner] { self->send_untyped(owner.lock(), remove_atom::value); });
       },
   };
 }

@@ -305,7 +305,7 @@ std::shared_ptr<const std::string> filter_chain::release_when_sent(const std::sh
                                                                    const callback& release_seats) {
   const auto timer = env_.start_timer(send_timeout, release_seats);
   return {body.get(), [body, worker = weak_handle<worker_actor>(env_.self()), timer](const std::string*) {
-            worker.notify(retry_atom::value, timer);
+            worker.notify(body_sent_atom::value, timer);
           }};
 }
 

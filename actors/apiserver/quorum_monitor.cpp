@@ -16,7 +16,7 @@ struct quorum_monitor_state {
   store::quorum_probe quorum;
 };
 
-void check_quorum(stateful<quorum_monitor_state>* self) {
+void check_quorum(stateful<quorum_monitor_state, task_actor::base>* self) {
   auto& state = self->state;
   auto problem = store::quorum_problem(0);
   problem.cause = "this API server cannot reach a quorum of the store, so it can serve neither writes nor watches";
@@ -27,20 +27,21 @@ void check_quorum(stateful<quorum_monitor_state>* self) {
   else
     problems.clear_all(problem.reason);
   state.quorum.tick(self->core(), state.member);
-  self->delayed_send(self, store::quorum_probe::interval, tick_atom::value);
+  self->after("check_quorum", store::quorum_probe::interval, [self] { check_quorum(self); });
 }
 
-caf::behavior quorum_monitor(stateful<quorum_monitor_state>* self, const directory::directory_actor& directory) {
+task_actor::behavior_type quorum_monitor(stateful<quorum_monitor_state, task_actor::base>* self,
+                                         const directory::directory_actor& directory) {
   dependencies(self, directory).bind(roles::store_shard(0), self->state.member);
   tell_state(self, [self] { return api::json::object{{"quorumLost", self->state.quorum.lost()}}; });
-  self->delayed_send(self, store::quorum_probe::interval, tick_atom::value);
-  return {[self](tick_atom) { check_quorum(self); }};
+  self->after("check_quorum", store::quorum_probe::interval, [self] { check_quorum(self); });
+  return no_messages();
 }
 
 } // namespace
 
 caf::actor spawn_quorum_monitor(caf::local_actor& parent, const directory::directory_actor& directory) {
-  return parent.spawn(quorum_monitor, directory);
+  return any_actor(parent.spawn(quorum_monitor, directory)).handle();
 }
 
 } // namespace troupe::actors::apiserver

@@ -83,7 +83,7 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
         parts->stores.set_map(map);
         parts->report_missing_secret(*map);
       },
-      [parts](retry_atom, std::uint64_t timer) { parts->env.fire(timer); },
+      [parts](body_sent_atom, std::uint64_t timer) { parts->env.fire(timer); },
   };
 }
 

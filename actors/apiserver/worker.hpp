@@ -10,6 +10,8 @@
 
 namespace troupe::actors::apiserver {
 
+using body_sent_atom = caf::atom_constant<caf::atom("body_sent")>;
+
 /// The API, plus the messages that a worker receives from its own process.
 using worker_actor = apiserver_actor::extend<
     /// An HTTP request. The response goes to its responder.
@@ -18,8 +20,8 @@ using worker_actor = apiserver_actor::extend<
     caf::reacts_to<changed_atom, shared<informer::update>>,
     /// From the shards actor.
     caf::reacts_to<changed_atom, shared<shards::shard_map>>,
-    /// A timer of `worker_env` has expired.
-    caf::reacts_to<retry_atom, std::uint64_t>>;
+    /// A long response has been sent. Fires the timer of `worker_env` that releases its seats.
+    caf::reacts_to<body_sent_atom, std::uint64_t>>;
 
 struct worker_parts;
 

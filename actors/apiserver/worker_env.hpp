@@ -40,7 +40,7 @@ public:
   /// Returns the ID of the timer.
   std::uint64_t start_timer(caf::timespan delay, callback then) {
     timers_.emplace(++last_timer_, std::move(then));
-    self_.delayed_send(&self_, delay, retry_atom::value, last_timer_);
+    self_.after("request_timer", delay, [this, timer = last_timer_] { fire(timer); });
     return last_timer_;
   }
   /// Runs a timer's callback, unless it has already run.

@@ -38,11 +38,18 @@ std::shared_ptr<const node_figures> parse(const std::string& sender, const std::
   return out;
 }
 
+using read_usage_atom = caf::atom_constant<caf::atom("read_usage")>;
+
+using usage_reader_actor = caf::typed_actor<
+    /// Responds with the kubelet's report, and exits.
+    caf::replies_to<read_usage_atom>::with<std::string>>;
+
 struct usage_reader_state {
   static inline const char* name = "usage_reader";
+  using self_pointer = stateful<usage_reader_state, usage_reader_actor::base>*;
 };
 
-task<> read_usage(stateful<usage_reader_state>* self, directory::directory_actor directory, std::string node,
+task<> read_usage(usage_reader_state::self_pointer self, directory::directory_actor directory, std::string node,
                   collector_config config, response_promise<std::string> promise) {
   try {
     const auto target =
@@ -57,10 +64,11 @@ task<> read_usage(stateful<usage_reader_state>* self, directory::directory_actor
 
 /// Reads the usage of one node. It keeps the address of the collector, which knows the usage of all nodes, from
 /// kubelets.
-caf::behavior usage_reader(stateful<usage_reader_state>* self, const directory::directory_actor& directory,
-                           const std::string& node, const collector_config& config) {
+usage_reader_actor::behavior_type usage_reader(usage_reader_state::self_pointer self,
+                                               const directory::directory_actor& directory, const std::string& node,
+                                               const collector_config& config) {
   tell_state(self, [node] { return json::object{{"node", node}}; });
-  return {[=](run_atom) -> caf::result<std::string> {
+  return {[=](read_usage_atom) -> caf::result<std::string> {
     const auto promise = self->make_promise<std::string>();
     start_task(read_usage(self, directory, node, config, promise));
     return promise;
@@ -92,9 +100,9 @@ task<> collector_state::add_usage(const std::string& node, figures& all) {
 
 task<> collector_state::refresh(std::string node) {
   nodes[node].asked = self->clock().now();
-  const caf::actor reader = self->spawn(usage_reader, directory, node, config);
+  const auto reader = self->spawn(usage_reader, directory, node, config);
   const auto timeout = 2 * (config.find_timeout + config.node_timeout);
-  const auto text = co_await self->request(reader, timeout, run_atom::value).as<std::string>().or_error();
+  const auto text = co_await self->request(reader, timeout, read_usage_atom::value).or_error();
   auto usage = text ? parse(node, *text) : nullptr;
   if (text && !usage)
     node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object of at most 4 MiB");

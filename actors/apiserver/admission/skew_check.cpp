@@ -4,8 +4,8 @@
 
 namespace troupe::actors::apiserver {
 
-task<std::string> skew_check::find_obstacle() {
-  if (env_.steady_now() < upgraded_until_) co_return std::string();
+task<error_or<>> skew_check::check_versions() {
+  if (env_.steady_now() < upgraded_until_) co_return error_or<>();
   if (!stores_.first()) throw status_error{api::service_unavailable("the store is not available; retry in a moment")};
   store::mvcc::range_request request;
   request.keys = store::mvcc::key_range::prefix(std::string(policies::cluster::node_records_prefix));
@@ -14,17 +14,19 @@ task<std::string> skew_check::find_obstacle() {
   std::vector<policies::cluster::node_record> hosts;
   for (const auto& entry : found->kvs) {
     auto host = policies::cluster::decode_node_record(*entry->value);
-    if (!host) co_return fmt::format("the version in {} is unreadable: {}", entry->key, host.error());
+    if (!host) co_return failure(fmt::format("the version in {} is unreadable", entry->key), host.error());
     hosts.push_back(std::move(*host));
   }
   auto obstacle = policies::pipeline::skew_obstacle(hosts);
-  if (obstacle.empty()) upgraded_until_ = env_.steady_now() + std::chrono::seconds(2);
-  co_return obstacle;
+  if (!obstacle.empty()) co_return failure(obstacle);
+  upgraded_until_ = env_.steady_now() + std::chrono::seconds(2);
+  co_return error_or<>();
 }
 
 task<> skew_check::admit(operation& op, std::string name, std::vector<policies::pipeline::newer_feature> features) {
-  const auto obstacle = co_await find_obstacle();
-  if (obstacle.empty()) co_return;
+  const auto upgraded = co_await check_versions();
+  if (upgraded) co_return;
+  const auto& obstacle = upgraded.error();
   for (const auto& feature : features) {
     if (feature.is_rejected)
       throw status_error{api::forbidden(op.type->storage, name,

@@ -2,6 +2,7 @@
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/store_client.hpp"
 #include "policies/apiserver/pipeline/version_skew.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -13,7 +14,7 @@ public:
   task<> admit(operation& op, std::string name, std::vector<policies::pipeline::newer_feature> features);
 
 private:
-  task<std::string> find_obstacle();
+  task<error_or<>> check_versions();
 
   worker_env& env_;
   const store_client& stores_;

@@ -35,7 +35,7 @@ std::string next_id() {
 void journal::add(policies::audit::event e) {
   ++noted_;
   auto size = size_of(e);
-  caf::actor wake;
+  writer_actor wake;
   {
     const std::lock_guard lock(mutex_);
     if (bytes_ + size > most_) {
@@ -46,15 +46,15 @@ void journal::add(policies::audit::event e) {
     if (waiting_.empty()) wake = writer_;
     waiting_.push_back(std::move(e));
   }
-  if (wake) actors::notify(wake, tick_atom::value);
+  if (wake) actors::notify(wake, flush_atom::value);
 }
 
-void journal::serve(const caf::actor& writer) {
+void journal::serve(const writer_actor& writer) {
   {
     const std::lock_guard lock(mutex_);
     writer_ = writer;
   }
-  if (writer) actors::notify(writer, tick_atom::value);
+  if (writer) actors::notify(writer, flush_atom::value);
 }
 
 std::vector<policies::audit::event> journal::take() {

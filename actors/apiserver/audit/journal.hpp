@@ -3,13 +3,20 @@
 #include "net/http/responder.hpp"
 #include "policies/apiserver/audit/event.hpp"
 #include <atomic>
-#include <caf/actor.hpp>
+#include <caf/atom.hpp>
+#include <caf/typed_actor.hpp>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <vector>
 
 namespace troupe::actors::audit {
+
+using flush_atom = caf::atom_constant<caf::atom("flush")>;
+
+using writer_actor = caf::typed_actor<
+    /// Takes the events that wait in the journal, and writes them.
+    caf::reacts_to<flush_atom>>;
 
 /// Between the requests of a process and the writer of its log: events wait here, up to a bound. Thread safe, and never
 /// blocks who adds one.
@@ -25,8 +32,8 @@ public:
   [[nodiscard]] api::time_point now() const { return env_->now(); }
 
   void add(policies::audit::event e);
-  /// Who writes from now on; it gets `tick_atom` when there is something, and takes it.
-  void serve(const caf::actor& writer);
+  /// Sets the actor that is notified of new events. It may be null.
+  void serve(const writer_actor& writer);
   [[nodiscard]] std::vector<policies::audit::event> take();
   /// Events that could not be written.
   void failed(std::uint64_t events) noexcept { lost_ += events; }
@@ -43,7 +50,7 @@ private:
   std::mutex mutex_;
   std::vector<policies::audit::event> waiting_; // guarded by mutex_, as are the next two
   std::size_t bytes_ = 0;
-  caf::actor writer_;
+  writer_actor writer_;
 };
 using journal_ptr = std::shared_ptr<journal>;
 

@@ -1,10 +1,8 @@
 #include "actors/apiserver/audit/writer.hpp"
-#include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "net/owned/directory.hpp"
 #include <cerrno>
-#include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
@@ -18,8 +16,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-auto failure(std::string_view what, const std::string& path) {
-  return tl::make_unexpected(fmt::format("{} {}: {}", what, path, std::strerror(errno)));
+auto log_file_failure(std::string_view action, const std::string& path) {
+  const int number = errno;
+  return failure(error::from_errno(fmt::format("{} {}", action, path), number));
 }
 
 constexpr std::size_t batch_max = 1 << 20; ///< bytes that are written together
@@ -47,12 +46,12 @@ error_or<> log_file::open() {
   if (!folder.empty() && !fs::exists(folder, error) && fs::create_directories(folder, error))
     if (!net::owned::directory(folder).set_mode(0700)) spdlog::warn("audit: cannot_restrict path={}", folder.string());
   fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  if (fd_ < 0) return failure("open", path_);
+  if (fd_ < 0) return log_file_failure("open", path_);
   struct stat found{};
-  if (fstat(fd_, &found) != 0) return failure("read", path_);
+  if (fstat(fd_, &found) != 0) return log_file_failure("read", path_);
   // One that was there may be open to others; a device or a pipe is what its owner made it.
   if (S_ISREG(found.st_mode) && (found.st_mode & 0077) != 0 && fchmod(fd_, 0600) != 0)
-    return failure("restrict the permissions of", path_);
+    return log_file_failure("restrict the permissions of", path_);
   size_ = static_cast<std::uint64_t>(found.st_size);
   return {};
 }
@@ -66,7 +65,7 @@ error_or<> log_file::write(std::string_view lines, api::time_point now) {
   while (!lines.empty()) {
     auto written = ::write(fd_, lines.data(), lines.size());
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return failure("write", path_);
+    if (written < 0) return log_file_failure("write", path_);
     size_ += static_cast<std::uint64_t>(written);
     lines.remove_prefix(static_cast<std::size_t>(written));
   }
@@ -77,7 +76,7 @@ error_or<> log_file::put_aside(api::time_point now) {
   auto folder = fs::path(path_).parent_path();
   auto old = folder / policies::audit::backup_name(fs::path(path_).filename().string(), now);
   close();
-  if (rename(path_.c_str(), old.c_str()) != 0 && errno != ENOENT) return failure("rotate", path_);
+  if (rename(path_.c_str(), old.c_str()) != 0 && errno != ENOENT) return log_file_failure("rotate", path_);
   remove_outdated(now);
   return open();
 }
@@ -132,7 +131,7 @@ void writer_state::write() {
   told_at = now;
 }
 
-caf::behavior writer(writer_state::self_pointer self, journal_ptr from, std::shared_ptr<line_sink> to) {
+writer_actor::behavior_type writer(writer_state::self_pointer self, journal_ptr from, std::shared_ptr<line_sink> to) {
   auto& s = self->state;
   s.from = std::move(from);
   s.to = std::move(to);
@@ -144,7 +143,7 @@ caf::behavior writer(writer_state::self_pointer self, journal_ptr from, std::sha
   });
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](tick_atom) { self->state.write(); },
+      [=](flush_atom) { self->state.write(); },
   };
 }
 

@@ -43,7 +43,7 @@ private:
 /// nobody waits for it.
 struct writer_state {
   static inline const char* name = "audit";
-  using self_pointer = stateful<writer_state>*;
+  using self_pointer = stateful<writer_state, writer_actor::base>*;
   explicit writer_state(self_pointer s) : self(s) {}
   void write();
 
@@ -55,6 +55,6 @@ struct writer_state {
 };
 
 /// `writer(self, from, to)`.
-caf::behavior writer(writer_state::self_pointer self, journal_ptr from, std::shared_ptr<line_sink> to);
+writer_actor::behavior_type writer(writer_state::self_pointer self, journal_ptr from, std::shared_ptr<line_sink> to);
 
 } // namespace troupe::actors::audit

@@ -11,6 +11,7 @@
 #include "policies/framework/election/term.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
@@ -331,11 +332,10 @@ task<> committer::fence_after_write(std::string lease, bool reports) {
 
 /// Ends when this server has loaded the CRDs up to `revision`, or after about two seconds.
 task<> committer::await_definitions(std::int64_t revision) {
-  caf::timespan backoff = std::chrono::microseconds(250);
-  while (env_.types()->revision() < revision && backoff <= std::chrono::seconds(1)) {
-    co_await env_.sleep(backoff);
-    backoff *= 2;
-  }
+  constexpr caf::timespan first_delay = std::chrono::microseconds(250), longest_delay = std::chrono::seconds(1);
+  constexpr int attempts = 12;
+  for (int attempt = 0; attempt < attempts && env_.types()->revision() < revision; ++attempt)
+    co_await env_.sleep(policies::queueing::backoff_delay(first_delay, longest_delay, attempt));
 }
 
 /// Waits briefly if the error can come from a move of the type, and throws otherwise.

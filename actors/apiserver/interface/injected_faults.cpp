@@ -55,7 +55,7 @@ std::chrono::milliseconds injected_faults::delay_of(std::string_view webhook) {
   return delay;
 }
 
-void injected_faults::add_watch(std::string user, const caf::actor& session) {
+void injected_faults::add_watch(std::string user, const droppable_watch_actor& session) {
   const std::scoped_lock lock(mutex_);
   watches_.emplace_back(std::move(user), session);
   if (watches_.size() < prune_at_) return;

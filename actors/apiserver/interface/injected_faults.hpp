@@ -10,6 +10,10 @@
 
 namespace troupe::actors::apiserver {
 
+using droppable_watch_actor = caf::typed_actor<
+    /// Ends the watch.
+    caf::reacts_to<stop_atom>>;
+
 /// The faults that a chaos test injects into this API server. Only a node with `--allow-chaos` has this object.
 /// Thread-safe.
 class injected_faults {
@@ -29,14 +33,14 @@ public:
   [[nodiscard]] std::optional<api::status> rejection_of(const call& request, std::uint64_t random);
   [[nodiscard]] std::chrono::milliseconds delay_of(std::string_view webhook);
   /// The session gets a `stop_atom` when its user's watches are dropped.
-  void add_watch(std::string user, const caf::actor& session);
+  void add_watch(std::string user, const droppable_watch_actor& session);
 
 private:
   std::vector<std::shared_ptr<fault>> active();
 
   std::mutex mutex_;
   std::vector<std::weak_ptr<fault>> faults_;
-  std::vector<std::pair<std::string, weak_handle<>>> watches_;
+  std::vector<std::pair<std::string, weak_handle<droppable_watch_actor>>> watches_;
   std::size_t prune_at_ = 0;
 };
 

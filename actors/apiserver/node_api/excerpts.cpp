@@ -70,9 +70,19 @@ const std::vector<recipe>& recipes() {
   return all;
 }
 
+using excerpts_actor = caf::typed_actor<
+    /// Subscribes the actor, as with an informer. The node name is ignored.
+    caf::reacts_to<watch_atom, caf::actor, std::string>,
+    /// Responds with the revision once all sources are up to date.
+    caf::replies_to<read_atom, std::int64_t>::with<std::int64_t>,
+    /// Objects of a source have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// The resource types have changed.
+    caf::reacts_to<changed_atom, types::type_set>>;
+
 struct excerpts_state {
   static inline const char* name = "excerpts";
-  using self_pointer = stateful<excerpts_state>*;
+  using self_pointer = stateful<excerpts_state, excerpts_actor::base>*;
   explicit excerpts_state(self_pointer s) : self(s) {}
 
   void follow(const api::group_resource& type);
@@ -94,7 +104,7 @@ struct excerpts_state {
   directory::directory_actor directory;
   const recipe* how = nullptr;
   std::optional<ingress::gateway_copies> gateways;       ///< among the served ingresses
-  bool gateways_due = false;                             ///< a message to remake them is under way
+  bool gateways_due = false;                             ///< A call of `remake_gateways` is scheduled.
   bool greeted = false;                                  ///< all sources have been seen, and subscribers told
   std::vector<informer::dated_informer_actor> informers; ///< of the sources
   source_tables from;
@@ -179,7 +189,11 @@ void excerpts_state::changed(const informer::update& u) {
   if (gateways) {
     gateways->changed(u);
     // Changes come in bursts: all that wait in the mailbox make one round.
-    if (gateways->stale() && !std::exchange(gateways_due, true)) self->send(self, run_atom::value);
+    if (gateways->stale() && !std::exchange(gateways_due, true))
+      self->defer("update_gateways", [this] {
+        gateways_due = false;
+        remake_gateways();
+      });
   }
   if (source == from.size()) return;
   informer::apply(from[source], u);
@@ -226,7 +240,10 @@ task<> excerpts_state::confirm_deletion(api::object_key key) {
     spdlog::debug("excerpts: certificate_retained secret={} error=\"{}\"", key.text(), error.what());
   }
   if (certificates.find(key) != retained) co_return;
-  if (!deleted) co_return self->delayed_send(self, interval, retry_atom::value, key.ns, key.name);
+  if (!deleted) {
+    self->after("confirm_deletion", interval, [this, key] { start_task(confirm_deletion(key)); });
+    co_return;
+  }
   certificates.release(key);
   changed({{"", "secrets"}, false, 0, {{retained, {}}}, certificates.secrets()});
 }
@@ -284,8 +301,8 @@ task<std::int64_t> excerpts_state::read() {
   co_return revision;
 }
 
-caf::behavior excerpts(excerpts_state::self_pointer self, const directory::directory_actor& directory,
-                       const api::group_resource& type) {
+excerpts_actor::behavior_type excerpts(excerpts_state::self_pointer self, const directory::directory_actor& directory,
+                                       const api::group_resource& type) {
   auto& s = self->state;
   s.how = &*std::ranges::find(recipes(), type, &recipe::type);
   s.directory = directory;
@@ -301,7 +318,8 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
   });
   for (auto& source : s.how->sources)
     s.follow(source);
-  directory::offer(directory, roles::informer_of(type.text()), self);
+  // The handle is untyped, because the role's interface also has the messages that feed a real informer.
+  directory::offer(directory, roles::informer_of(type.text()), self->core().subscriber());
   tell_state(self, [self] {
     auto& state = self->state;
     return api::json::object{{"type", state.how->type.text()},
@@ -319,14 +337,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
       [self](changed_atom, const shared<informer::update>& u) {
         u->type == api::group_resource{"", "secrets"} ? self->state.secrets_changed(*u) : self->state.changed(*u);
       },
-      [self](retry_atom, const std::string& ns, const std::string& secret) {
-        start_task(self->state.confirm_deletion({ns, secret}));
-      },
       [self](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
-      [self](run_atom) {
-        self->state.gateways_due = false;
-        self->state.remake_gateways();
-      },
   };
 }
 
@@ -344,7 +355,7 @@ bool is_excerpt(const api::group_resource& type) {
 
 caf::actor spawn_excerpts(caf::local_actor& parent, const directory::directory_actor& directory,
                           const api::group_resource& type) {
-  return parent.spawn(excerpts, directory, type);
+  return any_actor(parent.spawn(excerpts, directory, type)).handle();
 }
 
 } // namespace troupe::actors::node_api

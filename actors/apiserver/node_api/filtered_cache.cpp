@@ -105,7 +105,7 @@ void filtered_cache_state::send_checksums() {
   for (auto& s : subscriptions)
     if (s.where.is_all() && s.sent >= (events.empty() ? oldest : events.back()->revision))
       send(s, watch_cache::checksum_batch(s.id, policies::checksum_of(objects)));
-  self->delayed_send(self, policies::cache_check_delay(interval, config.node), tick_atom::value);
+  self->after("send_checksums", policies::cache_check_delay(interval, config.node), [this] { send_checksums(); });
 }
 
 void filtered_cache_state::when_reached(std::int64_t at_least, std::function<void()> serve, on_failure fail) {
@@ -192,7 +192,6 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
         self->state.credit(id, subscriber.address(), batches);
       },
       [=](event_atom, const shared<store::event_batch>&) {},
-      [=](tick_atom) { self->state.send_checksums(); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
   };
 }

@@ -28,10 +28,20 @@ sight sight_of(const policies::cluster::cache_grant& grant) {
   return grant.type == "pods" ? sight::own_pods : sight::by_reference;
 }
 
+using node_api_actor = caf::typed_actor<
+    /// The link reports the node's components, as text.
+    caf::reacts_to<changed_atom, std::string>,
+    /// The resource types have changed.
+    caf::reacts_to<changed_atom, types::type_set>,
+    /// Nodes have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// The members of the cluster have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 /// The node never receives a message from this actor, so it cannot address it.
 struct node_api_state {
   static inline const char* name = "node_api";
-  using self_pointer = stateful<node_api_state>*;
+  using self_pointer = stateful<node_api_state, node_api_actor::base>*;
   explicit node_api_state(self_pointer s) : self(s) {}
   ~node_api_state() {
     for (const auto& [role, actor] : offered)
@@ -61,7 +71,7 @@ struct node_api_state {
   shared<node_list> members; ///< Null until the membership has reported
   component_set assigned;
   std::shared_ptr<std::atomic<component_set>> granted = std::make_shared<std::atomic<component_set>>();
-  std::uint64_t changes = 0; ///< Identifies the timer of the last assignment
+  actor_timer revoke_timer{self->core(), "revoke_components", [this] { grant(assigned); }};
   std::map<std::string, caf::actor> offered;
   std::set<std::string> cache_roles;
   std::set<std::uint64_t> presences;                      ///< The nodes whose presence is relayed
@@ -73,8 +83,8 @@ struct node_api_state {
 
 void node_api_state::assign(component_set components) {
   assigned = components;
-  ++changes;
-  if (!assigned.has_all(granted->load())) self->delayed_send(self, config.revoke_delay, tick_atom::value, changes);
+  revoke_timer.cancel();
+  if (!assigned.has_all(granted->load())) revoke_timer.start(config.revoke_delay);
   grant(assigned | granted->load());
 }
 
@@ -101,7 +111,7 @@ void node_api_state::on_down(const caf::actor_addr& actor) {
   const auto found = std::ranges::find_if(offered, [&](const auto& each) { return each.second.address() == actor; });
   if (found == offered.end()) return;
   replace(std::string(found->first), {});
-  self->delayed_send(self, restart_delay, restart_atom::value);
+  self->after("restart_proxies", restart_delay, [this] { restart(); });
 }
 
 /// Without a quorum, the offers are withdrawn, so that the node switches to another control-plane host.
@@ -111,7 +121,7 @@ void node_api_state::restart() {
   replace(roles::api_server.name(), {});
   for (const auto& role : std::exchange(cache_roles, {}))
     replace(role, {});
-  self->delayed_send(self, restart_delay, restart_atom::value);
+  self->after("restart_proxies", restart_delay, [this] { restart(); });
 }
 
 void node_api_state::offer_caches() {
@@ -202,8 +212,9 @@ void node_api_state::replace(const std::string& role, const any_actor& provider)
   if (before) caf::anon_send_exit(before.mapped(), caf::exit_reason::user_shutdown);
 }
 
-caf::behavior node_api(node_api_state::self_pointer self, const directory::directory_actor& directory,
-                       const std::string& node, const offer_function& offer, const node_api_config& config) {
+node_api_actor::behavior_type node_api(node_api_state::self_pointer self, const directory::directory_actor& directory,
+                                       const std::string& node, const offer_function& offer,
+                                       const node_api_config& config) {
   auto& s = self->state;
   s.directory = directory;
   s.node = node;
@@ -217,10 +228,6 @@ caf::behavior node_api(node_api_state::self_pointer self, const directory::direc
   });
   return {
       [&s](changed_atom, const std::string& components) { s.assign(policies::cluster::known_components(components)); },
-      [&s](restart_atom) { s.restart(); },
-      [&s](tick_atom, std::uint64_t change) {
-        if (change == s.changes) s.grant(s.assigned);
-      },
       [&s](changed_atom, const types::type_set& set) {
         s.types = set.types;
         s.knows_types = set.types->complete();
@@ -239,7 +246,7 @@ caf::behavior node_api(node_api_state::self_pointer self, const directory::direc
 
 caf::actor spawn_node_api(caf::actor_system& system, const directory::directory_actor& directory,
                           const std::string& node, offer_function offer, const node_api_config& config) {
-  return system.spawn(node_api, directory, node, std::move(offer), config);
+  return any_actor(system.spawn(node_api, directory, node, std::move(offer), config)).handle();
 }
 
 } // namespace troupe::actors::node_api

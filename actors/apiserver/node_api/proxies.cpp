@@ -231,7 +231,6 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       },
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},
-      [=](tick_atom) {},
       [=](list_atom, std::uint64_t position) { return self->respond_with(self->state.list_page(position)); },
   };
 }

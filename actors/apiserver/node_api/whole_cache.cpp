@@ -119,7 +119,6 @@ watch_cache_actor::behavior_type whole_cache(whole_cache_state::self_pointer sel
         actors::notify(s.cache, credit, id, subscriber, std::min(batches, s.config.limits.credit_max));
       },
       [](event_atom, const shared<store::event_batch>&) {},
-      [](tick_atom) {},
   };
 }
 

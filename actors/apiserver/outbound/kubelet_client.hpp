@@ -39,7 +39,11 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::io_task)
 
 namespace troupe::actors::outbound {
 
-/// Runs `action` in an actor that handles `io_task`, unless that actor has stopped.
-void run_in(const weak_handle<>& actor, std::function<void()> action);
+using io_task_actor = caf::typed_actor<
+    /// Runs the task.
+    caf::reacts_to<io_task>>;
+
+/// Runs `action` in the actor, unless it has stopped.
+void run_in(const weak_handle<io_task_actor>& actor, std::function<void()> action);
 
 } // namespace troupe::actors::outbound

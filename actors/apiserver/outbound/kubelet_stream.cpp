@@ -21,7 +21,7 @@ void kubelet_stream_state::open(const kubelet_connection& to, untyped_promise pr
   opened_ = std::move(promise);
   if (http_) return;
   http_ = to.client(wanted.pod.empty() ? wanted.port : std::uint16_t{0});
-  http_->upgrade(kubelet_request_for(wanted), [this, to, me = weak_handle<>(self)](const auto& result) {
+  http_->upgrade(kubelet_request_for(wanted), [this, to, me = weak_handle<io_task_actor>(self)](const auto& result) {
     run_in(me, [this, to, result] { connected(to, result); });
   });
 }
@@ -33,9 +33,9 @@ void kubelet_stream_state::connected(const kubelet_connection& to,
     return self->quit();
   }
   link_ = result->stream;
-  link_->on_drained([this, me = weak_handle<>(self)] {
+  link_->on_drained([this, me = weak_handle<io_task_actor>(self)] {
     run_in(me, [this] {
-      if (owed_ > 0 && link_->pending() == 0) self->send(peer, credit_atom::value, std::exchange(owed_, 0));
+      if (owed_ > 0 && link_->pending() == 0) self->send_untyped(peer, credit_atom::value, std::exchange(owed_, 0));
     });
   });
   if (wanted.what == streams::kind::logs || wanted.pod.empty())
@@ -47,7 +47,7 @@ void kubelet_stream_state::connected(const kubelet_connection& to,
 
 void kubelet_stream_state::start_spdy() {
   using streams::channel;
-  const auto me = weak_handle<>(self);
+  const auto me = weak_handle<io_task_actor>(self);
   const auto ended = [this, me](net::spdy::stream_id id) { run_in(me, [this, id] { stream_ended(id); }); };
   spdy_ = net::spdy::session::open(link_, net::spdy::role::client);
   spdy_->start({.on_data =
@@ -85,7 +85,7 @@ void kubelet_stream_state::start_spdy() {
 void kubelet_stream_state::start_plain(const net::http::headers& response) {
   using net::http::h1::framing;
   body_ = {response.has_token("transfer-encoding", "chunked") ? framing::chunked : framing::until_close, 0};
-  const auto me = weak_handle<>(self);
+  const auto me = weak_handle<io_task_actor>(self);
   link_->start(
       [this, me, link = std::weak_ptr(link_)](std::string_view bytes) {
         pause_link(link);
@@ -132,14 +132,14 @@ void kubelet_stream_state::flush() {
   for (; !output_.empty() && credit_ >= std::ssize(output_.front().second); output_.pop_front()) {
     auto& [to, bytes] = output_.front();
     credit_ -= std::ssize(bytes);
-    self->send(peer, data_atom::value, to, std::move(bytes));
+    self->send_untyped(peer, data_atom::value, to, std::move(bytes));
   }
   if (!output_.empty() || !link_) return;
   if (!ended_) return link_->resume();
   // If `status` stays open, the client's end reports that the output may be incomplete.
   if (!failed_) {
-    if (!status_.empty()) self->send(peer, data_atom::value, streams::channel::status, std::move(status_));
-    self->send(peer, close_atom::value, streams::channel::status);
+    if (!status_.empty()) self->send_untyped(peer, data_atom::value, streams::channel::status, std::move(status_));
+    self->send_untyped(peer, close_atom::value, streams::channel::status);
   }
   self->quit();
 }
@@ -167,8 +167,9 @@ api::json::object kubelet_stream_state::describe() const {
           {"ended", ended_},        {"credit", credit_}, {"outputWaits", output_.size()}};
 }
 
-caf::behavior kubelet_stream(kubelet_stream_state::self_pointer self, const kubelet_connection& to,
-                             streams::request wanted, const caf::actor& peer) {
+kubelet_stream_actor::behavior_type kubelet_stream(kubelet_stream_state::self_pointer self,
+                                                   const kubelet_connection& to, streams::request wanted,
+                                                   const caf::actor& peer) {
   self->state.wanted = std::move(wanted);
   self->state.peer = peer;
   self->monitor(peer);

@@ -8,12 +8,16 @@
 
 namespace troupe::actors::outbound {
 
+using kubelet_stream_actor = streams::end_actor::extend_with<io_task_actor>::extend<
+    /// Connects, and responds when the kubelet has accepted the session.
+    caf::reacts_to<open_atom>>;
+
 /// The node's end of one session with a stock kubelet. Exec, attach and port-forward use SPDY, and logs are the body
 /// of a response. A port of the node itself is a plain TCP connection.
 class kubelet_stream_state {
 public:
   static inline const char* name = "kubelet_stream";
-  using self_pointer = stateful<kubelet_stream_state>*;
+  using self_pointer = stateful<kubelet_stream_state, kubelet_stream_actor::base>*;
   explicit kubelet_stream_state(self_pointer s) : self(s) {}
   ~kubelet_stream_state();
 
@@ -51,8 +55,8 @@ private:
   bool ended_ = false, failed_ = false;
 };
 
-/// Responds to `(open_atom)` when the kubelet has accepted the session, and then follows `framework/streams`.
-caf::behavior kubelet_stream(kubelet_stream_state::self_pointer self, const kubelet_connection& to,
-                             streams::request wanted, const caf::actor& peer);
+kubelet_stream_actor::behavior_type kubelet_stream(kubelet_stream_state::self_pointer self,
+                                                   const kubelet_connection& to, streams::request wanted,
+                                                   const caf::actor& peer);
 
 } // namespace troupe::actors::outbound

@@ -1,4 +1,5 @@
 #include "actors/apiserver/outbound/outbound.hpp"
+#include "actors/apiserver/outbound/tunnel.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -63,7 +64,7 @@ std::uint64_t outbound_state::add(job next) {
   return last_id;
 }
 
-void outbound_state::collect(call what, untyped_promise promise) {
+void outbound_state::collect(call what, response_promise<answer> promise) {
   const caf::timespan timeout = what.request.timeout;
   const auto id = add({std::move(what)});
   promises.emplace(id, std::move(promise));
@@ -74,12 +75,12 @@ void outbound_state::collect(call what, untyped_promise promise) {
   j.back.on_data = [got](std::string_view bytes) {
     if (got->body.size() <= answer_bytes_max) got->body += bytes;
   };
-  j.back.on_end = [got, id, me = weak_handle<>(self)](std::optional<http::client_error> error) {
+  j.back.on_end = [got, id, me = weak_handle<outbound_shell>(self)](std::optional<http::client_error> error) {
     if (got->body.size() > answer_bytes_max) *got = {0, "the response is too large"};
     if (error) *got = {0, error->code == http::client_errc::timed_out ? "context deadline exceeded" : error->message};
-    me.notify(exited_atom::value, id, std::move(*got));
+    me.notify(finished_atom::value, id, std::move(*got));
   };
-  self->delayed_send(self, timeout, cancel_atom::value, id);
+  self->after("call_timeout", timeout, [this, id] { end(id, {0, "context deadline exceeded"}); });
   start(id);
 }
 
@@ -92,7 +93,7 @@ void outbound_state::pass_on(call what, const http::responder& to) {
                    api::service_unavailable(fmt::format("error trying to reach service: {}", why)).document()) +
                    '\n');
   };
-  auto gone = [id, me = weak_handle<>(self)] { me.notify(exited_atom::value, id, answer()); };
+  auto gone = [id, me = weak_handle<outbound_shell>(self)] { me.notify(finished_atom::value, id, answer()); };
   auto& j = jobs.at(id);
   j.refuse = [=](auto& why) {
     unavailable(why.message);
@@ -151,7 +152,7 @@ void outbound_state::start(std::uint64_t id) {
 
 error_or<net::tls::context> outbound_state::tls_for(const routing::destination& to) {
   auto key = trust_of(to);
-  schedule_sweep();
+  sweep_timer.start(unused_for);
   if (auto found = contexts.find(key); found != contexts.end()) {
     found->second.used = self->clock().now();
     return found->second.context;
@@ -165,16 +166,11 @@ error_or<net::tls::context> outbound_state::tls_for(const routing::destination& 
   return made;
 }
 
-void outbound_state::schedule_sweep() {
-  if (!std::exchange(sweep_scheduled, true)) self->delayed_send(self, unused_for, tick_atom::value);
-}
-
 void outbound_state::sweep() {
-  sweep_scheduled = false;
   const auto oldest = self->clock().now() - unused_for;
   std::erase_if(clients, [&](auto& each) { return each.second.client.use_count() == 1 && each.second.used <= oldest; });
   std::erase_if(contexts, [&](auto& each) { return each.second.used <= oldest; });
-  if (!clients.empty() || !contexts.empty()) schedule_sweep();
+  if (!clients.empty() || !contexts.empty()) sweep_timer.start(unused_for);
 }
 
 /// Only API services stream or upgrade, and they are always Services.
@@ -237,8 +233,8 @@ void outbound_state::end(std::uint64_t id, const answer& with) {
   promise.mapped().deliver(tried ? answer{0, fmt::format("{}: {}", over.mapped().text, with.body)} : with);
 }
 
-caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env,
-                       const directory::directory_actor& directory, outbound_config config) {
+outbound_shell::behavior_type outbound(outbound_state::self_pointer self, environment_ptr env,
+                                       const directory::directory_actor& directory, outbound_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = directory;
@@ -250,15 +246,13 @@ caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env,
         {"servers", self->state.clients.size()}};
   });
   return {
-      [=](call_atom, call& what) -> caf::result<caf::message> {
-        auto promise = self->make_untyped_promise();
+      [=](call_atom, call& what) -> caf::result<answer> {
+        auto promise = self->make_promise<answer>();
         self->state.collect(std::move(what), promise);
         return promise;
       },
       [=](http_atom, call& what, const http::responder& to) { self->state.pass_on(std::move(what), to); },
-      [=](exited_atom, std::uint64_t id, const answer& with) { self->state.end(id, with); },
-      [=](cancel_atom, std::uint64_t id) { self->state.end(id, {0, "context deadline exceeded"}); },
-      [=](tick_atom) { self->state.sweep(); },
+      [=](finished_atom, std::uint64_t id, const answer& with) { self->state.end(id, with); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
   };
 }

@@ -2,7 +2,6 @@
 #include "actors/apiserver/outbound/kubelet_stream.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/node/kubelet.hpp"
 #include "policies/metrics/interface/summary.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -26,13 +25,13 @@ untyped_promise stock_kubelet_state::get(const kubelet_connection& to, std::stri
     const auto waiting = promises.extract(id);
     response ? then(waiting.mapped(), *response) : waiting.mapped().deliver(to.failure(response.error()));
   };
-  http->send({.target = std::move(target)}, [me = weak_handle<>(self), finish = std::move(finish)](auto response) {
+  http->send({.target = std::move(target)}, [me = weak_handle<io_task_actor>(self), finish = std::move(finish)](auto response) {
     run_in(me, [finish, response = std::move(response)] { finish(response); });
   });
   return promise;
 }
 
-caf::behavior stock_kubelet(stock_kubelet_state::self_pointer self, const kubelet_connection& to) {
+stock_kubelet_actor::behavior_type stock_kubelet(stock_kubelet_state::self_pointer self, const kubelet_connection& to) {
   tell_state(self, [self, at = to.endpoint] {
     return api::json::object{{"node", at.node},
                              {"address", at.address},
@@ -43,9 +42,9 @@ caf::behavior stock_kubelet(stock_kubelet_state::self_pointer self, const kubele
   return {
       [=](open_atom, const shared<streams::request>& wanted, const caf::actor& peer) -> caf::result<caf::actor> {
         const auto promise = self->make_promise<caf::actor>();
-        const auto stream = caf::actor(self->spawn(kubelet_stream, to, *wanted, peer));
+        const auto stream = self->spawn(kubelet_stream, to, *wanted, peer);
         self->request(stream, std::chrono::seconds(30), open_atom::value)
-            .then([=] { promise.deliver(stream); }, [=](caf::error& error) { promise.deliver(error); });
+            .then([=] { promise.deliver(any_actor(stream).handle()); }, [=](caf::error& error) { promise.deliver(error); });
         return promise;
       },
       [=](read_atom, const std::string& target) -> caf::result<std::uint32_t, std::string, std::string> {

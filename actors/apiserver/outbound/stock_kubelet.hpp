@@ -1,13 +1,16 @@
 #pragma once
 #include "actors/apiserver/outbound/kubelet_client.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/node/kubelet.hpp"
 #include <map>
 
 namespace troupe::actors::outbound {
 
+using stock_kubelet_actor = kubelet::kubelet_actor::extend_with<io_task_actor>;
+
 struct stock_kubelet_state {
   static inline const char* name = "stock_kubelet";
-  using self_pointer = stateful<stock_kubelet_state>*;
+  using self_pointer = stateful<stock_kubelet_state, stock_kubelet_actor::base>*;
   explicit stock_kubelet_state(self_pointer s) : self(s) {}
 
   using on_page = std::function<void(const untyped_promise&, const net::http::client_response&)>;
@@ -21,6 +24,6 @@ struct stock_kubelet_state {
 };
 
 /// Implements `kubelet_actor` with requests to a stock kubelet, so that callers treat all nodes alike.
-caf::behavior stock_kubelet(stock_kubelet_state::self_pointer self, const kubelet_connection& to);
+stock_kubelet_actor::behavior_type stock_kubelet(stock_kubelet_state::self_pointer self, const kubelet_connection& to);
 
 } // namespace troupe::actors::outbound

@@ -4,7 +4,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/framework/node/kubelet.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/loop.hpp"
 #include "policies/framework/stock_node.hpp"
@@ -56,7 +55,12 @@ const stock_nodes_state::tls_contexts* stock_nodes_state::credentials() {
                                     "Check this node's certificates with 'troupe doctor'."});
     return nullptr;
   }
-  self->delayed_send(self, kubelet_client_renewal, tick_atom::value);
+  // Each adapter restarts with a new certificate when its exit is reported. Open sessions continue.
+  self->after("renew_certificate", kubelet_client_renewal, [this] {
+    tls.reset();
+    for (const auto& [node, each] : adapters)
+      stop_adapter(each);
+  });
   return &tls.emplace(std::move(*issued));
 }
 
@@ -75,7 +79,7 @@ void stock_nodes_state::reconcile(const std::string& node) {
   if (!contexts) return;
   if (!io) io = net::http::loop::start("kubelets");
   const kubelet_connection to{*wanted, io, wanted->verify ? contexts->verifying : contexts->insecure};
-  const auto handle = caf::actor(self->spawn<caf::monitored>(stock_kubelet, to));
+  const kubelet::kubelet_actor handle = self->spawn<caf::monitored>(stock_kubelet, to);
   adapters.emplace(node, adapter{*wanted, handle});
   directory::offer(directory, roles::kubelet_of(node), handle);
 }
@@ -90,8 +94,8 @@ void stock_nodes_state::reconcile_all() {
     reconcile(node);
 }
 
-caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory::directory_actor& directory,
-                          stock_nodes_config config) {
+stock_nodes_actor::behavior_type stock_nodes(stock_nodes_state::self_pointer self,
+                                             const directory::directory_actor& directory, stock_nodes_config config) {
   auto& s = self->state;
   s.directory = directory;
   s.config = std::move(config);
@@ -99,7 +103,7 @@ caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory:
   needs.follow("nodes");
   needs.subscribe(roles::membership);
   self->set_down_handler([&s](caf::down_msg& down) {
-    if (std::erase_if(s.adapters, [&](const auto& each) { return each.second.handle == down.source; }) > 0)
+    if (std::erase_if(s.adapters, [&](const auto& each) { return each.second.handle.address() == down.source; }) > 0)
       s.reconcile_all();
   });
   tell_state(self, [&s] {
@@ -115,12 +119,6 @@ caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory:
       [&s](nodes_atom, const shared<node_list>& members) {
         s.members = members;
         s.reconcile_all();
-      },
-      // Each adapter restarts with a new certificate when its exit is reported. Open sessions continue.
-      [&s](tick_atom) {
-        s.tls.reset();
-        for (const auto& [node, each] : s.adapters)
-          stop_adapter(each);
       },
   };
 }

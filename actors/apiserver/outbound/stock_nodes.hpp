@@ -5,6 +5,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/node/kubelet.hpp"
 #include "policies/api/time.hpp"
 #include "policies/text/error.hpp"
 #include <map>
@@ -17,15 +18,21 @@ struct stock_nodes_config {
   std::function<error_or<std::string>(const std::string& request, api::duration lifetime)> sign;
 };
 
+using stock_nodes_actor = caf::typed_actor<
+    /// Nodes have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// The members of the cluster have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 struct stock_nodes_state {
   static inline const char* name = "stock_nodes";
-  using self_pointer = stateful<stock_nodes_state>*;
+  using self_pointer = stateful<stock_nodes_state, stock_nodes_actor::base>*;
   explicit stock_nodes_state(self_pointer s) : self(s) {}
   ~stock_nodes_state();
 
   struct adapter {
     kubelet_endpoint endpoint;
-    caf::actor handle;
+    kubelet::kubelet_actor handle;
   };
   struct tls_contexts {
     net::tls::context verifying, insecure;
@@ -48,7 +55,7 @@ struct stock_nodes_state {
 };
 
 /// Runs a `stock_kubelet` for each Node that is not a Troupe node, and offers it as "kubelet/<node>".
-caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory::directory_actor& directory,
-                          stock_nodes_config config);
+stock_nodes_actor::behavior_type stock_nodes(stock_nodes_state::self_pointer self,
+                                             const directory::directory_actor& directory, stock_nodes_config config);
 
 } // namespace troupe::actors::outbound

@@ -49,7 +49,7 @@ task<> tunnel_state::open(directory::directory_actor directory) {
 void tunnel_state::push() {
   input.push(tls->output());
   while (auto bytes = input.next())
-    self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+    self->send_untyped(peer, data_atom::value, streams::channel::in, std::move(*bytes));
   if (!client || paused == input.full()) return;
   paused = input.full();
   paused ? client->pause() : client->resume();
@@ -65,16 +65,16 @@ void tunnel_state::received(const std::string& bytes) {
 }
 
 void tunnel_state::give_credit() {
-  if (owed > 0) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+  if (owed > 0) self->send_untyped(peer, credit_atom::value, std::exchange(owed, 0));
 }
 
 void tunnel_state::join_client(const net::http::headers& fields) {
   client = config.value().upgraded(fields);
   if (!client) return finish("the client disconnected");
-  const weak_handle<> me(self);
-  client->on_drained([me] { me.notify(tick_atom::value); });
-  client->start([me](std::string_view bytes) { me.notify(write_atom::value, std::string(bytes)); },
-                [me] { me.notify(exited_atom::value); });
+  const weak_handle<tunnel_actor> me(self);
+  client->on_drained([me] { me.notify(apiserver::drained_atom::value); });
+  client->start([me](std::string_view bytes) { me.notify(apiserver::input_atom::value, std::string(bytes)); },
+                [me] { me.notify(apiserver::hangup_atom::value); });
 }
 
 void tunnel_state::from_client(const std::string& plain) {
@@ -117,8 +117,8 @@ void tunnel_state::finish(std::optional<std::string> failure) {
   self->quit();
 }
 
-caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
-                     tunnel_config config) {
+tunnel_actor::behavior_type tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
+                                   tunnel_config config) {
   const auto node = config.end.node;
   self->state.config.emplace(std::move(config));
   self->set_down_handler([=](caf::down_msg&) { self->state.finish("lost the connection to node " + node); });
@@ -138,9 +138,9 @@ caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory
         self->state.input.grant(bytes);
         self->state.push();
       },
-      [=](write_atom, const std::string& plain) { self->state.from_client(plain); },
-      [=](tick_atom) { self->state.give_credit(); },
-      [=](exited_atom) { self->state.finish(std::nullopt); },
+      [=](apiserver::input_atom, const std::string& plain) { self->state.from_client(plain); },
+      [=](apiserver::drained_atom) { self->state.give_credit(); },
+      [=](apiserver::hangup_atom) { self->state.finish(std::nullopt); },
   };
 }
 

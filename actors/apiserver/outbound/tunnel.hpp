@@ -1,5 +1,6 @@
 #pragma once
-#include "actors/apiserver/outbound/messages.hpp"
+#include "actors/apiserver/outbound/outbound.hpp"
+#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/streams/outgoing.hpp"
@@ -8,9 +9,6 @@
 #include <optional>
 
 namespace troupe::actors::outbound {
-
-/// Answers 101 with the server's fields, and gives the client's connection; null if that is gone.
-using hand_over = std::function<net::http::byte_stream_ptr(net::http::headers)>;
 
 struct tunnel_config {
   std::string ns;
@@ -22,10 +20,12 @@ struct tunnel_config {
   hand_over upgraded; ///< empty unless the request asks for another protocol
 };
 
+using tunnel_actor = apiserver::duplex_session_actor;
+
 /// One request to a pod by way of its kubelet, as the bytes of a port-forward go.
 struct tunnel_state {
   static inline const char* name = "tunnel";
-  using self_pointer = stateful<tunnel_state>*;
+  using self_pointer = stateful<tunnel_state, tunnel_actor::base>*;
   explicit tunnel_state(self_pointer s) : self(s) {}
 
   task<> open(directory::directory_actor directory);
@@ -52,7 +52,7 @@ struct tunnel_state {
   std::uint32_t owed = 0;                         ///< bytes from the kubelet for which it has got no credit
 };
 
-caf::behavior tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
-                     tunnel_config config);
+tunnel_actor::behavior_type tunnel(tunnel_state::self_pointer self, const directory::directory_actor& directory,
+                                   tunnel_config config);
 
 } // namespace troupe::actors::outbound

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/apiserver/interface/render.hpp"
+#include "actors/framework/base/actor_core.hpp"
 #include "actors/framework/base/handle.hpp"
+#include "actors/framework/streams/interface.hpp"
 #include "net/streams/remote_streams.hpp"
 #include <caf/send.hpp>
 #include <functional>
@@ -9,12 +11,30 @@
 /// What all sessions share that have a client's connection to themselves.
 namespace troupe::actors::apiserver {
 
+// The I/O thread of the client's connection sends these.
+using drained_atom = caf::atom_constant<caf::atom("drained")>;
+using input_atom = caf::atom_constant<caf::atom("input")>;
+using input_end_atom = caf::atom_constant<caf::atom("input_end")>;
+using hangup_atom = caf::atom_constant<caf::atom("hangup")>;
+
+/// Passes a node's output on to a client.
+using output_session_actor = streams::end_actor::extend<
+    /// The client's socket has taken all pending output.
+    caf::reacts_to<drained_atom>>;
+
+/// Passes bytes in both directions.
+using duplex_session_actor = output_session_actor::extend<
+    /// Bytes from the client.
+    caf::reacts_to<input_atom, std::string>,
+    /// The client has disconnected.
+    caf::reacts_to<hangup_atom>>;
+
 /// The error for a session whose kubelet end exited before it closed the `status` channel.
 inline constexpr std::string_view node_lost_message = "lost the connection to the node; the output may be incomplete";
 
 /// Ends the session when its client has gone. The callbacks of a connection must not keep its session alive.
-[[nodiscard]] inline std::function<void()> ending_of(const weak_handle<>& session) {
-  return [session] {
+[[nodiscard]] inline std::function<void()> ending_of(const actor_core& core) {
+  return [session = weak_handle<>(core.subscriber())] {
     if (auto strong = session.lock()) caf::anon_send_exit(strong, caf::exit_reason::user_shutdown);
   };
 }

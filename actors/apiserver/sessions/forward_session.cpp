@@ -9,10 +9,14 @@ namespace {
 
 namespace wire = net::streams;
 
+using forwarded_actor = duplex_session_actor::extend<
+    /// The client has half-closed the connection.
+    caf::reacts_to<input_end_atom>>;
+
 /// One forwarded connection: bytes between the client's pair of streams and a socket in the pod.
 struct connection_state {
   static inline const char* name = "forwarded";
-  using self_pointer = stateful<connection_state>*;
+  using self_pointer = stateful<connection_state, forwarded_actor::base>*;
   explicit connection_state(self_pointer s) : self(s) {}
 
   self_pointer self;
@@ -46,9 +50,10 @@ struct connection_state {
   }
   void send_input() {
     if (peer) {
-      while (auto bytes = input.next()) self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+      while (auto bytes = input.next())
+        self->send_untyped(peer, data_atom::value, streams::channel::in, std::move(*bytes));
       if (input.empty() && std::exchange(client_ended, false))
-        self->send(peer, close_atom::value, streams::channel::in);
+        self->send_untyped(peer, close_atom::value, streams::channel::in);
     }
     if (paused == input.full()) return;
     paused = input.full();
@@ -66,7 +71,7 @@ struct connection_state {
     if (*pending < pending_high) drained();
   }
   void drained() {
-    if (owed > 0 && peer) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+    if (owed > 0 && peer) self->send_untyped(peer, credit_atom::value, std::exchange(owed, 0));
   }
   void close() {
     if (failure.empty()) wire_end->end();
@@ -91,12 +96,12 @@ api::json::object describe(const connection_state& s, std::uint16_t port) {
   return out;
 }
 
-caf::behavior connection(connection_state::self_pointer self, session_config config, std::uint16_t port,
-                         wire::forwarded_connection_ptr end) {
+forwarded_actor::behavior_type connection(connection_state::self_pointer self, session_config config,
+                                          std::uint16_t port, wire::forwarded_connection_ptr end) {
   self->state.config = std::move(config);
   self->state.wire_end = std::move(end);
-  const weak_handle<> me(self);
-  self->state.wire_end->on_drained([me] { me.notify(tick_atom::value); });
+  const weak_handle<forwarded_actor> me(self);
+  self->state.wire_end->on_drained([me] { me.notify(drained_atom::value); });
   self->set_down_handler([=](caf::down_msg&) {
     if (self->state.failure.empty()) self->state.failure = node_lost_message;
     self->state.close();
@@ -110,13 +115,13 @@ caf::behavior connection(connection_state::self_pointer self, session_config con
       if (which == streams::channel::out || which == streams::channel::status) self->state.close();
     },
     [=](credit_atom, std::uint32_t bytes) { self->state.grant(bytes); },
-    [=](write_atom, std::string& bytes) { self->state.from_client(std::move(bytes)); },
-    [=](stop_atom) {
+    [=](input_atom, std::string& bytes) { self->state.from_client(std::move(bytes)); },
+    [=](input_end_atom) {
       self->state.client_ended = true;
       self->state.send_input();
     },
-    [=](tick_atom) { self->state.drained(); },
-    [=](exited_atom) {
+    [=](drained_atom) { self->state.drained(); },
+    [=](hangup_atom) {
       if (self->state.paused) self->state.wire_end->resume();
       self->quit();
     },
@@ -126,32 +131,32 @@ caf::behavior connection(connection_state::self_pointer self, session_config con
 } // namespace
 
 void forward_session_state::open() {
-  const weak_handle<> me(self);
+  const weak_handle<forward_session_actor> me(self);
   wire::forward_acceptor acceptor;
   // Runs on an I/O thread: the connection's actor is spawned there, so that its address is known to the callbacks.
-  acceptor.on_connection = [me, config = config, system = &self->system()](std::uint16_t port,
-                                                                           wire::forwarded_connection_ptr end) {
+  acceptor.on_connection = [config = config, system = &self->system()](std::uint16_t port,
+                                                                       wire::forwarded_connection_ptr end) {
     auto actor = system->spawn(connection, config, port, std::move(end));
-    const weak_handle<> address(actor);
+    const weak_handle<forwarded_actor> address(actor);
     // The last callback drops this handle; until then the actor must be there to take what comes.
     wire::forward_callbacks c;
-    c.on_data = [actor](std::string_view bytes) { actors::notify(actor, write_atom::value, std::string(bytes)); };
-    c.on_end = [address] { address.notify(stop_atom::value); };
-    c.on_close = [address] { address.notify(exited_atom::value); };
+    c.on_data = [actor](std::string_view bytes) { actors::notify(actor, input_atom::value, std::string(bytes)); };
+    c.on_end = [address] { address.notify(input_end_atom::value); };
+    c.on_close = [address] { address.notify(hangup_atom::value); };
     return c;
   };
-  acceptor.on_close = [me] { me.notify(exited_atom::value); };
+  acceptor.on_close = [me] { me.notify(hangup_atom::value); };
   auto ok = wire::accept_port_forward(config.exchange->request, config.exchange->responder, std::move(acceptor));
   if (ok) return;
   respond_refusal(config.exchange->responder, ok.error());
   self->quit();
 }
 
-caf::behavior forward_session(forward_session_state::self_pointer self, session_config config) {
+forward_session_actor::behavior_type forward_session(forward_session_state::self_pointer self, session_config config) {
   self->state.config = std::move(config);
   self->state.open();
   tell_state(self, [self] { return describe(self->state.config); });
-  return {[=](exited_atom) { self->quit(); }};
+  return {[=](hangup_atom) { self->quit(); }};
 }
 
 } // namespace troupe::actors::apiserver

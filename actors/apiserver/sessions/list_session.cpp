@@ -1,6 +1,5 @@
 #include "actors/apiserver/sessions/list_session.hpp"
 #include "actors/apiserver/http.hpp"
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "policies/apiserver/interface/response_text.hpp"
 #include <spdlog/spdlog.h>
@@ -16,9 +15,9 @@ list_session_state::~list_session_state() {
 void list_session_state::open(std::shared_ptr<list_response> wanted) {
   response_ = std::move(wanted);
   if (!response_->encoder.is_protobuf()) measured_ = response_->items.size();
-  response_->exchange->responder.on_close(ending_of(weak_handle<>(self)));
-  self->send(self, tick_atom::value);
-  self->delayed_send(self, short_stall_timeout, status_atom::value);
+  response_->exchange->responder.on_close(ending_of(self->core()));
+  self->defer("next_batch", [this] { resume(); });
+  self->after("check_progress", short_stall_timeout, [this] { check_progress(); });
 }
 
 void list_session_state::resume() {
@@ -36,7 +35,7 @@ void list_session_state::resume() {
     measured_bytes_ += bytes;
   }
   const auto batch = first_batch(items.subspan(measured_ < items.size() ? measured_ : encoded_));
-  if (!reserve_for(batch)) return self->delayed_send(self, std::chrono::milliseconds(20), tick_atom::value);
+  if (!reserve_for(batch)) return self->after("reserve_memory", std::chrono::milliseconds(20), [this] { resume(); });
   busy_ = true;
   start_task(step(batch));
 }
@@ -73,7 +72,7 @@ task<> list_session_state::step(std::span<const object_handle> batch) {
   if (!measures || batch.size() == response_->items.size()) encode(*loaded);
   busy_ = false;
   // After a part, the stream resumes the session.
-  if (parts == sent) self->send(self, tick_atom::value);
+  if (parts == sent) self->defer("next_batch", [this] { resume(); });
 }
 
 void list_session_state::encode(const std::vector<object_handle>& objects) {
@@ -115,7 +114,7 @@ void list_session_state::send_part(bool last) {
     }
     // Only one part is pending, so the server's limit for streams is not needed.
     stream = exchange.responder.stream(200, std::move(response_->fields), SIZE_MAX);
-    stream.on_drained([me = weak_handle<>(self)] { me.notify(tick_atom::value); });
+    stream.on_drained([me = weak_handle<list_session_actor>(self)] { me.notify(drained_atom::value); });
   }
   if (gzip_) part = gzip_->write(part, last);
   set_reserved(part.capacity());
@@ -139,10 +138,11 @@ void list_session_state::check_progress() {
   stalled_ = stalls ? stalled_ + short_stall_timeout : caf::timespan::zero();
   if (stalled_ >= (response_->source.context->lists->waiting > 0 ? short_stall_timeout : stall_timeout))
     return fail(api::timeout("the client has stopped reading"));
-  self->delayed_send(self, short_stall_timeout, status_atom::value);
+  self->after("check_progress", short_stall_timeout, [this] { check_progress(); });
 }
 
-caf::behavior list_session(list_session_state::self_pointer self, std::shared_ptr<list_response> response) {
+list_session_actor::behavior_type list_session(list_session_state::self_pointer self,
+                                               std::shared_ptr<list_response> response) {
   self->state.open(std::move(response));
   tell_state(self, [self] {
     return api::json::object{{"parts", self->state.parts},
@@ -150,8 +150,7 @@ caf::behavior list_session(list_session_state::self_pointer self, std::shared_pt
                              {"waitsForMemory", self->state.waits_for_memory}};
   });
   return {
-      [self](tick_atom) { self->state.resume(); },
-      [self](status_atom) { self->state.check_progress(); },
+      [self](drained_atom) { self->state.resume(); },
   };
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/apiserver/object_source.hpp"
+#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "policies/apiserver/routing/list_encoder.hpp"
 #include "policies/text/gzip.hpp"
@@ -18,6 +19,10 @@ struct list_response {
   std::shared_ptr<const void> seats{}; ///< Released with the session.
 };
 
+using list_session_actor = caf::typed_actor<
+    /// The client's socket has taken all pending output.
+    caf::reacts_to<drained_atom>>;
+
 /// Sends one list. It loads and encodes each part only when the client has read the previous one.
 struct list_session_state {
   static inline const char* name = "list";
@@ -25,7 +30,7 @@ struct list_session_state {
   static constexpr caf::timespan stall_timeout = std::chrono::minutes(1);
   /// This timeout applies while other lists wait for memory.
   static constexpr caf::timespan short_stall_timeout = std::chrono::seconds(10);
-  using self_pointer = stateful<list_session_state>*;
+  using self_pointer = stateful<list_session_state, list_session_actor::base>*;
   explicit list_session_state(self_pointer s) : self(s) {}
   ~list_session_state();
 
@@ -57,6 +62,7 @@ private:
   bool busy_ = false;
 };
 
-caf::behavior list_session(list_session_state::self_pointer self, std::shared_ptr<list_response> response);
+list_session_actor::behavior_type list_session(list_session_state::self_pointer self,
+                                               std::shared_ptr<list_response> response);
 
 } // namespace troupe::actors::apiserver

@@ -1,5 +1,4 @@
 #include "actors/apiserver/sessions/log_session.hpp"
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/framework/base/inspect.hpp"
 
@@ -22,14 +21,14 @@ task<> log_session_state::open() {
   if (!opened) co_return reject(opened.error());
   peer = *opened;
   self->monitor(peer);
-  const weak_handle<> me(self);
-  auto begun = net::streams::long_answer::bytes(x.request, x.responder, answer_headers("text/plain"), ending_of(me));
+  auto begun =
+      net::streams::long_answer::bytes(x.request, x.responder, answer_headers("text/plain"), ending_of(self->core()));
   if (!begun) {
     respond_refusal(x.responder, begun.error());
     co_return self->quit();
   }
   stream = std::move(*begun);
-  stream.on_drained([me] { me.notify(tick_atom::value); });
+  stream.on_drained([me = weak_handle<output_session_actor>(self)] { me.notify(drained_atom::value); });
   if (!early.empty()) data(std::exchange(early, {}));
   if (ended) close();
 }
@@ -48,7 +47,7 @@ void log_session_state::data(const std::string& bytes) {
 }
 
 void log_session_state::drained() {
-  if (owed > 0 && peer) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+  if (owed > 0 && peer) self->send_untyped(peer, credit_atom::value, std::exchange(owed, 0));
 }
 
 void log_session_state::close() {
@@ -71,7 +70,7 @@ api::json::object describe(const log_session_state& s) {
 
 } // namespace
 
-caf::behavior log_session(log_session_state::self_pointer self, session_config config) {
+output_session_actor::behavior_type log_session(log_session_state::self_pointer self, session_config config) {
   self->state.config = std::move(config);
   self->set_down_handler([=](caf::down_msg&) {
     // The log is incomplete, so the response must not end like a complete one.
@@ -87,7 +86,7 @@ caf::behavior log_session(log_session_state::self_pointer self, session_config c
       if (which == streams::channel::status) self->state.close();
     },
     [=](credit_atom, std::uint32_t) {},
-    [=](tick_atom) { self->state.drained(); },
+    [=](drained_atom) { self->state.drained(); },
   };
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_link.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "net/streams/long_answer.hpp"
@@ -8,7 +9,7 @@ namespace troupe::actors::apiserver {
 /// One `kubectl logs`: passes bytes from the kubelet to the connection as fast as the client reads.
 struct log_session_state {
   static inline const char* name = "log";
-  using self_pointer = stateful<log_session_state>*;
+  using self_pointer = stateful<log_session_state, output_session_actor::base>*;
   explicit log_session_state(self_pointer s) : self(s) {}
 
   task<> open();
@@ -25,6 +26,6 @@ struct log_session_state {
   std::uint32_t owed = 0; ///< bytes passed on whose credit was not granted yet
 };
 
-caf::behavior log_session(log_session_state::self_pointer self, session_config config);
+output_session_actor::behavior_type log_session(log_session_state::self_pointer self, session_config config);
 
 } // namespace troupe::actors::apiserver

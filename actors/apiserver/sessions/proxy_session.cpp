@@ -1,6 +1,5 @@
 #include "actors/apiserver/sessions/proxy_session.hpp"
 #include "actors/apiserver/interface/render.hpp"
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_limits.hpp"
 #include "actors/apiserver/sessions/proxy_fields.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -40,7 +39,7 @@ task<> proxy_session_state::reach(const policies::routing::proxy_address& to, bo
     co_return self->quit();
   }
   links.emplace(prefix, text::join_host_port(to.ip, to.port), std::string(x.request.fields.find("host")));
-  x.responder.on_close(ending_of(weak_handle<>(self)));
+  x.responder.on_close(ending_of(self->core()));
   streams::request wanted;
   wanted.what = streams::kind::port_forward;
   wanted.container = to.ip;
@@ -82,8 +81,8 @@ void proxy_session_state::send(std::string_view plain) {
 void proxy_session_state::push() {
   if (tls) input.push(tls->output());
   while (auto bytes = input.next())
-    self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
-  if (input.empty() && std::exchange(client_ended, false)) self->send(peer, close_atom::value, streams::channel::in);
+    self->send_untyped(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+  if (input.empty() && std::exchange(client_ended, false)) self->send_untyped(peer, close_atom::value, streams::channel::in);
   if (!client || paused == input.full()) return;
   paused = input.full();
   if (paused)
@@ -146,9 +145,9 @@ void proxy_session_state::begin_answer() {
   if (!head || !links) return self->quit();
   auto& x = *config.session.exchange;
   stream = x.responder.stream(head->status, answer_fields_before(head->fields, *links, false));
-  const weak_handle<> me(self);
-  stream.on_close(ending_of(me));
-  stream.on_drained([me] { me.notify(tick_atom::value); });
+  const weak_handle<duplex_session_actor> me(self);
+  stream.on_close(ending_of(self->core()));
+  stream.on_drained([me] { me.notify(drained_atom::value); });
   if (page) stream.write(std::move(*page));
   page.reset();
 }
@@ -172,17 +171,17 @@ void proxy_session_state::read_body(std::string_view& plain) {
 
 void proxy_session_state::join_client(std::string_view early) {
   if (!head || !links) return self->quit();
-  const weak_handle<> me(self);
+  const weak_handle<duplex_session_actor> me(self);
   client = config.session.exchange->responder.upgrade(answer_fields_before(head->fields, *links, true));
   if (!client) return self->quit();
   if (!early.empty()) client->write(std::string(early));
-  client->on_drained([me] { me.notify(tick_atom::value); });
-  client->start([me](std::string_view bytes) { me.notify(write_atom::value, std::string(bytes)); },
-                [me] { me.notify(exited_atom::value); });
+  client->on_drained([me] { me.notify(drained_atom::value); });
+  client->start([me](std::string_view bytes) { me.notify(input_atom::value, std::string(bytes)); },
+                [me] { me.notify(hangup_atom::value); });
 }
 
 void proxy_session_state::drained() {
-  if (owed > 0 && peer) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+  if (owed > 0 && peer) self->send_untyped(peer, credit_atom::value, std::exchange(owed, 0));
 }
 
 void proxy_session_state::finish() {
@@ -236,7 +235,7 @@ api::json::object describe(const proxy_session_state& s) {
 
 } // namespace
 
-caf::behavior proxy_session(proxy_session_state::self_pointer self, proxy_config config) {
+duplex_session_actor::behavior_type proxy_session(proxy_session_state::self_pointer self, proxy_config config) {
   self->state.config = std::move(config);
   self->set_down_handler([=](caf::down_msg&) {
     if (self->state.client) self->state.client->abort();
@@ -253,9 +252,9 @@ caf::behavior proxy_session(proxy_session_state::self_pointer self, proxy_config
         self->state.input.grant(bytes);
         self->state.push();
       },
-      [=](write_atom, const std::string& bytes) { self->state.send(bytes); },
-      [=](tick_atom) { self->state.drained(); },
-      [=](exited_atom) { self->quit(); },
+      [=](input_atom, const std::string& bytes) { self->state.send(bytes); },
+      [=](drained_atom) { self->state.drained(); },
+      [=](hangup_atom) { self->quit(); },
   };
 }
 

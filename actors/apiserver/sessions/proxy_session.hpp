@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_link.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/streams/outgoing.hpp"
@@ -23,10 +24,10 @@ struct proxy_config {
 /// port-forward do: the API server's own host may have no route to pods.
 struct proxy_session_state {
   static inline const char* name = "http_proxy";
-  using self_pointer = stateful<proxy_session_state>*;
+  using self_pointer = stateful<proxy_session_state, duplex_session_actor::base>*;
   explicit proxy_session_state(self_pointer s) : self(s) {}
 
-  // proxy_lookup.cpp: what the path names.
+  // These find the target that the path names.
   void open();
   task<> resolve(policies::routing::proxy_name asked);
   task<> find_pod(const policies::routing::proxy_name& asked);
@@ -36,7 +37,7 @@ struct proxy_session_state {
   task<object_handle> read(const char* type, const std::string& object_name);
   task<> answer_for_kubelet(const object_handle& node);
 
-  // proxy_session.cpp: the exchange.
+  // These pass on the request and its response.
   task<> reach(const policies::routing::proxy_address& to, bool on_node = false);
   void ask();
   void send(std::string_view plain);
@@ -74,6 +75,6 @@ struct proxy_session_state {
   bool client_ended = false, paused = false;
 };
 
-caf::behavior proxy_session(proxy_session_state::self_pointer self, proxy_config config);
+duplex_session_actor::behavior_type proxy_session(proxy_session_state::self_pointer self, proxy_config config);
 
 } // namespace troupe::actors::apiserver

@@ -9,13 +9,13 @@ namespace {
 namespace wire = net::streams;
 
 /// What the client does becomes mail of the session.
-wire::remote_callbacks callbacks_of(const weak_handle<>& me) {
+wire::remote_callbacks callbacks_of(const weak_handle<stream_session_actor>& me) {
   wire::remote_callbacks c;
   c.on_data = [me](wire::channel from, std::string_view bytes) {
-    me.notify(write_atom::value, static_cast<streams::channel>(from), std::string(bytes));
+    me.notify(input_atom::value, static_cast<streams::channel>(from), std::string(bytes));
   };
-  c.on_end = [me](wire::channel from) { me.notify(stop_atom::value, static_cast<streams::channel>(from)); };
-  c.on_close = [me] { me.notify(exited_atom::value); };
+  c.on_end = [me](wire::channel from) { me.notify(input_end_atom::value, static_cast<streams::channel>(from)); };
+  c.on_close = [me] { me.notify(hangup_atom::value); };
   return c;
 }
 
@@ -44,14 +44,14 @@ task<> stream_session_state::open() {
 }
 
 void stream_session_state::upgrade() {
-  const weak_handle<> me(self);
+  const weak_handle<stream_session_actor> me(self);
   wire::remote_acceptor acceptor;
   acceptor.on_ready = [me](wire::remote_streams_ptr ready) {
-    ready->on_drained([me] { me.notify(tick_atom::value); });
-    me.notify(start_atom::value, std::move(ready));
+    ready->on_drained([me] { me.notify(drained_atom::value); });
+    me.notify(upgraded_atom::value, std::move(ready));
     return callbacks_of(me);
   };
-  acceptor.on_failed = [me](std::string_view) { me.notify(exited_atom::value); };
+  acceptor.on_failed = [me](std::string_view) { me.notify(hangup_atom::value); };
   auto ok = wire::accept_remote(config.exchange->request, config.exchange->responder,
                                 {wanted.in, wanted.out, wanted.err, wanted.tty}, std::move(acceptor));
   if (ok) return;
@@ -78,7 +78,7 @@ void stream_session_state::from_node(streams::channel to, const std::string& byt
 }
 
 void stream_session_state::drained() {
-  if (owed > 0 && peer) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+  if (owed > 0 && peer) self->send_untyped(peer, credit_atom::value, std::exchange(owed, 0));
 }
 
 void stream_session_state::node_closed(streams::channel which) {
@@ -92,7 +92,7 @@ void stream_session_state::start(const net::streams::remote_streams_ptr& ready) 
   remote = ready;
   auto wait = remote->settling_time();
   if (wait.count() == 0) settled();
-  else self->delayed_send(self, wait, open_atom::value);
+  else self->after("client_settled", wait, [this] { settled(); });
 }
 
 void stream_session_state::settled() {
@@ -108,14 +108,15 @@ void stream_session_state::from_client(streams::channel from, std::string bytes)
   settled();
   if (!peer) return;
   // The new size of a terminal overtakes what was typed before it.
-  if (from != streams::channel::in) return self->send(peer, data_atom::value, from, std::move(bytes));
+  if (from != streams::channel::in) return self->send_untyped(peer, data_atom::value, from, std::move(bytes));
   input.push(std::move(bytes));
   send_input();
 }
 
 void stream_session_state::send_input() {
-  while (auto bytes = input.next()) self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
-  if (input.empty() && std::exchange(input_ended, false)) self->send(peer, close_atom::value, streams::channel::in);
+  while (auto bytes = input.next()) self->send_untyped(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+  if (input.empty() && std::exchange(input_ended, false))
+    self->send_untyped(peer, close_atom::value, streams::channel::in);
   if (!remote || paused == input.full()) return;
   paused = input.full();
   if (paused) remote->pause();
@@ -125,7 +126,7 @@ void stream_session_state::send_input() {
 void stream_session_state::client_closed(streams::channel which) {
   settled();
   if (!peer) return;
-  if (which != streams::channel::in) return self->send(peer, close_atom::value, which);
+  if (which != streams::channel::in) return self->send_untyped(peer, close_atom::value, which);
   input_ended = true;
   send_input();
 }
@@ -145,7 +146,7 @@ api::json::object describe(const stream_session_state& s) {
 
 } // namespace
 
-caf::behavior stream_session(stream_session_state::self_pointer self, session_config config) {
+stream_session_actor::behavior_type stream_session(stream_session_state::self_pointer self, session_config config) {
   self->state.config = std::move(config);
   self->set_down_handler([=](caf::down_msg&) {
     self->state.node_gone = true;
@@ -154,18 +155,17 @@ caf::behavior stream_session(stream_session_state::self_pointer self, session_co
   start_task(self->state.open());
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](start_atom, const wire::remote_streams_ptr& ready) { self->state.start(ready); },
-    [=](open_atom) { self->state.settled(); },
+    [=](upgraded_atom, const wire::remote_streams_ptr& ready) { self->state.start(ready); },
     [=](data_atom, streams::channel to, const std::string& bytes) { self->state.from_node(to, bytes); },
     [=](close_atom, streams::channel which) { self->state.node_closed(which); },
     [=](credit_atom, std::uint32_t bytes) {
       self->state.input.grant(bytes);
       self->state.send_input();
     },
-    [=](write_atom, streams::channel from, std::string& bytes) { self->state.from_client(from, std::move(bytes)); },
-    [=](stop_atom, streams::channel from) { self->state.client_closed(from); },
-    [=](tick_atom) { self->state.drained(); },
-    [=](exited_atom) { self->quit(); },
+    [=](input_atom, streams::channel from, std::string& bytes) { self->state.from_client(from, std::move(bytes)); },
+    [=](input_end_atom, streams::channel from) { self->state.client_closed(from); },
+    [=](drained_atom) { self->state.drained(); },
+    [=](hangup_atom) { self->quit(); },
   };
 }
 

@@ -13,11 +13,23 @@ namespace troupe::actors::apiserver {
 /// More bytes than these waiting for the client's socket hold the process back.
 constexpr std::size_t pending_high = 256 * 1024;
 
+using upgraded_atom = caf::atom_constant<caf::atom("upgraded")>;
+
+using stream_session_actor = output_session_actor::extend<
+    /// The client has opened its streams.
+    caf::reacts_to<upgraded_atom, net::streams::remote_streams_ptr>,
+    /// Bytes from the client.
+    caf::reacts_to<input_atom, streams::channel, std::string>,
+    /// The client has closed one channel.
+    caf::reacts_to<input_end_atom, streams::channel>,
+    /// The client has disconnected.
+    caf::reacts_to<hangup_atom>>;
+
 /// One exec or attach: joins the client's streams to the kubelet's end. The kubelet is asked first, so that its refusal
 /// is a plain HTTP answer.
 struct stream_session_state {
   static inline const char* name = "stream";
-  using self_pointer = stateful<stream_session_state>*;
+  using self_pointer = stateful<stream_session_state, stream_session_actor::base>*;
   explicit stream_session_state(self_pointer s) : self(s) {}
 
   task<> open();
@@ -49,12 +61,16 @@ struct stream_session_state {
   bool node_gone = false; ///< the kubelet's end is no more; what it said before is still to be told
 };
 
-caf::behavior stream_session(stream_session_state::self_pointer self, session_config config);
+stream_session_actor::behavior_type stream_session(stream_session_state::self_pointer self, session_config config);
+
+using forward_session_actor = caf::typed_actor<
+    /// The client has disconnected.
+    caf::reacts_to<hangup_atom>>;
 
 /// One port-forward: an actor of its own for each connection that the client opens.
 struct forward_session_state {
   static inline const char* name = "port_forward";
-  using self_pointer = stateful<forward_session_state>*;
+  using self_pointer = stateful<forward_session_state, forward_session_actor::base>*;
   explicit forward_session_state(self_pointer s) : self(s) {}
   void open();
 
@@ -62,7 +78,7 @@ struct forward_session_state {
   session_config config;
 };
 
-caf::behavior forward_session(forward_session_state::self_pointer self, session_config config);
+forward_session_actor::behavior_type forward_session(forward_session_state::self_pointer self, session_config config);
 
 } // namespace troupe::actors::apiserver
 

@@ -1,7 +1,6 @@
 #include "actors/apiserver/sessions/watch_session.hpp"
 #include "actors/apiserver/object_source.hpp"
 #include "actors/apiserver/operation.hpp"
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/watch/body_client.hpp"
@@ -34,10 +33,11 @@ bool watch_session_state::binary() const noexcept {
 
 bool watch_session_state::open_stream() {
   if (over || stream) return !over;
-  const weak_handle<> me(self);
+  const weak_handle<watch_session_actor> me(self);
   auto& x = *config.exchange;
   auto fields = answer_headers(binary() ? "application/vnd.kubernetes.protobuf;stream=watch" : "application/json");
-  auto begun = net::streams::long_answer::events(x.request, x.responder, std::move(fields), !binary(), ending_of(me));
+  auto begun =
+      net::streams::long_answer::events(x.request, x.responder, std::move(fields), !binary(), ending_of(self->core()));
   if (!begun) {
     respond_refusal(x.responder, begun.error());
     over = true;
@@ -46,7 +46,7 @@ bool watch_session_state::open_stream() {
   }
   stream = std::move(*begun);
   stream.on_drained([me, waits = waits] {
-    if (waits->exchange(false)) me.notify(write_atom::value);
+    if (waits->exchange(false)) me.notify(drained_atom::value);
   });
   return true;
 }
@@ -159,23 +159,28 @@ bool watch_session_state::flush() {
 void watch_session_state::wait_for_client() {
   waits->store(true);
   // It may have taken the last byte just before that.
-  if (stream.pending() == 0 && waits->exchange(false)) actors::notify(self, write_atom::value);
-  if (std::exchange(looking, true)) return;
+  if (stream.pending() == 0 && waits->exchange(false)) self->defer("drained", [this] { go_on(); });
+  if (progress_timer.is_pending()) return;
   idle = {};
   taken = written - stream.pending();
-  self->delayed_send(self, caf::timespan{config.pace.look}, status_atom::value);
+  progress_timer.start(config.pace.look);
 }
 
 void watch_session_state::look_at_client() {
-  looking = false;
   if (!frame) return;
   if (stream.pending() == 0) return go_on();
   auto now = written - stream.pending();
   idle = now == taken ? idle + config.pace.look : std::chrono::seconds(0);
   taken = now;
   if (config.pace.gives_up(idle, config.exchange->responder.unread_of_all())) return give_up();
-  looking = true;
-  self->delayed_send(self, caf::timespan{config.pace.look}, status_atom::value);
+  progress_timer.start(config.pace.look);
+}
+
+void watch_session_state::schedule_bookmark() {
+  self->after("request_bookmark", bookmark_interval, [this] {
+    cache().grant(watch_number, 0);
+    schedule_bookmark();
+  });
 }
 
 void watch_session_state::give_up() {
@@ -287,7 +292,7 @@ api::json::object describe(const watch_session_state& s) {
 
 } // namespace
 
-caf::behavior watch_session(watch_session_state::self_pointer self, watch_config config) {
+watch_session_actor::behavior_type watch_session(watch_session_state::self_pointer self, watch_config config) {
   auto& s = self->state;
   s.config = std::move(config);
   start_task(s.open());
@@ -297,20 +302,15 @@ caf::behavior watch_session(watch_session_state::self_pointer self, watch_config
     s.batches.push_back(share(watch_cache::event_batch{watch_number, 0, {}, watch_cache::event_batch::end::closed}));
     s.go_on();
   });
-  self->delayed_send(self, s.config.timeout, stop_atom::value);
-  if (s.config.bookmarks) self->delayed_send(self, bookmark_interval, tick_atom::value);
+  self->after("watch_timeout", s.config.timeout, [&s] { s.close(); });
+  if (s.config.bookmarks) s.schedule_bookmark();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](event_atom, const shared<watch_cache::event_batch>& batch) {
         self->state.batches.push_back(batch);
         self->state.go_on();
       },
-      [=](write_atom) { self->state.go_on(); },
-      [=](status_atom) { self->state.look_at_client(); },
-      [=](tick_atom) {
-        self->state.cache().grant(watch_number, 0);
-        self->delayed_send(self, bookmark_interval, tick_atom::value);
-      },
+      [=](drained_atom) { self->state.go_on(); },
       [=](stop_atom) { self->state.close(); },
   };
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
 #include "actors/apiserver/outbound/messages.hpp"
+#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/watch/interface.hpp"
@@ -30,12 +31,20 @@ struct watch_config {
   outbound::outbound_actor outside{}; ///< for a conversion webhook
 };
 
+using watch_session_actor = caf::typed_actor<
+    /// Events or a bookmark from the watch cache.
+    caf::reacts_to<event_atom, shared<watch_cache::event_batch>>,
+    /// The client's socket has taken all pending output.
+    caf::reacts_to<drained_atom>,
+    /// An injected fault ends the watch.
+    caf::reacts_to<stop_atom>>;
+
 /// One watch of one client: filters and encodes events and passes them to the connection, at the client's pace. Of what
 /// waits, only one event is encoded; the others are those that the cache has. A client that takes nothing for long is
 /// cut off.
 struct watch_session_state {
   static inline const char* name = "watch";
-  using self_pointer = stateful<watch_session_state>*;
+  using self_pointer = stateful<watch_session_state, watch_session_actor::base>*;
   explicit watch_session_state(self_pointer s) : self(s) {}
 
   [[nodiscard]] watch_cache::client cache() const { return {self->core(), config.cache, config.context->read_timeout}; }
@@ -67,6 +76,7 @@ struct watch_session_state {
   void look_at_client();
   void close();
   void give_up();
+  void schedule_bookmark();
   [[nodiscard]] std::shared_ptr<const std::string> encode(std::string_view word, std::string_view document) const;
   [[nodiscard]] bool plain() const noexcept;
   [[nodiscard]] bool binary() const noexcept;
@@ -86,11 +96,12 @@ struct watch_session_state {
   std::map<const watch_cache::cached_event*, watch_cache::cached_event_ptr> completed;
   std::size_t prepared_until = 0;
   bool loading = false;
-  bool looking = false, over = false;                                                    ///< its timer runs; it ends
+  bool over = false;
+  actor_timer progress_timer{self->core(), "check_progress", [this] { look_at_client(); }};
   std::uint64_t written = 0, taken = 0; ///< bytes; `taken`: as last seen
   std::chrono::seconds idle{0};         ///< since the client took something
 };
 
-caf::behavior watch_session(watch_session_state::self_pointer self, watch_config config);
+watch_session_actor::behavior_type watch_session(watch_session_state::self_pointer self, watch_config config);
 
 } // namespace troupe::actors::apiserver

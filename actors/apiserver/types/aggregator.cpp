@@ -6,6 +6,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::types {
@@ -16,8 +17,7 @@ using namespace std::chrono_literals;
 namespace controllers = policies::controllers;
 
 const apiserver::resource_path api_services{"apiregistration.k8s.io", "v1", "apiservices"};
-constexpr caf::timespan check_period = 15s, first_retry = 250ms;
-constexpr unsigned doublings_max = 4;
+constexpr caf::timespan check_period = 15s, first_retry = 250ms, longest_retry = 4s;
 constexpr auto bad_discovery = "APIServiceDiscoveryInvalid", status_not_written = "APIServiceStatusNotWritten";
 
 std::string subject_of(std::string_view service) {
@@ -70,11 +70,15 @@ void aggregator_state::publish() {
   remote_set now;
   for (auto& [service, e] : all)
     if (!is_local(*e.known.service)) now.groups.push_back(e.known);
-  self->send(types, changed_atom::value, std::move(now));
+  self->send(types, api_groups_atom::value, std::move(now));
 }
 
 void aggregator_state::check_again(const std::string& service, caf::timespan delay) {
-  self->delayed_send(self, delay, tick_atom::value, service, all.at(service).round = ++rounds);
+  const auto round = all.at(service).round = ++rounds;
+  self->after("check_service", delay, [this, service, round] {
+    const auto found = all.find(service);
+    if (found != all.end() && found->second.round == round) start_task(check(service));
+  });
 }
 
 task<> aggregator_state::check(std::string service) {
@@ -114,7 +118,7 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
                                     (asked ? "failing or missing response: " : "") + body.error()});
   }
   e.failures = body ? 0 : e.failures + 1;
-  check_again(service, body ? check_period : first_retry * (1U << std::min(e.failures, doublings_max)));
+  check_again(service, body ? check_period : policies::queueing::backoff_delay(first_retry, longest_retry, e.failures));
   if (resources && e.known.resources ? *resources == *e.known.resources : resources == e.known.resources) return;
   e.known.resources = std::move(resources);
   publish();
@@ -147,8 +151,8 @@ task<> aggregator_state::send_status(std::string service, shared<apiserver::call
   if (is_local(*found->second.known.service)) check_again(service, check_period); // It has no periodic check.
 }
 
-caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         types_actor types) {
+aggregator_actor::behavior_type aggregator(aggregator_state::self_pointer self, environment_ptr env,
+                                           directory::directory_actor directory, types_actor types) {
   self->state.env = std::move(env);
   self->state.types = std::move(types);
   const dependencies needs(self, std::move(directory));
@@ -162,10 +166,6 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
   });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](tick_atom, const std::string& service, std::uint64_t round) {
-        auto found = self->state.all.find(service);
-        if (found != self->state.all.end() && found->second.round == round) start_task(self->state.check(service));
-      },
   };
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/apiserver/outbound/messages.hpp"
-#include "actors/apiserver/types/messages.hpp"
+#include "actors/apiserver/types/types.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
@@ -12,11 +12,15 @@
 
 namespace troupe::actors::types {
 
+using aggregator_actor = caf::typed_actor<
+    /// APIServices have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
+
 /// Asks the server of each APIService what it has, tells `types`, and says in the APIService whether it answered. Each
 /// control-plane node does so for itself: it passes requests on only to those that it reaches.
 struct aggregator_state {
   static inline const char* name = "aggregator";
-  using self_pointer = stateful<aggregator_state>*;
+  using self_pointer = stateful<aggregator_state, aggregator_actor::base>*;
   explicit aggregator_state(self_pointer s) : self(s) {}
 
   struct entry {
@@ -44,7 +48,7 @@ struct aggregator_state {
   std::uint64_t rounds = 0;
 };
 
-caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         types_actor types);
+aggregator_actor::behavior_type aggregator(aggregator_state::self_pointer self, environment_ptr env,
+                                           directory::directory_actor directory, types_actor types);
 
 } // namespace troupe::actors::types

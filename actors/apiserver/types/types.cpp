@@ -19,7 +19,11 @@ void types_state::definitions_changed(const informer::update& u) {
       custom.erase(std::string(c.before->name()));
   revision = u.revision;
   // Definitions come in bursts: all that wait in the mailbox make one change.
-  if (!std::exchange(due, true)) self->send(self, run_atom::value);
+  if (std::exchange(due, true)) return;
+  self->defer("serve_types", [this] {
+    due = false;
+    serve();
+  });
 }
 
 void types_state::serve() {
@@ -33,14 +37,15 @@ void types_state::serve() {
     actors::notify(subscriber, changed_atom::value, next);
 }
 
-caf::behavior types(types_state::self_pointer self, environment_ptr env, directory::directory_actor directory) {
+types_actor::behavior_type types(types_state::self_pointer self, environment_ptr env,
+                                 directory::directory_actor directory) {
   self->state.env = env;
   self->set_down_handler([=](caf::down_msg& down) {
     std::erase_if(self->state.subscribers, [&](auto& s) { return s.address() == down.source; });
   });
   directory::offer(directory, roles::resource_types, self);
   dependencies(self, directory).follow(policies::controllers::definitions_type.text());
-  self->spawn<caf::linked>(aggregator, std::move(env), directory, caf::actor_cast<types_actor>(self));
+  self->spawn<caf::linked>(aggregator, std::move(env), directory, types_actor(self));
   tell_state(self, [self] {
     auto& s = self->state;
     auto now = s.env->types();
@@ -51,12 +56,8 @@ caf::behavior types(types_state::self_pointer self, environment_ptr env, directo
   });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.definitions_changed(*u); },
-      [=](changed_atom, const remote_set& now) {
+      [=](api_groups_atom, const remote_set& now) {
         self->state.remote = now;
-        self->state.serve();
-      },
-      [=](run_atom) {
-        self->state.due = false;
         self->state.serve();
       },
       [=](watch_atom, const caf::actor& subscriber) {

@@ -68,13 +68,8 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
         self->state.credit(id, subscriber, batches);
       },
       [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
-      [=](tick_atom) { self->state.tick(); },
       [=](load_atom, const shared<body_query>& query) { return self->respond_with(self->state.read_bodies(query)); },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
-      [=](retry_atom, std::uint64_t of) { self->state.retry(of); },
-      [=](run_atom) { start_task(self->state.check_consistency()); },
-      [=](status_atom) { self->state.probe_quorum(); },
-      [=](remove_atom) { self->state.forget_old(); },
   };
 }
 

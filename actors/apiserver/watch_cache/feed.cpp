@@ -4,6 +4,7 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -44,7 +45,8 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
                                                  const page_handler& handle) {
   const auto member = store;
   const auto attempt = feed;
-  auto timeout = config.store_timeout;
+  const auto longest_timeout = 64 * config.store_timeout;
+  int timeouts = 0;
   auto range = options;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   range.skip_count = true;
@@ -55,15 +57,15 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
                                                                   tunable("watch_cache.page_keys", page_keys_max)));
   range.bytes_max = tunable("watch_cache.page_bytes", page_bytes_max);
   while (attempt == feed) {
+    const auto timeout = policies::queueing::backoff_delay(config.store_timeout, longest_timeout, timeouts);
     const store::client reader(self->core(), member, timeout);
     const auto response = co_await reader.range(range).or_error();
     if (!response) {
       // On an older member or a slow disk, retries with a fixed timeout could occupy the store forever.
-      constexpr int timeout_factor_max = 64;
       const bool is_slow = response.error() == caf::sec::request_timeout && attempt == feed;
-      if (!is_slow || timeout >= timeout_factor_max * config.store_timeout) throw request_error(response.error());
+      if (!is_slow || timeout >= longest_timeout) throw request_error(response.error());
       if (!loaded) report_store_error(response.error());
-      timeout *= 2;
+      ++timeouts;
       continue;
     }
     const auto& page = *response;
@@ -103,7 +105,7 @@ void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) 
   spdlog::warn("watch_cache: load_failed type={} error=\"{}\"", config.type.text(), text_of(e));
   if (attempt != feed) return;
   report_store_error(e);
-  self->delayed_send(self, config.retry_delay, retry_atom::value, attempt);
+  self->after("retry_load", config.retry_delay, [this, attempt] { retry(attempt); });
 }
 
 void watch_cache_state::report_store_error(const caf::error& e) const {
@@ -172,7 +174,7 @@ void watch_cache_state::watch_refused(const caf::error& e) {
   report_store_error(e);
   if (code_of(e) == errc::compacted) return lose_store();
   if (store) self->send(store, cancel_atom::value, store_watch); // It may have opened after a timeout.
-  self->delayed_send(self, config.retry_delay, retry_atom::value, feed);
+  self->after("retry_watch", config.retry_delay, [this, attempt = feed] { retry(attempt); });
 }
 
 void watch_cache_state::retry(std::uint64_t of) {
@@ -205,7 +207,8 @@ void watch_cache_state::events(const store::event_batch& batch) {
 }
 
 void watch_cache_state::schedule_check() {
-  self->delayed_send(self, policies::cache_check_delay(config.check_interval, config.type.text()), run_atom::value);
+  self->after("check_consistency", policies::cache_check_delay(config.check_interval, config.type.text()),
+              [this] { start_task(check_consistency()); });
 }
 
 task<> watch_cache_state::check_consistency() {

@@ -93,10 +93,7 @@ caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query
 
 void watch_cache_state::wait(waiting_read r) {
   r.deadline = self->clock().now() + config.read_timeout;
-  if (!ticking) {
-    ticking = true;
-    self->delayed_send(self, tick_interval, tick_atom::value);
-  }
+  read_timer.start(tick_interval);
   if (r.at_least < 0) {
     if (anchoring) return unanchored.push_back(std::move(r));
     waiting.push_back(std::move(r));
@@ -131,14 +128,12 @@ void watch_cache_state::fail_late(std::vector<waiting_read>& reads) {
   }
 }
 
-void watch_cache_state::tick() {
-  ticking = false;
+void watch_cache_state::expire_reads() {
   fail_late(waiting);
   fail_late(unanchored);
   if (waiting.empty() && unanchored.empty()) return;
-  ticking = true;
   if (loaded && store) self->send(store, credit_atom::value, store_watch, std::uint32_t{0});
-  self->delayed_send(self, tick_interval, tick_atom::value);
+  read_timer.start(tick_interval);
 }
 
 /// The memory budget can change, and a CRD can gain a subresource for which controllers need complete objects.
@@ -163,7 +158,7 @@ void watch_cache_state::forget_old() {
   data.recent() = {};
   report_memory();
   follow_limits();
-  self->delayed_send(self, config.history_age / parts, remove_atom::value);
+  self->after("trim_history", config.history_age / parts, [this] { forget_old(); });
 }
 
 caf::result<std::int64_t> watch_cache_state::watch(const watch_query& query, const caf::actor& subscriber) {
@@ -187,17 +182,15 @@ void watch_cache_state::credit(std::uint64_t id, const caf::actor& subscriber, s
 }
 
 void watch_cache_state::schedule_probe() {
-  if (std::exchange(probe_scheduled, true)) return;
   // All caches probe at the same time, so they share one wakeup and one round of Raft heartbeats.
   constexpr caf::timespan interval = store::quorum_probe::interval;
-  self->delayed_send(self, interval - self->clock().now().time_since_epoch() % interval, status_atom::value);
+  probe_timer.start(interval - self->clock().now().time_since_epoch() % interval);
 }
 
 /// Ends the watches of API clients while the host has no quorum, so that they can connect to another host. Informers
 /// keep their watches and their last state. Without a client's watch, no timer runs.
 void watch_cache_state::probe_quorum() {
   constexpr auto reason = "WatchesUnavailable";
-  probe_scheduled = false;
   if (quorum.confirmed()) {
     health.clear_all(reason);
     if (!watches.has_clients()) return;

@@ -36,15 +36,7 @@ struct watch_cache_config {
 /// With what reaches it from inside the process.
 using watch_cache_shell = watch_cache_actor::extend_with<body_source_actor>::extend<
     /// From the shards actor.
-    caf::reacts_to<changed_atom, shared<shards::shard_map>>,
-    /// Its own timer: tries to load or to follow again.
-    caf::reacts_to<retry_atom, std::uint64_t>,
-    /// Its own timer: compares the cache with the store.
-    caf::reacts_to<run_atom>,
-    /// Its own timer: checks that the store has a quorum.
-    caf::reacts_to<status_atom>,
-    /// Its own timer: forgets old events.
-    caf::reacts_to<remove_atom>>;
+    caf::reacts_to<changed_atom, shared<shards::shard_map>>>;
 
 struct watch_cache_state {
   static inline const char* name = "watch_cache";
@@ -108,7 +100,7 @@ struct watch_cache_state {
   caf::result<shared<list_result>> list(const shared<list_query>& query);
   caf::result<std::int64_t> watch(const watch_query& query, const caf::actor& subscriber);
   void credit(std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches);
-  void tick();
+  void expire_reads();
   void forget_old();
   void follow_limits();
 
@@ -152,13 +144,13 @@ struct watch_cache_state {
   std::vector<waiting_read> waiting;    ///< know their revision, or `anchoring`
   bool anchoring = false;        ///< a question for the committed revision is under way
   std::uint64_t anchor_round = 0; ///< Responses to earlier requests for the revision are dropped.
-  bool ticking = false;
+  actor_timer read_timer{self->core(), "expire_reads", [this] { expire_reads(); }};
   std::deque<std::int64_t> ages; ///< revisions that were the newest at the latest calls of `forget_old`
   watch_set watches;
   body_reader bodies;
   memory_account object_memory, event_memory, body_memory;
   store::quorum_probe quorum;
-  bool probe_scheduled = false;
+  actor_timer probe_timer{self->core(), "probe_quorum", [this] { probe_quorum(); }};
   actors::health::reporter health;
   std::vector<std::string> reported_unreadable; ///< The subjects of the raised problems.
 };

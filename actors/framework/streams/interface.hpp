@@ -2,16 +2,13 @@
 #include "actors/framework/base/atoms.hpp"
 #include <caf/actor.hpp>
 #include <caf/meta/type_name.hpp>
+#include <caf/typed_actor.hpp>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 /// How bytes of exec, attach, logs and port-forward travel between the actor that holds the client's connection and the
-/// actor that holds the process, the file or the socket. Both ends are untyped actors, monitor each other, and speak:
-///
-///   (data_atom, channel, std::string)      bytes; the sender has used that much of its credit on this direction
-///   (credit_atom, std::uint32_t bytes)     the receiver has passed on so many bytes: the sender may send as many more
-///   (close_atom, channel)                  end of that channel (half-close); the end of `status` ends the session
+/// actor that holds the process, the file or the socket. Both ends implement `end_actor` and monitor each other.
 ///
 /// Each direction starts with `initial_credit` bytes over all channels. A sender without credit stops reading its
 /// source, so a slow client stops the process at its pipe instead of filling memory. An end that dies ends the session.
@@ -19,6 +16,15 @@ namespace troupe::actors::streams {
 
 /// Numbered as in Kubernetes' channel protocols (v4/v5.channel.k8s.io).
 enum class channel : std::uint8_t { in = 0, out = 1, err = 2, status = 3, resize = 4 };
+
+/// One end of a session. The handle of the other end is untyped, because it comes in a released message.
+using end_actor = caf::typed_actor<
+    /// Bytes of a channel. They use up as much of the sender's credit.
+    caf::reacts_to<data_atom, channel, std::string>,
+    /// Half-closes a channel. The end of `status` ends the session.
+    caf::reacts_to<close_atom, channel>,
+    /// The other end has passed on that many bytes, so this end may send as many more.
+    caf::reacts_to<credit_atom, std::uint32_t>>;
 
 constexpr std::uint32_t initial_credit = 256 * 1024;
 /// Data messages are not larger than this.

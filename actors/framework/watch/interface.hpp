@@ -105,9 +105,7 @@ using watch_cache_actor = caf::typed_actor<
   /// Grants the watch of that subscriber more batches; 0 asks for a batch that tells the revision.
   caf::reacts_to<credit_atom, std::uint64_t, caf::actor, std::uint32_t>,
   /// From the store.
-  caf::reacts_to<event_atom, shared<store::event_batch>>,
-  /// Its own timer: ends reads that waited too long.
-  caf::reacts_to<tick_atom>>;
+  caf::reacts_to<event_atom, shared<store::event_batch>>>;
 
 /// A cache on another host, whose list may be too large for one message.
 using paged_cache_actor = watch_cache_actor::extend<

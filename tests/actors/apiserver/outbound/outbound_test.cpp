@@ -18,7 +18,7 @@ struct outbound_test : actor_fixture {
     self->send(sender, call_atom::value, review({.ns = "d", .service = "s", .path = "/check"}, "{}", 2s));
   }
 
-  caf::actor sender = own(sys.spawn(outbound, env, dir, outbound_config{}));
+  caf::actor sender = own(any_actor(sys.spawn(outbound, env, dir, outbound_config{})).handle());
 };
 
 TEST_F(outbound_test, a_call_is_answered_in_time_whatever_it_waits_for) {
@@ -41,7 +41,7 @@ TEST_F(outbound_test, no_service_is_called_missing_before_all_are_known) {
 
 TEST_F(outbound_test, unused_clients_and_tls_contexts_are_dropped_without_another_call) {
   run();
-  auto& state = static_cast<stateful<outbound_state>*>(caf::actor_cast<caf::abstract_actor*>(sender))->state;
+  auto& state = static_cast<outbound_state::self_pointer>(caf::actor_cast<caf::abstract_actor*>(sender))->state;
   state.io = net::http::loop::start("test");
   auto use = [&](const std::string& name) {
     EXPECT_TRUE(state.tls_for({.unverified = true}));

@@ -69,7 +69,7 @@ protected:
     if (adapter) caf::anon_send_exit(adapter, caf::exit_reason::user_shutdown);
     const kubelet_connection to{
         {node, "127.0.0.1", server->port()}, io, net::tls::context::client({authority}).value()};
-    adapter = caf::actor(sys.spawn(stock_kubelet, to));
+    adapter = any_actor(sys.spawn(stock_kubelet, to)).handle();
   }
 
   /// Acts as the client's end, and grants credit only when the other end cannot go on without it.

@@ -21,7 +21,7 @@ struct stock_nodes_test : actor_fixture {
                                         certificates::system_random())
           .map_error([](const auto& failure) { return failure.message; });
     };
-    subject = own(sys.spawn(stock_nodes, dir, stock_nodes_config{ca.certificate_pem, sign}));
+    subject = own(any_actor(sys.spawn(stock_nodes, dir, stock_nodes_config{ca.certificate_pem, sign})).handle());
   }
   void TearDown() override { subject = nullptr; }
 
@@ -84,7 +84,7 @@ TEST_F(stock_nodes_test, adapters_restart_with_a_renewed_certificate) {
 
 TEST_F(stock_nodes_test, a_certificate_that_cannot_be_signed_is_reported) {
   const auto fail = [](const std::string&, api::duration) { return tl::unexpected<std::string>("no CA key"); };
-  subject = own(sys.spawn(stock_nodes, dir, stock_nodes_config{"", fail}));
+  subject = own(any_actor(sys.spawn(stock_nodes, dir, stock_nodes_config{"", fail})).handle());
   report_member("other");
   report_node("192.0.2.1");
   EXPECT_EQ(health::problems_of(sys).at(0).reason, "KubeletClientCertificateFailed");
