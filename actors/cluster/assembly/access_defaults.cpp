@@ -53,11 +53,10 @@ shared<apiserver::call> call_of(const api::group_resource& type, authorization::
 
 void access_defaults_state::changed(const informer::update& u) {
   informer::apply(tables[u.type], u);
-  if (writes.empty() && open == 0 && !waiting) compare();
+  if (writes.empty() && open == 0 && !compare_timer.is_pending()) compare();
 }
 
 void access_defaults_state::compare() {
-  waiting = false;
   if (!api || tables.size() < types().size()) return;
   for (auto* ns : {"kube-system", "kube-public"})
     if (!tables[namespaces].find({"", ns})) return;
@@ -93,9 +92,7 @@ void access_defaults_state::next() {
         },
         [this](caf::error& e) { answered(text_of(e)); });
   }
-  if (!writes.empty() || open > 0 || waiting) return;
-  waiting = true;
-  self->delayed_send(self, compare_delay, retry_atom::value);
+  if (writes.empty() && open == 0) compare_timer.start(compare_delay);
 }
 
 void access_defaults_state::answered(std::string_view failure) {
@@ -118,22 +115,22 @@ api::json::object describe(const access_defaults_state& s) {
           {"stage", s.stage},
           {"writesWaiting", s.writes.size()},
           {"underWay", s.open},
-          {"waitsToCompare", s.waiting}};
+          {"waitsToCompare", s.compare_timer.is_pending()}};
 }
 
 } // namespace
 
-caf::behavior access_defaults(access_defaults_state::self_pointer self, directory::directory_actor directory) {
+access_defaults_actor::behavior_type access_defaults(access_defaults_state::self_pointer self,
+                                                     directory::directory_actor directory) {
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, self->state.api, [&s = self->state] {
-    if (s.api && s.writes.empty() && s.open == 0 && !s.waiting) s.compare();
+    if (s.api && s.writes.empty() && s.open == 0 && !s.compare_timer.is_pending()) s.compare();
   });
   for (auto& type : types())
     needs.follow(type.text());
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](retry_atom) { self->state.compare(); },
   };
 }
 

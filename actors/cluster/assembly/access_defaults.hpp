@@ -10,12 +10,16 @@
 
 namespace troupe::actors::cluster {
 
+using access_defaults_actor = caf::typed_actor<
+    /// Namespaces, roles or bindings have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
+
 /// Brings the roles and bindings that every cluster has into the store, as Kubernetes does at each start: what is
 /// missing is made, what is there gets what it lacks. Begins when the system namespaces exist, so that nobody waits for
 /// it, and ends when the informers show that nothing is left to do.
 struct access_defaults_state {
   static inline const char* name = "access_defaults";
-  using self_pointer = stateful<access_defaults_state>*;
+  using self_pointer = stateful<access_defaults_state, access_defaults_actor::base>*;
   explicit access_defaults_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
@@ -36,9 +40,10 @@ struct access_defaults_state {
   std::deque<write> writes;
   std::size_t open = 0;       ///< calls under way
   int stage = 0;              ///< of these
-  bool waiting = false;       ///< a timer will compare
+  actor_timer compare_timer{self->core(), "compare", [this] { compare(); }};
 };
 
-caf::behavior access_defaults(access_defaults_state::self_pointer self, directory::directory_actor directory);
+access_defaults_actor::behavior_type access_defaults(access_defaults_state::self_pointer self,
+                                                     directory::directory_actor directory);
 
 } // namespace troupe::actors::cluster

@@ -6,6 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/election/election.hpp"
 #include "policies/cluster/api_servers.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
@@ -65,9 +66,14 @@ void api_endpoints_state::members_changed(const std::vector<policies::cluster::n
 /// One timer: the one that is due first.
 void api_endpoints_state::later(caf::timespan after) {
   auto due = self->clock().now() + after;
-  if (armed && *armed <= due) return;
-  armed = due;
-  self->delayed_send(self, after + std::chrono::milliseconds(1), tick_atom::value, ++timer);
+  if (timer.is_pending() && timer_due <= due) return;
+  timer_due = due;
+  timer.restart(after + std::chrono::milliseconds(1));
+}
+
+void api_endpoints_state::on_timer() {
+  reconcile();
+  arm_missing();
 }
 
 /// The time of the next node that may have to be left out.
@@ -97,7 +103,9 @@ task<> api_endpoints_state::run() {
   }
   if (synced) default_object_written(*self, api_endpoints_subject);
   busy = false;
-  retry_delay = synced ? caf::timespan{0} : std::clamp(retry_delay * 2, config.retry_delay, config.retry_delay_max);
+  failures = synced ? 0 : failures + 1;
+  retry_delay = synced ? caf::timespan{0}
+                       : policies::queueing::backoff_delay(config.retry_delay, config.retry_delay_max, failures - 1);
   if (!synced) later(retry_delay);
   else if (again) reconcile();
   arm_missing();
@@ -155,7 +163,7 @@ void api_endpoints_state::services_changed(const informer::update& u) {
     if ((c.after ? c.after : c.before)->key() == ours) service_there = bool(c.after);
   if (service_there || restoring) return;
   restoring = true;
-  self->delayed_send(self, config.restore_delay, retry_atom::value);
+  self->after("restore_service", config.restore_delay, [this] { start_task(restore_service()); });
 }
 
 task<> api_endpoints_state::restore_service() {
@@ -167,7 +175,7 @@ task<> api_endpoints_state::restore_service() {
     if (const auto error = apiserver::failure_text(created); !error.empty())
       default_object_failed(*self, api_service_subject, error);
   }
-  self->delayed_send(self, config.restore_delay, retry_atom::value);
+  self->after("restore_service", config.restore_delay, [this] { start_task(restore_service()); });
 }
 
 namespace {
@@ -189,8 +197,8 @@ api::json::object describe(const api_endpoints_state& s) {
 
 } // namespace
 
-caf::behavior api_endpoints(api_endpoints_state::self_pointer self, directory::directory_actor directory,
-                            api_endpoints_config config) {
+api_endpoints_actor::behavior_type api_endpoints(api_endpoints_state::self_pointer self,
+                                                 directory::directory_actor directory, api_endpoints_config config) {
   self->state.directory = directory;
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
@@ -200,16 +208,7 @@ caf::behavior api_endpoints(api_endpoints_state::self_pointer self, directory::d
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.services_changed(*u); },
-      [=](retry_atom) { start_task(self->state.restore_service()); },
-      [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
-        self->state.members_changed(*nodes);
-      },
-      [=](tick_atom, std::uint64_t of) {
-        if (of != self->state.timer) return;
-        self->state.armed.reset();
-        self->state.reconcile();
-        self->state.arm_missing();
-      },
+      [=](nodes_atom, const shared<node_list>& nodes) { self->state.members_changed(*nodes); },
   };
 }
 

@@ -3,11 +3,11 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/framework/node_record.hpp"
 #include <deque>
 #include <map>
-#include <optional>
 #include <set>
 
 namespace troupe::actors::cluster {
@@ -21,9 +21,15 @@ struct api_endpoints_config {
     retry_delay_max{std::chrono::seconds(30)}, restore_delay{std::chrono::seconds(2)};
 };
 
+using api_endpoints_actor = caf::typed_actor<
+    /// Services have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// The node records have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 struct api_endpoints_state {
   static inline const char* name = "api_endpoints";
-  using self_pointer = stateful<api_endpoints_state>*;
+  using self_pointer = stateful<api_endpoints_state, api_endpoints_actor::base>*;
   explicit api_endpoints_state(self_pointer s) : self(s) {}
 
   void watch_node(std::uint64_t id);
@@ -38,6 +44,7 @@ struct api_endpoints_state {
   void services_changed(const informer::update& u);
   task<> restore_service();
   void later(caf::timespan after);
+  void on_timer();
   void arm_missing();
 
   self_pointer self;
@@ -51,13 +58,14 @@ struct api_endpoints_state {
   bool busy = false, again = false;
   bool service_there = true, restoring = false;
   caf::timespan retry_delay{0};
-  std::optional<std::chrono::steady_clock::time_point> armed; ///< when the newest timer fires
-  std::uint64_t timer = 0; ///< number of the newest timer; others are void
+  std::int64_t failures = 0;
+  actor_timer timer{self->core(), "reconcile", [this] { on_timer(); }};
+  std::chrono::steady_clock::time_point timer_due;
 };
 
 /// `api_endpoints(self, directory, config)`: keeps the endpoints of the service `kubernetes` like the API servers whose
 /// processes live, and the service itself. Runs once in a cluster.
-caf::behavior api_endpoints(api_endpoints_state::self_pointer self, directory::directory_actor directory,
-                            api_endpoints_config config);
+api_endpoints_actor::behavior_type api_endpoints(api_endpoints_state::self_pointer self,
+                                                 directory::directory_actor directory, api_endpoints_config config);
 
 } // namespace troupe::actors::cluster

@@ -196,16 +196,17 @@ task<bool> bootstrap_state::ensure_first() {
 }
 
 task<> bootstrap_state::run() {
+  const std::function<void()> retry = [this] { start_task(run()); };
   try {
     while (api && started && !calls.empty()) {
       const bool exists = co_await ensure_first();
-      if (!exists) co_return self->delayed_send(self, retry_delay, retry_atom::value);
+      if (!exists) co_return self->after("retry", retry_delay, retry);
       default_object_written(*self, subject_of(*calls.front()));
       calls.pop_front();
     }
   } catch (const request_error& error) {
     if (!calls.empty()) default_object_failed(*self, subject_of(*calls.front()), error.what());
-    co_return self->delayed_send(self, retry_delay, retry_atom::value);
+    co_return self->after("retry", retry_delay, retry);
   }
   if (!api || !started) co_return;
   done();
@@ -222,9 +223,10 @@ json::object describe(const bootstrap_state& s) {
 
 } // namespace
 
-caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
-                        std::function<void()> done, environment_ptr env, storage::encryption::cipher_ptr cipher,
-                        trusted_authorities trusted) {
+bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, cluster_config config,
+                                         directory::directory_actor directory, std::function<void()> done,
+                                         environment_ptr env, storage::encryption::cipher_ptr cipher,
+                                         trusted_authorities trusted) {
   self->state.calls = calls_of(config, trusted);
   self->state.done = std::move(done);
   dependencies(self, directory).watch(roles::api_server, [self](const apiserver::apiserver_actor& provider) {
@@ -233,11 +235,10 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
     if (first) start_task(self->state.run());
   });
   self->state.started = !cipher;
-  auto begin = [me = weak_handle<>(self)] { me.notify(start_atom::value); };
+  auto begin = [me = weak_handle<bootstrap_actor>(self)] { me.notify(start_atom::value); };
   if (cipher) self->spawn<caf::linked>(new_store, env, directory, cipher, begin);
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](retry_atom) { start_task(self->state.run()); },
     [=](start_atom) {
       self->state.started = true;
       start_task(self->state.run());

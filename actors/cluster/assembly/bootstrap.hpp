@@ -19,12 +19,16 @@ struct trusted_authorities {
 /// The service `kubernetes` in the namespace `default`, by which pods reach the API.
 [[nodiscard]] api::json::object kubernetes_service(const cluster_config& c);
 
+using bootstrap_actor = caf::typed_actor<
+    /// The encryption of the store is decided, so objects may be written.
+    caf::reacts_to<start_atom>>;
+
 /// Makes the objects that every cluster has: the system namespaces, the `kubernetes` service with its endpoints, the
 /// `kube-dns` service, the system priority classes, the ingress class, and a default storage class unless there is
 /// another one. Existing ones stay as they are, except for the published CAs. Ends when all are there.
 struct bootstrap_state {
   static inline const char* name = "bootstrap";
-  using self_pointer = stateful<bootstrap_state>*;
+  using self_pointer = stateful<bootstrap_state, bootstrap_actor::base>*;
   explicit bootstrap_state(self_pointer s) : self(s) {}
   task<> run();
   task<bool> ensure_first();
@@ -37,8 +41,9 @@ struct bootstrap_state {
 };
 
 /// With a cipher it first decides on encryption, if the cluster is new.
-caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
-                        std::function<void()> done, environment_ptr env, storage::encryption::cipher_ptr cipher,
-                        trusted_authorities trusted);
+bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, cluster_config config,
+                                         directory::directory_actor directory, std::function<void()> done,
+                                         environment_ptr env, storage::encryption::cipher_ptr cipher,
+                                         trusted_authorities trusted);
 
 } // namespace troupe::actors::cluster

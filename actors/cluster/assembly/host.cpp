@@ -25,8 +25,9 @@ struct readiness_state {
 };
 
 /// Calls `ready` when the store or the API server is available, and exits.
-caf::behavior readiness(stateful<readiness_state>* self, const directory::directory_actor& directory, bool awaits_store,
-                        const std::function<void()>& ready) {
+task_actor::behavior_type readiness(stateful<readiness_state, task_actor::base>* self,
+                                    const directory::directory_actor& directory, bool awaits_store,
+                                    const std::function<void()>& ready) {
   const auto await_role = [&](const auto& role) {
     dependencies(self, directory).watch(role, [self, ready](const auto& provider) {
       if (!provider) return;
@@ -39,7 +40,7 @@ caf::behavior readiness(stateful<readiness_state>* self, const directory::direct
     await_role(roles::store_shard(0));
   else
     await_role(roles::api_server);
-  return {[](tick_atom) {}}; // CAF stops an actor that has no handler.
+  return no_messages();
 }
 
 child_spec event_recorder(const node_parts& p) {

@@ -37,7 +37,11 @@ node_record announced(node_record record, const node_record& self) {
 
 } // namespace
 
-void membership_state::retry() { self->delayed_send(self, config.retry_delay, retry_atom::value, watch); }
+void membership_state::retry() {
+  self->after("load", config.retry_delay, [this, failed = watch] {
+    if (failed == watch && store) start_task(load());
+  });
+}
 
 /// Reads the records and watches them. Changes are rare and small, so each one causes a new load.
 task<> membership_state::load() {
@@ -161,8 +165,8 @@ api::json::object describe(const membership_state& s) {
 
 } // namespace
 
-caf::behavior membership(membership_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         membership_config config) {
+membership_actor::behavior_type membership(membership_state::self_pointer self, environment_ptr env,
+                                           directory::directory_actor directory, membership_config config) {
   self->state.env = std::move(env);
   self->state.config = std::move(config);
   self->set_down_handler([=](caf::down_msg& down) {
@@ -178,9 +182,6 @@ caf::behavior membership(membership_state::self_pointer self, environment_ptr en
   return {
       [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
       [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
-      [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.store) start_task(self->state.load());
-      },
   };
 }
 

@@ -18,9 +18,15 @@ struct membership_config {
   caf::timespan retry_delay{std::chrono::milliseconds(200)};
 };
 
+using membership_actor = caf::typed_actor<
+    /// Subscribes an actor, which gets `(nodes_atom, shared<node_list>)` now and at each change.
+    caf::reacts_to<watch_atom, caf::actor>,
+    /// From the store: events of the watch on the node records.
+    caf::reacts_to<event_atom, shared<store::event_batch>>>;
+
 struct membership_state {
   static inline const char* name = "membership";
-  using self_pointer = stateful<membership_state>*;
+  using self_pointer = stateful<membership_state, membership_actor::base>*;
   explicit membership_state(self_pointer s) : self(s) {}
 
   [[nodiscard]] store::client store_client() const { return {self->core(), store, config.timeout}; }
@@ -45,9 +51,8 @@ struct membership_state {
 };
 
 /// `membership(self, env, directory, config)`: follows the records of all nodes in the store and keeps this node's own
-/// one right. Directory role: "membership". `(watch_atom, actor)` subscribes an actor, which gets
-/// `(nodes_atom, shared<std::vector<node_record>>)` now and at each change.
-caf::behavior membership(membership_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         membership_config config);
+/// one right. Directory role: "membership".
+membership_actor::behavior_type membership(membership_state::self_pointer self, environment_ptr env,
+                                           directory::directory_actor directory, membership_config config);
 
 } // namespace troupe::actors::cluster

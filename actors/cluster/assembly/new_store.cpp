@@ -12,16 +12,16 @@ namespace {
 
 namespace mvcc = store::mvcc;
 
-constexpr auto timeout = caf::timespan{std::chrono::seconds(5)};
-constexpr auto retry_delay = caf::timespan{std::chrono::milliseconds(50)};
+constexpr auto new_store_timeout = caf::timespan{std::chrono::seconds(5)};
+constexpr auto new_store_retry_delay = caf::timespan{std::chrono::milliseconds(50)};
 
 } // namespace
 
-store::client new_store_state::store_client() const { return {self->core(), store, timeout}; }
+store::client new_store_state::store_client() const { return {self->core(), store, new_store_timeout}; }
 
 void new_store_state::again() {
   busy = false;
-  self->delayed_send(self, retry_delay, retry_atom::value);
+  self->after("retry", new_store_retry_delay, [this] { start_task(run()); });
 }
 
 void new_store_state::finish() {
@@ -55,7 +55,7 @@ task<> new_store_state::run() {
       spdlog::info("cluster: secrets_encrypted");
     }
     // The shards actor notifies this process's API server of the new map before it responds.
-    co_await shards::client(self->core(), shards, timeout).current_map();
+    co_await shards::client(self->core(), shards, new_store_timeout).current_map();
     finish();
   } catch (const request_error& error) {
     default_object_failed(*self, "store/0", error.what());
@@ -71,9 +71,9 @@ api::json::object describe(const new_store_state& s) {
 
 } // namespace
 
-caf::behavior new_store(new_store_state::self_pointer self, const environment_ptr& env,
-                        const directory::directory_actor& directory, shards::cipher_ptr cipher,
-                        std::function<void()> done) {
+task_actor::behavior_type new_store(new_store_state::self_pointer self, const environment_ptr& env,
+                                    const directory::directory_actor& directory, shards::cipher_ptr cipher,
+                                    std::function<void()> done) {
   self->state.cipher = std::move(cipher);
   self->state.random = env->random();
   self->state.done = std::move(done);
@@ -81,9 +81,7 @@ caf::behavior new_store(new_store_state::self_pointer self, const environment_pt
   needs.bind(roles::store_shard(0), self->state.store, [self] { start_task(self->state.run()); });
   needs.bind(roles::shard_manager, self->state.shards, [self] { start_task(self->state.run()); });
   tell_state(self, [self] { return describe(self->state); });
-  return {
-      [=](retry_atom) { start_task(self->state.run()); },
-  };
+  return no_messages();
 }
 
 } // namespace troupe::actors::cluster

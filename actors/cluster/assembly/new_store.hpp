@@ -13,7 +13,7 @@ namespace troupe::actors::cluster {
 /// A store with a namespace stays as it is. Ends when the API server's process knows what holds.
 struct new_store_state {
   static inline const char* name = "new_store";
-  using self_pointer = stateful<new_store_state>*;
+  using self_pointer = stateful<new_store_state, task_actor::base>*;
   explicit new_store_state(self_pointer s) : self(s) {}
   task<> run();
   [[nodiscard]] store::client store_client() const;
@@ -29,8 +29,8 @@ struct new_store_state {
   std::function<void()> done;
 };
 
-caf::behavior new_store(new_store_state::self_pointer self, const environment_ptr& env,
-                        const directory::directory_actor& directory, shards::cipher_ptr cipher,
-                        std::function<void()> done);
+task_actor::behavior_type new_store(new_store_state::self_pointer self, const environment_ptr& env,
+                                    const directory::directory_actor& directory, shards::cipher_ptr cipher,
+                                    std::function<void()> done);
 
 } // namespace troupe::actors::cluster

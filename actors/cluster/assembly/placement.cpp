@@ -19,9 +19,19 @@ bool needs_restart(const cluster_config& from, const cluster_config& to) {
          (to.worker && from.disables(component::network) != to.disables(component::network));
 }
 
+using local_placement_actor = caf::typed_actor<
+    /// The node records have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// The resource types have changed.
+    caf::reacts_to<changed_atom, types::type_set>,
+    /// The controllers may have been paused or resumed.
+    caf::reacts_to<pause_changed_atom>,
+    /// See `placement_actor`.
+    caf::replies_to<status_atom>::with<std::uint64_t, std::string>>;
+
 struct placement_state {
   static inline const char* name = "placement";
-  using self_pointer = stateful<placement_state>*;
+  using self_pointer = stateful<placement_state, local_placement_actor::base>*;
   explicit placement_state(self_pointer s) : self(s) {}
 
   void nodes_changed(const node_list& nodes);
@@ -105,8 +115,9 @@ task<> placement_state::report(response_promise<std::uint64_t, std::string> prom
   promise.deliver(applied, to_text(started.components));
 }
 
-caf::behavior placement(placement_state::self_pointer self, const directory::directory_actor& directory,
-                        const placement_config& config) {
+local_placement_actor::behavior_type placement(placement_state::self_pointer self,
+                                               const directory::directory_actor& directory,
+                                               const placement_config& config) {
   auto& s = self->state;
   s.directory = directory;
   s.config = config;
@@ -128,7 +139,7 @@ caf::behavior placement(placement_state::self_pointer self, const directory::dir
   return {
       [&s](nodes_atom, const shared<node_list>& nodes) { s.nodes_changed(*nodes); },
       [&s](changed_atom, const types::type_set&) { s.apply(); },
-      [&s](run_atom) { s.apply(); },
+      [&s](pause_changed_atom) { s.apply(); },
       [&s](status_atom) -> caf::result<std::uint64_t, std::string> {
         const auto promise = s.self->make_promise<std::uint64_t, std::string>();
         start_task(s.report(promise));
@@ -139,7 +150,7 @@ caf::behavior placement(placement_state::self_pointer self, const directory::dir
 
 } // namespace
 
-caf::actor spawn_placement(caf::local_actor& parent, const directory::directory_actor& directory,
+any_actor spawn_placement(caf::local_actor& parent, const directory::directory_actor& directory,
                            const placement_config& config) {
   return parent.spawn(placement, directory, config);
 }

@@ -22,7 +22,7 @@ using supervisor::child_spec;
 /// Provides the role "types" from an API server on another host.
 struct type_mirror_state {
   static inline const char* name = "type_mirror";
-  using self_pointer = stateful<type_mirror_state>*;
+  using self_pointer = stateful<type_mirror_state, publisher_actor::base>*;
   explicit type_mirror_state(self_pointer s) : self(s) {}
 
   task<> fetch();
@@ -53,7 +53,7 @@ task<> type_mirror_state::fetch() {
                                    "cannot get the resource types: " + text_of(error.cause()),
                                    "Check the link to the API server hosts."},
                                   std::chrono::seconds(60));
-    self->delayed_send(self, retry_delay, retry_atom::value);
+    self->after("fetch", retry_delay, [this] { start_task(fetch()); });
   }
   fetching = false;
 }
@@ -72,8 +72,8 @@ void type_mirror_state::publish(const std::string& bytes) {
     actors::notify(subscriber, changed_atom::value, set);
 }
 
-caf::behavior type_mirror(type_mirror_state::self_pointer self, const environment_ptr& env,
-                          const directory::directory_actor& directory) {
+publisher_actor::behavior_type type_mirror(type_mirror_state::self_pointer self, const environment_ptr& env,
+                                           const directory::directory_actor& directory) {
   auto& s = self->state;
   s.env = env;
   self->set_down_handler([&s](caf::down_msg& down) {
@@ -92,7 +92,6 @@ caf::behavior type_mirror(type_mirror_state::self_pointer self, const environmen
         s.subscribers.push_back(subscriber);
         actors::notify(subscriber, changed_atom::value, types::type_set{s.env->types()});
       },
-      [&s](retry_atom) { start_task(s.fetch()); },
   };
 }
 

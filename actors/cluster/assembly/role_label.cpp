@@ -4,7 +4,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include <algorithm>
+#include "policies/framework/queueing/backoff.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -35,8 +35,10 @@ void role_label_state::label() {
 }
 
 void role_label_state::retry() {
-  delay = std::clamp(delay * 2, config.retry_delay, config.retry_delay_max);
-  self->delayed_send(self, delay, tick_atom::value, attempt);
+  delay = policies::queueing::backoff_delay(config.retry_delay, config.retry_delay_max, failures++);
+  self->after("label", delay, [this, failed = attempt] {
+    if (failed == attempt && api && !done) label();
+  });
 }
 
 namespace {
@@ -51,19 +53,16 @@ api::json::object describe(const role_label_state& s) {
 
 } // namespace
 
-caf::behavior role_label(role_label_state::self_pointer self, directory::directory_actor directory,
-                         role_label_config config) {
+task_actor::behavior_type role_label(role_label_state::self_pointer self, directory::directory_actor directory,
+                                     role_label_config config) {
   self->state.config = std::move(config);
   dependencies(self, directory).bind(roles::api_server, self->state.api, [&s = self->state] {
     s.delay = caf::timespan{0};
+    s.failures = 0;
     if (s.api && !s.done) s.label();
   });
   tell_state(self, [self] { return describe(self->state); });
-  return {
-    [=](tick_atom, std::uint64_t of) {
-      if (of == self->state.attempt && self->state.api && !self->state.done) self->state.label();
-    },
-  };
+  return no_messages();
 }
 
 } // namespace troupe::actors::cluster

@@ -14,7 +14,7 @@ struct role_label_config {
 
 struct role_label_state {
   static inline const char* name = "role_label";
-  using self_pointer = stateful<role_label_state>*;
+  using self_pointer = stateful<role_label_state, task_actor::base>*;
   explicit role_label_state(self_pointer s) : self(s) {}
 
   void label();
@@ -25,13 +25,14 @@ struct role_label_state {
   apiserver::apiserver_actor api;
   caf::timespan delay{0};
   std::uint64_t attempt = 0; ///< number of the newest; what older ones hear is void
+  std::int64_t failures = 0;
   bool done = false;
 };
 
 /// `role_label(self, directory, config)`: labels the Node object of this node `node-role.kubernetes.io/control-plane`
 /// once it is there, as kubeadm does: the kubelet itself may not (NodeRestriction). Who takes the label away by hand
 /// has it back at the next start.
-caf::behavior role_label(role_label_state::self_pointer self, directory::directory_actor directory,
-                         role_label_config config);
+task_actor::behavior_type role_label(role_label_state::self_pointer self, directory::directory_actor directory,
+                                     role_label_config config);
 
 } // namespace troupe::actors::cluster

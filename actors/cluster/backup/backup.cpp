@@ -51,7 +51,7 @@ void backup_state::serve(const apiserver::http_exchange_ptr& x, const apiserver:
     identity.authority_key = identity.service_account_key = {};
   auto c = config.session;
   c.about = policies::joining::encode(identity);
-  auto made = caf::actor(spawn_blocking(*self, *env, session, env, directory, std::move(c), to));
+  auto made = spawn_blocking(*self, *env, session, env, directory, std::move(c), to);
   self->monitor(made);
   sessions.insert(std::move(made));
 }

@@ -34,7 +34,7 @@ struct backup_state {
   backup_config config;
   environment_ptr env;
   directory::directory_actor directory;
-  std::set<caf::actor> sessions;
+  std::set<backup_session_actor> sessions;
   volume_routes volumes;
 };
 

@@ -6,7 +6,9 @@
 
 namespace troupe::actors::backup {
 
-using schedule_actor = caf::typed_actor<caf::replies_to<run_atom>::with<std::string, std::string>>;
+using schedule_actor = caf::typed_actor<
+    /// See `schedule_client::take`.
+    caf::replies_to<run_atom>::with<std::string, std::string>>;
 
 inline constexpr std::chrono::minutes requested_backup_timeout{10};
 

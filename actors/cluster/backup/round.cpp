@@ -23,7 +23,7 @@ public:
   error_or<> commit() {
     const auto complete = std::move(draft_);
     if (!written_) return written_;
-    if (!finished_) return tl::unexpected<std::string>("the store stopped responding during the backup");
+    if (!finished_) return failure("the store stopped responding during the backup");
     return complete->commit();
   }
 
@@ -35,7 +35,7 @@ private:
 
 struct round_state {
   static inline const char* name = "backup_round";
-  using self_pointer = stateful<round_state>*;
+  using self_pointer = stateful<round_state, task_actor::base>*;
   explicit round_state(self_pointer s) : self(s) {}
   ~round_state() {
     if (writer) actors::notify(writer, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
@@ -88,7 +88,7 @@ task<> round_state::begin() {
   if (!request.forced && !policies::cluster::is_backup_due(own.history(), config.interval, env->now())) co_return;
   next = own.next(env->now());
   output = std::make_shared<draft_outlet>(unwrap(config.local->create(next.id)));
-  writer = spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output));
+  writer = any_actor(spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output))).handle();
   self->monitor(writer);
 }
 
@@ -127,8 +127,9 @@ task<> round_state::finish() {
   self->quit();
 }
 
-caf::behavior backup_round(round_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                           schedule_config config, round_request request) {
+task_actor::behavior_type backup_round(round_state::self_pointer self, environment_ptr env,
+                                       directory::directory_actor directory, schedule_config config,
+                                       round_request request) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = std::move(directory);
@@ -136,15 +137,15 @@ caf::behavior backup_round(round_state::self_pointer self, environment_ptr env, 
   s.request = std::move(request);
   self->set_down_handler([&s](caf::down_msg&) { start_task(s.finish()); });
   tell_state(self, [&s] { return api::json::object{{"writing", static_cast<bool>(s.writer)}}; });
-  self->send(self, run_atom::value);
-  return {[&s](run_atom) { start_task(s.start()); }};
+  self->defer("start", [&s] { start_task(s.start()); });
+  return no_messages();
 }
 
 } // namespace
 
 caf::actor spawn_round(caf::local_actor& parent, const environment_ptr& env,
                        const directory::directory_actor& directory, schedule_config config, round_request request) {
-  return spawn_blocking(parent, *env, backup_round, env, directory, std::move(config), std::move(request));
+  return any_actor(spawn_blocking(parent, *env, backup_round, env, directory, std::move(config), std::move(request))).handle();
 }
 
 } // namespace troupe::actors::backup

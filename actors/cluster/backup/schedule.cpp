@@ -19,7 +19,7 @@ constexpr metrics::family failures_metric{"troupe_backup_failures_total", "count
 
 struct schedule_state {
   static inline const char* name = "backup_schedule";
-  using self_pointer = stateful<schedule_state>*;
+  using self_pointer = stateful<schedule_state, schedule_actor::base>*;
   explicit schedule_state(self_pointer s) : self(s) {}
   ~schedule_state() {
     *canceled = true;
@@ -44,7 +44,7 @@ struct schedule_state {
   /// The requests for a backup outside the schedule: those for the next round, and those for the current one
   std::vector<response_promise<std::string, std::string>> waiting, served;
   std::optional<api::time_point> next_round; ///< Unset until the first listing has ended
-  std::uint64_t timer = 0;                   ///< Identifies the current timer
+  actor_timer timer{self->core(), "check", [this] { check(); }};
   std::shared_ptr<metrics::cell> saved_at, uploaded_at, failures;
 };
 
@@ -110,7 +110,7 @@ void schedule_state::check() {
   const bool clock_was_set_back = remaining > config.interval;
   if (!round && (remaining <= api::duration{0} || clock_was_set_back)) start_round(false);
   const auto longest = policies::cluster::backup_retry_delay(config.interval);
-  self->delayed_send(self, round ? longest : std::min(remaining, longest), tick_atom::value, ++timer);
+  timer.restart(round ? longest : std::min(remaining, longest));
 }
 
 api::json::object describe(const schedule_state& s) {
@@ -122,8 +122,8 @@ api::json::object describe(const schedule_state& s) {
           {"error", s.last.failure.message}};
 }
 
-caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr env,
-                              directory::directory_actor directory, schedule_config config) {
+schedule_actor::behavior_type backup_schedule(schedule_state::self_pointer self, environment_ptr env,
+                                              directory::directory_actor directory, schedule_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = std::move(directory);
@@ -146,9 +146,6 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
   }
   directory::offer(s.directory, roles::backup_schedule, self);
   return {
-      [&s](tick_atom, std::uint64_t timer) {
-        if (timer == s.timer) s.check();
-      },
       [&s](run_atom) -> caf::result<std::string, std::string> {
         constexpr std::size_t waiting_max = 16;
         if (s.waiting.size() >= waiting_max) return make_error(errc::overloaded, "too many backups are requested");
@@ -163,7 +160,7 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
 
 caf::actor spawn_schedule(caf::local_actor& parent, const environment_ptr& env,
                           const directory::directory_actor& directory, schedule_config config) {
-  return parent.spawn(backup_schedule, env, directory, std::move(config));
+  return any_actor(parent.spawn(backup_schedule, env, directory, std::move(config))).handle();
 }
 
 } // namespace troupe::actors::backup

@@ -72,7 +72,7 @@ task<> session_state::prepare() {
       const auto before = co_await read_map();
       const bool is_busy = cluster::unfinished(*before);
       if (is_busy && self->clock().now() < until)
-        co_return self->delayed_send(self, config.retry_delay, retry_atom::value);
+        co_return retry_timer.restart(config.retry_delay);
       map = before;
       shards_left = map->shards.size();
       while (shards_left > 0) {
@@ -150,8 +150,8 @@ void session_state::write_all() {
     if (!identity->omitted_shards.empty()) config.about = policies::joining::encode(*identity);
   }
   file = std::make_unique<storage::backup::writer>(storage::backup::header{now, config.about});
-  const weak_handle<> me(self);
-  to->begin([me] { me.notify(close_atom::value); }, [me] { me.notify(run_atom::value); });
+  const weak_handle<backup_session_actor> me(self);
+  to->begin([me] { me.notify(close_atom::value); }, [me] { me.notify(outlet_drained_atom::value); });
   start_task(write_more());
 }
 
@@ -216,8 +216,9 @@ api::json::object describe(const session_state& s) {
 
 } // namespace
 
-caf::behavior session(session_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                      session_config config, outlet_ptr to) {
+backup_session_actor::behavior_type session(session_state::self_pointer self, environment_ptr env,
+                                            directory::directory_actor directory, session_config config,
+                                            outlet_ptr to) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = std::move(directory);
@@ -225,11 +226,10 @@ caf::behavior session(session_state::self_pointer self, environment_ptr env, dir
   s.to = std::move(to);
   s.until = self->clock().now() + s.config.patience;
   self->set_down_handler([self](caf::down_msg& down) { self->state.reader_stopped(down); });
-  self->send(self, retry_atom::value);
+  self->defer("prepare", [&s] { start_task(s.prepare()); });
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](retry_atom) { start_task(self->state.prepare()); },
-      [=](run_atom) { start_task(self->state.write_more()); },
+      [=](outlet_drained_atom) { start_task(self->state.write_more()); },
       [=](close_atom) { self->state.give_up("the client disconnected"); },
   };
 }

@@ -19,6 +19,13 @@ struct session_config {
   std::size_t ahead_bytes = 1 << 20; ///< of the client: more is read from the store when it has taken these
 };
 
+using outlet_drained_atom = caf::atom_constant<caf::atom("drained")>;
+using backup_session_actor = caf::typed_actor<
+    /// The outlet has sent all that was written.
+    caf::reacts_to<outlet_drained_atom>,
+    /// The client has disconnected.
+    caf::reacts_to<close_atom>>;
+
 /// One backup on its way. It computes checksums of all data, so it runs beside the schedulers.
 ///
 /// First it takes a view of each shard, through a reader beside the member: shard 0 last, so that whatever an object of
@@ -27,7 +34,7 @@ struct session_config {
 /// writes one piece at a time, at the client's pace.
 struct session_state {
   static inline const char* name = "backup_session";
-  using self_pointer = stateful<session_state>*;
+  using self_pointer = stateful<session_state, backup_session_actor::base>*;
   explicit session_state(self_pointer s) : self(s) {}
 
   task<shared<shards::shard_map>> read_map() const;
@@ -58,12 +65,13 @@ struct session_state {
   };
   std::vector<source> sources; ///< Not yet read completely, the next one last
   std::unique_ptr<storage::backup::writer> file; ///< once all views are there
+  actor_timer retry_timer{self->core(), "prepare", [this] { start_task(prepare()); }};
   bool fetching = false;
   std::uint64_t written = 0;
 };
 
 /// `session(self, env, directory, config, to)`.
-caf::behavior session(session_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                      session_config config, outlet_ptr to);
+backup_session_actor::behavior_type session(session_state::self_pointer self, environment_ptr env,
+                                            directory::directory_actor directory, session_config config, outlet_ptr to);
 
 } // namespace troupe::actors::backup

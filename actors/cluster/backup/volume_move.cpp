@@ -1,4 +1,4 @@
-#include "actors/cluster/backup/volume_move.hpp"
+#include "actors/cluster/backup/operations.hpp"
 #include "actors/cluster/backup/volume_catalog.hpp"
 #include "policies/cluster/volume_move/move_group.hpp"
 #include <algorithm>

@@ -22,10 +22,10 @@ struct operation_state {
   }
 
   volume_operation context;
-  bool has_started = false, has_ended = false;
+  bool has_ended = false;
 };
 
-task<> run_operation(stateful<operation_state>* self, operation_body body, api::json::object request) {
+task<> run_operation(stateful<operation_state, task_actor::base>* self, operation_body body, api::json::object request) {
   auto& context = self->state.context;
   try {
     const directory::client providers(*context.core, context.host_directory, operation_request_timeout);
@@ -40,15 +40,13 @@ task<> run_operation(stateful<operation_state>* self, operation_body body, api::
   self->quit();
 }
 
-caf::behavior operation_actor(stateful<operation_state>* self, volume_operation context, operation_body body,
-                              const api::json::object& request) {
+task_actor::behavior_type operation_actor(stateful<operation_state, task_actor::base>* self, volume_operation context,
+                                          operation_body body, const api::json::object& request) {
   context.core = &self->core();
   self->state.context = std::move(context);
   tell_state(self, [self] { return self->state.context.status->get(); });
-  self->send(self, run_atom::value);
-  return {[=](run_atom) {
-    if (!std::exchange(self->state.has_started, true)) start_task(run_operation(self, body, request));
-  }};
+  self->defer("run", [=] { start_task(run_operation(self, body, request)); });
+  return no_messages();
 }
 
 } // namespace
@@ -109,7 +107,7 @@ task<> operation_report::attempt(std::string subject, task<> step) {
 running_operation::running_operation(caf::local_actor& parent, volume_operation context, operation_body body,
                                      api::json::object request) {
   context.status = status_;
-  actor_ = spawn_blocking(parent, *context.env, operation_actor, context, body, std::move(request));
+  actor_ = any_actor(spawn_blocking(parent, *context.env, operation_actor, context, body, std::move(request))).handle();
 }
 
 void running_operation::cancel() const {

@@ -2,7 +2,6 @@
 #include "actors/apiserver/interface/extension.hpp"
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/cluster/backup/operations.hpp"
-#include "actors/cluster/backup/volume_move.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::backup {

@@ -85,7 +85,7 @@ struct tracked_limit {
 
 struct capacity_monitor_state {
   static inline const char* name = "capacity_monitor";
-  using self_pointer = stateful<capacity_monitor_state>*;
+  using self_pointer = stateful<capacity_monitor_state, capacity_monitor_actor::base>*;
   using instant = std::chrono::steady_clock::time_point;
   explicit capacity_monitor_state(self_pointer s) : self(s) {}
   ~capacity_monitor_state();
@@ -118,8 +118,8 @@ struct capacity_monitor_state {
   unsigned saved_pauses = 0;
   caf::actor placement;
   std::map<std::uint64_t, peer> peers;
-  instant next_refresh{}, next_tick = instant::max();
-  std::uint64_t timer = 0;
+  instant next_refresh{}, next_tick{};
+  actor_timer timer{self->core(), "measure", [this] { measure(); }};
 };
 
 /// Only a process that is killed leaves its state behind.
@@ -204,7 +204,7 @@ void capacity_monitor_state::update_pause() {
   controllers_paused.set(problems, "nodes/" + config.node_name, pause.paused() ? cause : "");
   if (pause.paused() == budget->controllers_paused()) return;
   budget->set_controllers_paused(pause.paused());
-  notify(placement, run_atom::value);
+  notify(placement, pause_changed_atom::value);
 }
 
 std::vector<capacity::restriction> capacity_monitor_state::own_restrictions() const {
@@ -226,13 +226,13 @@ void capacity_monitor_state::schedule() {
   constexpr auto step_max = std::uint64_t{4} << 20;
   const auto step = std::min({memory.state.limit / 2048, stored.state.limit / 256, step_max});
   budget->on_growth(static_cast<std::int64_t>(step),
-                    [monitor = weak_handle<>(caf::actor(self))] { monitor.notify(load_atom::value); });
+                    [monitor = weak_handle<capacity_monitor_actor>(self)] { monitor.notify(measure_atom::value); });
   const bool is_close = memory.state.used > memory.state.limit / 2 || pause.state_to_save() > 0 ||
                         stored.state.level != capacity::pressure::none;
   const std::chrono::milliseconds delay(is_close ? 200 : 10'000);
-  if (now() + delay >= next_tick) return;
+  if (timer.is_pending() && now() + delay >= next_tick) return;
   next_tick = now() + delay;
-  self->delayed_send(self, delay, tick_atom::value, ++timer);
+  timer.restart(delay);
 }
 
 void capacity_monitor_state::watch_peers(const node_list& nodes) {
@@ -272,8 +272,10 @@ api::json::object describe_capacity(const capacity_monitor_state& s) {
           {"controllersPaused", s.pause.paused()}};
 }
 
-caf::behavior capacity_monitor(capacity_monitor_state::self_pointer self, const environment_ptr& env,
-                               const directory::directory_actor& directory, const capacity_config& config) {
+capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::self_pointer self,
+                                                       const environment_ptr& env,
+                                                       const directory::directory_actor& directory,
+                                                       const capacity_config& config) {
   auto& s = self->state;
   s.directory = directory;
   s.config = config;
@@ -290,15 +292,10 @@ caf::behavior capacity_monitor(capacity_monitor_state::self_pointer self, const 
   tell_state(self, [&s] { return describe_capacity(s); });
   s.measure();
   return {
-      [&s](load_atom) { s.measure(); },
-      [&s](tick_atom, std::uint64_t timer) {
-        if (timer != s.timer) return;
-        s.next_tick = capacity_monitor_state::instant::max();
-        s.measure();
-      },
+      [&s](measure_atom) { s.measure(); },
       [&s](watch_atom, const caf::actor& subscriber) {
         s.placement = subscriber;
-        notify(subscriber, run_atom::value);
+        notify(subscriber, pause_changed_atom::value);
       },
       [&s](nodes_atom, const shared<node_list>& nodes) { s.watch_peers(*nodes); },
       [&s](changed_atom, std::uint64_t node, const std::string& encoded) { s.receive(node, encoded); },
@@ -323,7 +320,7 @@ void initialize_budget(memory_budget& budget, const capacity_options& options, c
   budget.set_controllers_paused(probe.saved_pauses() > 0);
 }
 
-caf::actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
+capacity_monitor_actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
                                   const directory::directory_actor& directory, const capacity_config& config) {
   return parent.spawn(capacity_monitor, env, directory, config);
 }

@@ -2,6 +2,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/directory/role.hpp"
 #include "policies/framework/capacity/restriction.hpp"
 #include "policies/text/error.hpp"
@@ -45,8 +46,20 @@ struct capacity_config {
 /// Sets the limit and the initial pause. Call it before any component sizes its buffers.
 void initialize_budget(memory_budget& budget, const capacity_options& options, capacity_probe& probe);
 
+using measure_atom = caf::atom_constant<caf::atom("measure")>;
+using pause_changed_atom = caf::atom_constant<caf::atom("pause_chg")>;
+using capacity_monitor_actor = caf::typed_actor<
+    /// The stored data has grown.
+    caf::reacts_to<measure_atom>,
+    /// Subscribes the placement actor to `pause_changed_atom`.
+    caf::reacts_to<watch_atom, caf::actor>,
+    /// The node records have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// See `capacity_peer`.
+    caf::reacts_to<changed_atom, std::uint64_t, std::string>>;
+
 /// Spawns the actor that measures this host, keeps its `memory_budget` current, and reports health problems.
-[[nodiscard]] caf::actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
+[[nodiscard]] capacity_monitor_actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
                                                 const directory::directory_actor& directory,
                                                 const capacity_config& config);
 
@@ -59,6 +72,6 @@ namespace troupe::actors::roles {
 inline auto capacity_of(std::uint64_t node) {
   return typed_role<cluster::capacity_peer>("capacity/" + std::to_string(node));
 }
-/// Sends `run_atom` when `memory_budget::controllers_paused` may have changed.
+/// Sends `pause_changed_atom` when `memory_budget::controllers_paused` may have changed.
 inline const typed_role<publisher_actor> controller_pauses{"controller_pauses"};
 } // namespace troupe::actors::roles

@@ -21,7 +21,11 @@ void beacon_state::tell() {
   if (!addresses.empty()) spdlog::info("beacon: answering addresses={}", fmt::join(addresses, ","));
 }
 
-void beacon_state::retry() { self->delayed_send(self, config.retry_delay, retry_atom::value, ++attempt); }
+void beacon_state::retry() {
+  self->after("retry", config.retry_delay, [this, next = ++attempt] {
+    if (next == attempt) go_on();
+  });
+}
 
 void beacon_state::go_on() {
   if (publish) return;
@@ -76,8 +80,9 @@ api::json::object describe(const beacon_state& s) {
 
 } // namespace
 
-caf::behavior beacon(beacon_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                     beacon_config config, net::certificates::random_source random, beacon_starter start) {
+beacon_actor::behavior_type beacon(beacon_state::self_pointer self, environment_ptr env,
+                                   directory::directory_actor directory, beacon_config config,
+                                   net::certificates::random_source random, beacon_starter start) {
   self->state.config = std::move(config);
   self->state.env = std::move(env);
   self->state.random = std::move(random);
@@ -91,9 +96,6 @@ caf::behavior beacon(beacon_state::self_pointer self, environment_ptr env, direc
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(*nodes); },
-      [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.attempt) self->state.go_on();
-      },
   };
 }
 

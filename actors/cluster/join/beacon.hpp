@@ -25,9 +25,13 @@ using address_publisher = std::function<void(std::vector<std::string>)>;
 /// Begins to listen; the error is a sentence.
 using beacon_starter = std::function<error_or<address_publisher>()>;
 
+using beacon_actor = caf::typed_actor<
+    /// The node records have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 struct beacon_state {
   static inline const char* name = "beacon";
-  using self_pointer = stateful<beacon_state>*;
+  using self_pointer = stateful<beacon_state, beacon_actor::base>*;
   explicit beacon_state(self_pointer s) : self(s) {}
 
   void nodes_changed(const node_list& nodes);
@@ -52,7 +56,8 @@ struct beacon_state {
 /// `beacon(self, env, directory, config, random, start)`: lets the nodes that know the secret find the cluster. One on
 /// each control-plane node that was given the secret; they share nothing but the token in the store, which whoever
 /// comes first makes. It lets in workers, any number, for ever; who deletes it has it back at the next start.
-caf::behavior beacon(beacon_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                     beacon_config config, net::certificates::random_source random, beacon_starter start);
+beacon_actor::behavior_type beacon(beacon_state::self_pointer self, environment_ptr env,
+                                   directory::directory_actor directory, beacon_config config,
+                                   net::certificates::random_source random, beacon_starter start);
 
 } // namespace troupe::actors::join

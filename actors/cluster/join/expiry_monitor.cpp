@@ -36,8 +36,26 @@ struct expiry_monitor_state {
   std::map<std::string, std::shared_ptr<metrics::cell>> gauges;
 };
 
-caf::behavior expiry_monitor(stateful<expiry_monitor_state>* self, const environment_ptr& env,
-                             const directory::directory_actor& directory, const std::string& node) {
+void check_expiry(stateful<expiry_monitor_state, expiry_monitor_actor::base>* self, const environment_ptr& env) {
+  auto& s = self->state;
+  const auto problem = policies::cluster::expiry_problem(s.expirations, env->now());
+  s.reporter.report(problem);
+  if (problem.reason.empty())
+    health::reporter(*self).clear("CertificateExpiring");
+  else
+    health::reporter(*self).raise(
+        {"CertificateExpiring",
+         {},
+         problem.message,
+         "For the CA, run 'troupe rotate ca'. For other certificates, check why their renewal fails.",
+         /*warning=*/true});
+  self->after("check", expiry_check_interval, [self, env] { check_expiry(self, env); });
+}
+
+expiry_monitor_actor::behavior_type expiry_monitor(stateful<expiry_monitor_state, expiry_monitor_actor::base>* self,
+                                                   const environment_ptr& env,
+                                                   const directory::directory_actor& directory,
+                                                   const std::string& node) {
   auto& s = self->state;
   s.reporter.start(dependencies(self, directory), env, {node, "certificates", "CertificateExpiring"});
   tell_state(self, [&s] {
@@ -46,23 +64,10 @@ caf::behavior expiry_monitor(stateful<expiry_monitor_state>* self, const environ
       out[certificate] = api::format_time(expiration);
     return out;
   });
-  self->delayed_send(self, expiry_check_interval, tick_atom::value);
+  self->after("check", expiry_check_interval, [self, env] { check_expiry(self, env); });
   return {
       [&s](changed_atom, const std::string& certificate, const std::string& pem) { s.update(certificate, pem); },
-      [&s, self, env](tick_atom) {
-        const auto problem = policies::cluster::expiry_problem(s.expirations, env->now());
-        s.reporter.report(problem);
-        if (problem.reason.empty())
-          health::reporter(*self).clear("CertificateExpiring");
-        else
-          health::reporter(*self).raise(
-              {"CertificateExpiring",
-               {},
-               problem.message,
-               "For the CA, run 'troupe rotate ca'. For other certificates, check why their renewal fails.",
-               /*warning=*/true});
-        self->delayed_send(self, expiry_check_interval, tick_atom::value);
-      },
+      [self, env](tick_atom) { check_expiry(self, env); },
   };
 }
 
@@ -70,7 +75,7 @@ caf::behavior expiry_monitor(stateful<expiry_monitor_state>* self, const environ
 
 caf::actor spawn_expiry_monitor(caf::actor_system& system, const environment_ptr& env,
                                 const directory::directory_actor& directory, const std::string& node) {
-  return system.spawn(expiry_monitor, env, directory, node);
+  return any_actor(system.spawn(expiry_monitor, env, directory, node)).handle();
 }
 
 } // namespace troupe::actors::join

@@ -30,41 +30,45 @@ json::object describe(const node_record& n) {
           {"joined", api::format_time(seconds)}};
 }
 
-std::string deletion_error(const response_or_error<shared<apiserver::reply>>& response) {
-  return response && (*response)->code == 404 ? std::string() : apiserver::failure_text(response);
+error_or<> check_deletion(const response_or_error<shared<apiserver::reply>>& response) {
+  if (response && (*response)->code == 404) return {};
+  if (const auto reason = apiserver::failure_text(response); !reason.empty()) return failure(reason);
+  return {};
 }
 
 task<> delete_lease(const registrar_context& context, std::string name) {
   const auto response = co_await context.api_client().leases().remove("kube-node-lease", name).or_error();
-  if (const auto error = deletion_error(response); !error.empty())
-    spdlog::warn("registrar: lease_left name={} error=\"{}\"", name, error);
+  if (const auto deleted = check_deletion(response); !deleted)
+    spdlog::warn("registrar: lease_left name={} error=\"{}\"", name, deleted.error());
 }
 
 /// Deletes the API objects of a removed node once its links are cut. Logs and returns the reason for a failure.
-task<std::string> clean_up(const registrar_context& context, std::string name) {
+task<error_or<>> clean_up(const registrar_context& context, std::string name) {
   co_await wait_for(context.core, context.config.removal_delay);
   registry_session session(context);
-  std::string error;
+  error_or<> deleted;
   try {
     const auto all = co_await session.read();
     // If another node has joined with that name, the objects belong to it.
-    if (!all.member(name)) error = co_await delete_node_objects(context, name);
-  } catch (const rejection& failure) {
-    error = error_response(failure.status).body;
+    if (!all.member(name)) deleted = co_await delete_node_objects(context, name);
+  } catch (const rejection& rejected) {
+    deleted = failure(error_response(rejected.status).body);
   }
-  if (!error.empty()) spdlog::warn("registrar: objects_left name={} error=\"{}\"", name, error);
-  co_return error;
+  if (!deleted) spdlog::warn("registrar: objects_left name={} error=\"{}\"", name, deleted.error());
+  co_return deleted;
 }
 
-task<> clean_up_in_background(const registrar_context& context, std::string name) { co_await clean_up(context, name); }
+task<> clean_up_in_background(const registrar_context& context, std::string name) {
+  std::ignore = co_await clean_up(context, name); // It logs a failure.
+}
 
 } // namespace
 
-task<std::string> delete_node_objects(const registrar_context& context, std::string name) {
-  if (!context.api_server) co_return std::string("the API server is not available");
+task<error_or<>> delete_node_objects(const registrar_context& context, std::string name) {
+  if (!context.api_server) co_return failure("the API server is not available");
   start_task(delete_lease(context, name));
   const auto response = co_await context.api_client().nodes().remove("", name).or_error();
-  co_return deletion_error(response);
+  co_return check_deletion(response);
 }
 
 task<answer> node_service::list() const {
@@ -122,12 +126,12 @@ task<answer> node_service::remove(std::string name, registry_session session) {
   // A node that removes itself is about to lose all links, so the other nodes delete its objects.
   if (!removes_self) {
     pending_removals_.insert(name);
-    const auto error = co_await clean_up(context_, name);
+    const auto deleted = co_await clean_up(context_, name);
     pending_removals_.erase(pending_removals_.find(name));
-    if (!error.empty())
+    if (!deleted)
       reject(api::service_unavailable(fmt::format("the node {0} was removed from the cluster, but its API objects "
                                                   "could not be deleted ({1}): run 'troupe node remove {0}' again",
-                                                  name, error)));
+                                                  name, deleted.error())));
   }
   const json::object body{{"name", name}, {"removed", true}};
   co_return json_response(body);

@@ -5,7 +5,6 @@
 #include "actors/framework/health/reporter.hpp"
 #include "net/certificates/signing_request.hpp"
 #include <algorithm>
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <memory>
 #include <spdlog/spdlog.h>
 
@@ -14,8 +13,6 @@ namespace troupe::actors::join {
 namespace {
 
 namespace certificates = net::certificates;
-using outcome = tl::expected<certificates::credential, renewal_failure>;
-using outcome_ptr = std::shared_ptr<const outcome>;
 
 /// Longer waits are cut: the wall clock decides, and it may be set meanwhile.
 constexpr auto step_max = std::chrono::hours(1);
@@ -24,8 +21,7 @@ struct attempt_state {
   static inline const char* name = "renewal_attempt";
 };
 
-outcome attempt(const renewal_config& config) {
-  auto failure = [](std::string why) { return tl::make_unexpected(renewal_failure{std::move(why)}); };
+error_or<certificates::credential> attempt(const renewal_config& config) {
   auto holder = certificates::key::make_ec();
   if (!holder) return failure(holder.error().message);
   auto request = certificates::make_signing_request(*holder, config.common_name);
@@ -35,17 +31,12 @@ outcome attempt(const renewal_config& config) {
   if (!got) return tl::make_unexpected(got.error());
   certificates::credential fresh{std::move(got->certificate_pem), *holder};
   if (auto facts = certificates::inspect(fresh.certificate_pem); !facts) return failure(facts.error().message);
-  if (auto kept = config.keep(fresh); !kept) return failure(kept.error());
+  // The code is dropped, because only the cluster may report a removal.
+  if (auto kept = config.keep(fresh); !kept) return failure(kept.error().message());
   return fresh;
 }
 
 } // namespace
-
-} // namespace troupe::actors::join
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::join::outcome_ptr)
-
-namespace troupe::actors::join {
 
 api::time_point renewal_time(const certificates::certificate_facts& facts) {
   auto life = facts.not_after - facts.not_before;
@@ -56,7 +47,7 @@ void renewal_state::wait(std::chrono::seconds time) {
   // Nodes that joined together do not come back together.
   auto spread = std::uniform_int_distribution<std::int64_t>(0, std::max<std::int64_t>(time.count() / 10, 1))(random);
   auto wanted = std::min<std::chrono::seconds>(time + std::chrono::seconds(spread), step_max);
-  self->delayed_send(self, wanted, retry_atom::value);
+  self->after("schedule", wanted, [this] { schedule(); });
 }
 
 void renewal_state::schedule() {
@@ -74,10 +65,13 @@ void renewal_state::schedule() {
 
 void renewal_state::renew() {
   if (std::exchange(busy, true)) return;
-  auto helper = spawn_blocking(*self, *env, [config = config, to = caf::actor(self)](stateful<attempt_state>*) {
-    actors::notify(to, exited_atom::value, std::make_shared<const outcome>(attempt(config)));
-  });
-  fail_with(helper, self->address());
+  auto helper = [config = config, to = renewal_actor(self)](stateful<attempt_state, task_actor::base>* worker) {
+    const renewal_result result = std::make_shared<error_or<certificates::credential>>(attempt(config));
+    actors::notify(to, attempted_atom::value, result);
+    worker->quit();
+    return no_messages();
+  };
+  fail_with(spawn_blocking(*self, *env, std::move(helper)), self->address());
 }
 
 void renewal_state::succeeded(const certificates::credential& fresh) {
@@ -91,10 +85,10 @@ void renewal_state::succeeded(const certificates::credential& fresh) {
     std::chrono::ceil<std::chrono::seconds>(renewal_time(*facts) - env->now()), config.retry));
 }
 
-void renewal_state::failed(const renewal_failure& why) {
-  spdlog::warn("renewal: not_renewed error=\"{}\"", why.message);
-  if (why.removed) return config.removed();
-  health::reporter(*self).raise({"CertificateNotRenewed", config.common_name, why.message,
+void renewal_state::failed(const error& reason) {
+  spdlog::warn("renewal: not_renewed error=\"{}\"", reason.message());
+  if (reason.code() == error_code::unauthenticated) return config.removed();
+  health::reporter(*self).raise({"CertificateNotRenewed", config.common_name, reason.message(),
                                  "Check that this node can reach an API server and write to its data directory."},
                                 std::chrono::seconds(30));
   wait(config.retry);
@@ -113,15 +107,14 @@ api::json::object describe(const renewal_state& s) {
 
 } // namespace
 
-caf::behavior renewal(renewal_state::self_pointer self, environment_ptr env, renewal_config config) {
+renewal_actor::behavior_type renewal(renewal_state::self_pointer self, environment_ptr env, renewal_config config) {
   self->state.env = std::move(env);
   self->state.config = std::move(config);
   self->state.random = self->state.env->random();
-  self->send(self, retry_atom::value);
+  self->defer("schedule", [self] { self->state.schedule(); });
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](retry_atom) { self->state.schedule(); },
-    [=](exited_atom, const outcome_ptr& o) {
+    [=](attempted_atom, const renewal_result& o) {
       self->state.busy = false;
       if (*o) self->state.config.addresses.clear();
       if (*o) self->state.succeeded(**o);

@@ -7,7 +7,6 @@
 #include <caf/event_based_actor.hpp>
 #include <functional>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::actors::join {
 
@@ -15,16 +14,12 @@ namespace troupe::actors::join {
 struct renewed {
   std::string certificate_pem;
 };
-struct renewal_failure {
-  std::string message;
-  bool removed = false; ///< the node is a member no more: it will never get one
-};
 
 struct renewal_config {
   net::certificates::credential current;
   std::string common_name; ///< for people who look at requests
-  /// Asks the cluster with the certificate that counts now. Blocks.
-  std::function<tl::expected<renewed, renewal_failure>(const std::string& signing_request)> ask;
+  /// Asks the cluster with the current certificate. Blocks. `unauthenticated` means that the node was removed.
+  std::function<error_or<renewed>(const std::string& signing_request)> ask;
   /// Keeps the new pair so that the next start finds it; what fails is tried again later. Blocks.
   std::function<error_or<>(const net::certificates::credential&)> keep;
   /// The new pair counts: later handshakes use it.
@@ -38,16 +33,22 @@ struct renewal_config {
   std::function<std::shared_ptr<void>()> lock{};
 };
 
+using attempted_atom = caf::atom_constant<caf::atom("attempted")>;
+using renewal_result = std::shared_ptr<const error_or<net::certificates::credential>>;
+using renewal_actor = caf::typed_actor<
+    /// From the blocking helper: an attempt has ended.
+    caf::reacts_to<attempted_atom, renewal_result>>;
+
 struct renewal_state {
   static inline const char* name = "renewal";
-  using self_pointer = stateful<renewal_state>*;
+  using self_pointer = stateful<renewal_state, renewal_actor::base>*;
   explicit renewal_state(self_pointer s) : self(s) {}
 
   /// Sets the timer for the certificate that counts now.
   void schedule();
   void renew();
   void succeeded(const net::certificates::credential& fresh);
-  void failed(const renewal_failure& why);
+  void failed(const error& reason);
   void wait(std::chrono::seconds time);
 
   self_pointer self;
@@ -61,6 +62,8 @@ struct renewal_state {
 [[nodiscard]] api::time_point renewal_time(const net::certificates::certificate_facts& facts);
 
 /// `renewal(self, env, config)`: gets this node a new certificate long before the old one ends.
-caf::behavior renewal(renewal_state::self_pointer self, environment_ptr env, renewal_config config);
+renewal_actor::behavior_type renewal(renewal_state::self_pointer self, environment_ptr env, renewal_config config);
 
 } // namespace troupe::actors::join
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::join::renewal_result)

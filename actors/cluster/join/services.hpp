@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/cluster/join/context.hpp"
 #include "policies/cluster/join/failures.hpp"
+#include "policies/text/error.hpp"
 
 // The registrar has one service per subject and one coroutine per operation. An operation that fails throws
 // `rejection`, or `request_error` if the store did not respond. The request outlives the operation.
@@ -99,8 +100,8 @@ struct component_service : registrar_service {
   task<answer> change(const question& request) const;
 };
 
-/// Deletes a node's Lease and Node. Returns why the Node remains, or an empty string.
-task<std::string> delete_node_objects(const registrar_context& context, std::string name);
+/// Deletes a node's Lease and Node. Fails if the Node remains.
+task<error_or<>> delete_node_objects(const registrar_context& context, std::string name);
 /// The stored type that a user means by "pods", "leases" or "leases.coordination.k8s.io"; empty if there is none.
 [[nodiscard]] std::string stored_type(const policies::schema::registry& types, std::string_view wanted);
 

@@ -1,6 +1,6 @@
 #include "actors/cluster/join/standing.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include <algorithm>
+#include "policies/framework/queueing/backoff.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -9,8 +9,8 @@ void standing_state::linked(bool to_control_plane) {
   if (doubtful == !to_control_plane) return;
   doubtful = !to_control_plane;
   told = false;
-  pause = config.pause_min;
-  if (doubtful && !waiting) start_task(ask());
+  retries = 0;
+  if (doubtful && !timer.is_pending()) start_task(ask());
 }
 
 task<> standing_state::ask() {
@@ -19,9 +19,8 @@ task<> standing_state::ask() {
   answered(status);
 }
 
-void standing_state::again(caf::timespan after) {
-  waiting = true;
-  self->delayed_send(self, after, retry_atom::value);
+void standing_state::on_timer() {
+  if (doubtful || config.unrecorded) start_task(ask());
 }
 
 void standing_state::answered(standing s) {
@@ -34,28 +33,22 @@ void standing_state::answered(standing s) {
     spdlog::error("standing: removed grace_ms={}",
                   std::chrono::duration_cast<std::chrono::milliseconds>(config.grace).count());
     told = true;
-    return again(config.grace);
+    return timer.restart(config.grace);
   }
   told = false;
   if (s == standing::alone) return;
-  again(pause);
-  pause = std::min(pause * 2, config.pause_max);
+  timer.restart(policies::queueing::backoff_delay(config.pause_min, config.pause_max, retries++));
 }
 
-caf::behavior watch_standing(standing_state::self_pointer self, standing_config config) {
+standing_actor::behavior_type watch_standing(standing_state::self_pointer self, standing_config config) {
   self->state.config = std::move(config);
-  self->state.pause = self->state.config.pause_min;
-  self->state.again(self->state.pause);
+  self->state.timer.restart(self->state.config.pause_min);
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"linked", !s.doubtful}, {"asking", s.busy}, {"removed", s.told}};
   });
   return {
       [=](peer_atom, bool to_control_plane) { self->state.linked(to_control_plane); },
-      [=](retry_atom) {
-        self->state.waiting = false;
-        if (self->state.doubtful || self->state.config.unrecorded) start_task(self->state.ask());
-      },
   };
 }
 

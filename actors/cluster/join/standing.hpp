@@ -27,25 +27,30 @@ struct standing_config {
   std::function<void()> cloned{}; ///< This process runs from a copy of the node's data directory.
 };
 
+using standing_actor = caf::typed_actor<
+    /// Reports whether the links show that this node is a member.
+    caf::reacts_to<peer_atom, bool>>;
+
 struct standing_state {
   static inline const char* name = "standing";
-  using self_pointer = stateful<standing_state>*;
+  using self_pointer = stateful<standing_state, standing_actor::base>*;
   explicit standing_state(self_pointer s) : self(s) {}
 
   void linked(bool to_control_plane);
   task<> ask();
   void answered(standing s);
-  void again(caf::timespan after);
+  void on_timer();
 
   self_pointer self;
   standing_config config;
-  caf::timespan pause{0};
+  actor_timer timer{self->core(), "check_membership", [this] { on_timer(); }};
+  std::int64_t retries = 0;
   bool doubtful = true; ///< The links do not show that the node is a member.
-  bool waiting = false, busy = false, told = false;
+  bool busy = false, told = false;
 };
 
 /// Asks whether this node is still a member, unless `(peer_atom, true)` has reported that its links show this. After
 /// the start, it first gives the links a moment.
-caf::behavior watch_standing(standing_state::self_pointer self, standing_config config);
+standing_actor::behavior_type watch_standing(standing_state::self_pointer self, standing_config config);
 
 } // namespace troupe::actors::join

@@ -30,12 +30,12 @@ void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr
     spdlog::warn("link: offer_refused node={} role={:?}", peer.id, role.substr(0, role_bytes_max));
     return;
   }
-  if (conditional) return self->send(links, peer_atom::value, link, role, player);
+  if (conditional) return self->send(links, peer_offer_atom::value, link, role, player);
   self->send(directory, offer_atom::value, role, player, peer.id);
 }
 
 void gateway_state::told(const shared<node_list>& nodes) {
-  if (peer.control_plane && nodes && nodes->size() <= nodes_max) self->send(links, peer_atom::value, nodes);
+  if (peer.control_plane && nodes && nodes->size() <= nodes_max) self->send(links, peer_nodes_atom::value, nodes);
 }
 
 void gateway_state::told(const std::string& encoded_nodes) {
@@ -55,8 +55,9 @@ api::json::object describe(const gateway_state& s) {
 
 } // namespace
 
-caf::behavior gateway(gateway_state::self_pointer self, std::uint64_t link, policies::cluster::node_identity own,
-                      policies::cluster::node_identity peer, links_actor links, directory::directory_actor directory) {
+gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint64_t link,
+                                     policies::cluster::node_identity own, policies::cluster::node_identity peer,
+                                     links_actor links, directory::directory_actor directory) {
   auto& s = self->state;
   s.link = link;
   s.own = std::move(own);

@@ -9,11 +9,21 @@ namespace troupe::actors::link {
 /// A change of this number means that two programs do not understand each other's messages.
 constexpr std::uint32_t link_protocol = 1;
 
+using gateway_actor = caf::typed_actor<
+    /// The peer's protocol version and its gateway.
+    caf::reacts_to<hello_atom, std::uint32_t, caf::actor>,
+    /// The peer offers a role, or withdraws it with a null provider.
+    caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>,
+    /// From a control-plane node: the node records.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// The same as JSON, for nodes that know placement, because the wire type lacks it.
+    caf::reacts_to<nodes_atom, std::string>>;
+
 /// The face of this process for one peer. The peer is authenticated, but a worker's word is taken only where
 /// `policies::cluster::may_offer` allows it.
 struct gateway_state {
   static inline const char* name = "gateway";
-  using self_pointer = stateful<gateway_state>*;
+  using self_pointer = stateful<gateway_state, gateway_actor::base>*;
   explicit gateway_state(self_pointer s) : self(s) {}
 
   void hello(std::uint32_t protocol, const caf::actor& other);
@@ -28,10 +38,8 @@ struct gateway_state {
   directory::directory_actor directory;
 };
 
-/// `gateway(self, link number, own identity, peer's identity, links, directory)`. From the peer: (hello_atom, protocol,
-/// its gateway), (offer_atom, role, player or null), and from control-plane nodes (nodes_atom, nodes). Nodes that know
-/// placement get the records as JSON, because the wire type lacks it.
-caf::behavior gateway(gateway_state::self_pointer self, std::uint64_t link, policies::cluster::node_identity own,
-                      policies::cluster::node_identity peer, links_actor links, directory::directory_actor directory);
+gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint64_t link,
+                                     policies::cluster::node_identity own, policies::cluster::node_identity peer,
+                                     links_actor links, directory::directory_actor directory);
 
 } // namespace troupe::actors::link

@@ -8,6 +8,7 @@
 #include "policies/cluster/member_health.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/roster_updates.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
@@ -27,7 +28,7 @@ constexpr auto handshake_limit = std::chrono::seconds(3);
 
 /// Does nothing but live: its end tells others that this process has ended.
 struct presence_state { static inline const char* name = "presence"; };
-caf::behavior presence(stateful<presence_state>*) {
+presence_actor::behavior_type presence(stateful<presence_state, presence_actor::base>*) {
   return {[](status_atom) { return true; }};
 }
 
@@ -61,9 +62,9 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   const auto urgent = policies::cluster::urgent_recipients(nodes ? *nodes : node_list{}, fresh);
   nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
-  if (!config.nodes_file.empty() && !retries_save) save_roster();
+  if (!config.nodes_file.empty() && !save_timer.is_pending()) save_roster();
   if (std::any_of(links.begin(), links.end(), [this](auto& l) { return is_removed(l.second.peer.id); }))
-    self->delayed_send(self, config.farewell, remove_atom::value);
+    self->after("drop_removed", config.farewell, [this] { drop_removed(); });
   for (auto& r : *nodes)
     if (!r.removed && policies::cluster::dials(config.self, identity_of(r))) dial(r.id);
   for (auto& subscriber : subscribers) actors::notify(subscriber, nodes_atom::value, nodes);
@@ -80,11 +81,10 @@ void links_state::nodes_changed(const shared<node_list>& received) {
 
 void links_state::save_roster() {
   const auto saved = save_nodes(config.nodes_file, *nodes, *config.disk);
-  retries_save = !saved;
   if (saved) return health::reporter(*self).clear("RosterNotSaved");
   health::reporter(*self).raise(
       {"RosterNotSaved", {}, saved.error(), "Free space on the disk of the data directory, or repair it."});
-  self->delayed_send(self, std::chrono::seconds(2), write_atom::value);
+  save_timer.start(std::chrono::seconds(2));
 }
 
 /// A control-plane node follows the store, but may have left it before it saw its own new placement.
@@ -121,10 +121,11 @@ void links_state::again(std::uint64_t node) {
   auto* r = record_of(node);
   if (!r || r->removed || !policies::cluster::dials(config.self, identity_of(*r))) return;
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
-  auto wait = std::min(limit, config.retry_min * (1 << std::min(d.failures, tunable("link.backoff_doublings", 10U))));
+  const auto doublings = std::min(d.failures, tunable("link.backoff_doublings", 10U));
+  const auto wait = policies::queueing::backoff_delay(config.retry_min, limit, doublings);
   ++d.failures;
   auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(*random));
-  self->delayed_send(self, wait / 2 + jitter, retry_atom::value, node);
+  self->after("dial", wait / 2 + jitter, [this, node] { dial(node); });
 }
 
 void links_state::dial_failed(const std::string& why, std::uint64_t node) {
@@ -174,7 +175,7 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   l.peer = peer;
   l.connection = c;
   l.ids = std::make_shared<reachable>();
-  l.gateway = self->spawn(gateway, number, config.self, peer, links_actor(self), directory);
+  l.gateway = any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), directory)).handle();
   l.ids->allow(l.gateway.id());
   if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
@@ -246,14 +247,11 @@ void links_state::tell_linked() const {
                 policies::cluster::links_prove_membership(config.self, *nodes, linked_nodes()));
 }
 
-void links_state::schedule_member_check() {
-  if (!std::exchange(checks_members, true)) self->delayed_send(self, std::chrono::seconds(1), tick_atom::value);
-}
+void links_state::schedule_member_check() { member_timer.start(std::chrono::seconds(1)); }
 
 /// Repeats only while something is missing.
 void links_state::check_members() {
   constexpr std::chrono::seconds restart_time{10};
-  checks_members = false;
   if (!nodes) return;
   const health::reporter problems(*self);
   const auto before = std::exchange(missing, {});
@@ -339,7 +337,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.random = s.env->random();
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
-  s.presence = self->spawn(presence);
+  s.presence = any_actor(self->spawn(presence)).handle();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   self->set_exit_handler([=](caf::exit_msg& m) { self->quit(std::move(m.reason)); });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
@@ -359,26 +357,22 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
       s.nodes_changed(share(std::move(*known)));
   }
   return {[=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
-          [=](peer_atom, const shared<node_list>& nodes) { self->state.peer_reported(nodes); },
+          [=](peer_nodes_atom, const shared<node_list>& nodes) { self->state.peer_reported(nodes); },
           [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
-          [=](offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+          [=](api_offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.api_offered(link, role, player);
           },
-          [=](peer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+          [=](peer_offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.peer_offered(link, role, player);
           },
           [=](status_atom) { return self->state.views(); },
           [=](open_atom, const net::link::channel_ptr& c, std::uint64_t dialed) { self->state.opened(c, dialed); },
-          [=](open_atom, const std::string& why, std::uint64_t node) { self->state.dial_failed(why, node); },
+          [=](dial_error_atom, const std::string& why, std::uint64_t node) { self->state.dial_failed(why, node); },
           [=](met_atom, std::uint64_t link, const caf::actor& gateway) { self->state.met(link, gateway); },
           [=](close_atom, std::uint64_t link) { self->state.closed(link); },
           [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.own_role(role, player);
-          },
-          [=](retry_atom, std::uint64_t node) { self->state.dial(node); },
-          [=](tick_atom) { self->state.check_members(); },
-          [=](write_atom) { self->state.save_roster(); },
-          [=](remove_atom) { self->state.drop_removed(); }};
+          }};
 }
 
 } // namespace troupe::actors::link

@@ -118,10 +118,10 @@ struct links_state {
   std::map<std::uint64_t, dialing> dials;     ///< by node
   std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process
   std::set<std::pair<std::string, std::string>> missing; ///< The reasons and subjects that `check_members` has raised
-  bool checks_members = false;                           ///< The timer for `check_members` is set.
+  actor_timer member_timer{self->core(), "check_members", [this] { check_members(); }};
   std::uint64_t last = 0;
   bool paces_nodes = false; ///< `pace_nodes` is running.
-  bool retries_save = false; ///< The timer for the next `save_roster` is set.
+  actor_timer save_timer{self->core(), "save_roster", [this] { save_roster(); }};
 };
 
 /// `links(self, env, directory, transport, config)`.

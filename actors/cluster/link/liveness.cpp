@@ -15,7 +15,7 @@ struct ping_state {
 };
 
 /// Each ping has a short-lived actor of its own, so that the peer does not learn the address of the caller.
-caf::behavior ping(stateful<ping_state>* self, const caf::actor& target) {
+presence_actor::behavior_type ping(stateful<ping_state, presence_actor::base>* self, const caf::actor& target) {
   return {[self, target](status_atom) -> caf::result<bool> {
     const auto promise = self->make_promise<bool>();
     const auto finish = [self, promise](bool responds) {
@@ -39,8 +39,8 @@ task<bool> has_other_process(actor_core& caller, directory::directory_actor prov
   try {
     const auto target = co_await lookup.current(role);
     if (!target || to_string(target.node()) == process) co_return false;
-    const caf::actor sender = caller.self().spawn(ping, target);
-    const bool responds = co_await send_request(caller, sender, ping_timeout, status_atom::value).as<bool>();
+    const auto sender = caller.self().spawn(ping, target);
+    const bool responds = co_await send_request(caller, sender, ping_timeout, status_atom::value);
     co_return responds;
   } catch (const request_error&) {
     co_return false;

@@ -6,6 +6,10 @@
 
 namespace troupe::actors::link {
 
+using presence_actor = caf::typed_actor<
+    /// Returns whether the process responds.
+    caf::replies_to<status_atom>::with<bool>>;
+
 /// Identifies one run of a node. The peers of its links see the same value.
 [[nodiscard]] std::string process_id(caf::actor_system& system);
 

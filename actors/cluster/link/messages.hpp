@@ -15,6 +15,10 @@ namespace troupe::actors::link {
 
 using hello_atom = caf::atom_constant<caf::atom("hello")>;
 using met_atom = caf::atom_constant<caf::atom("met")>;
+using peer_nodes_atom = caf::atom_constant<caf::atom("peer_nodes")>;
+using peer_offer_atom = caf::atom_constant<caf::atom("peer_offer")>;
+using api_offer_atom = caf::atom_constant<caf::atom("api_offer")>;
+using dial_error_atom = caf::atom_constant<caf::atom("dial_error")>;
 
 /// Holds the links of a process to other nodes: who is there, whom to dial, and what each may see. Directory: it offers
 /// "node/<own id>" to others, so that everybody can watch the life of this process, and puts what they offer into the
@@ -23,33 +27,25 @@ using links_actor = caf::typed_actor<
     /// The nodes have changed: dials who is new, drops who was removed after a while.
     caf::reacts_to<nodes_atom, shared<node_list>>,
     /// From a gateway: the nodes as a control-plane peer knows them.
-    caf::reacts_to<peer_atom, shared<node_list>>,
+    caf::reacts_to<peer_nodes_atom, shared<node_list>>,
     /// Subscribes an actor to `(nodes_atom, shared<node_list>)`, with the newest placements that any peer has reported.
     caf::reacts_to<watch_atom, caf::actor>,
     /// From the node API of this link: offers a role to the peer, or withdraws it.
-    caf::reacts_to<offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
+    caf::reacts_to<api_offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
     /// From a gateway: the peer offers a role that counts only while it is assigned the component.
-    caf::reacts_to<peer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
+    caf::reacts_to<peer_offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
     /// For each node that is known and not this one.
     caf::replies_to<status_atom>::with<std::vector<link_view>>,
     /// From the endpoint: a connection, and the node that was dialed (0: it came from outside).
     caf::reacts_to<open_atom, net::link::channel_ptr, std::uint64_t>,
     /// From the endpoint: dialing that node failed.
-    caf::reacts_to<open_atom, std::string, std::uint64_t>,
+    caf::reacts_to<dial_error_atom, std::string, std::uint64_t>,
     /// From a gateway: the peer's gateway has said hello on this link.
     caf::reacts_to<met_atom, std::uint64_t, caf::actor>,
     /// From the endpoint: this link is closed.
     caf::reacts_to<close_atom, std::uint64_t>,
     /// From the directory: this process plays a role, or no longer.
-    caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>,
-    /// Its own timer: dials that node again.
-    caf::reacts_to<retry_atom, std::uint64_t>,
-    /// Its own timer, to save the roster again after a failure.
-    caf::reacts_to<write_atom>,
-    /// Its own timer, to compare the links with the members.
-    caf::reacts_to<tick_atom>,
-    /// Its own timer: drops those that were removed a while ago.
-    caf::reacts_to<remove_atom>>;
+    caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>>;
 
 } // namespace troupe::actors::link
 

@@ -21,7 +21,7 @@ void links_state::apply_record(peer_link& l) {
   if (!config.make_node_api || components.has(policies::cluster::component::apiserver)) return;
   const weak_handle<links_actor> me(self);
   const auto on_offer = [me, number = l.number](const std::string& role, const caf::strong_actor_ptr& provider) {
-    me.notify(offer_atom::value, number, role, provider);
+    me.notify(api_offer_atom::value, number, role, provider);
   };
   if (!l.api) l.api = config.make_node_api(self->system(), l.peer, on_offer);
   actors::notify(l.api, changed_atom::value, to_text(components));

@@ -42,7 +42,7 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
     if (c)
       actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(*c)), node);
     else
-      actors::notify(m, open_atom::value, c.error(), node);
+      actors::notify(m, dial_error_atom::value, c.error().message(), node);
   });
 }
 

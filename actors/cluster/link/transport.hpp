@@ -20,7 +20,7 @@ public:
 
   [[nodiscard]] std::uint16_t port() const noexcept { return endpoint_->port(); }
   void set(links_actor minder);
-  /// Tells the minder (open_atom, connection or reason, node).
+  /// Sends the links actor `open_atom` or `dial_error_atom`.
   virtual void dial(const std::string& address, std::uint16_t port, std::uint64_t node);
   [[nodiscard]] error_or<> renew(const net::link::credential& own) {
     return endpoint_->renew(own);

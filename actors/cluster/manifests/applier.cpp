@@ -7,6 +7,7 @@
 #include "actors/framework/events/host_reporter.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/framework/helm_types.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/error.hpp"
 #include <fmt/format.h>
@@ -38,14 +39,17 @@ error_or<apiserver::call_ptr> apply_call(const api::json::object& object,
   return share(std::move(call));
 }
 
+using manifest_waiter_actor = caf::typed_actor<
+    /// From the applier: its state as JSON, after each pass.
+    caf::reacts_to<status_atom, std::string>>;
+
 struct applier_state {
   static inline const char* name = "manifest_applier";
-  using self_pointer = stateful<applier_state>*;
+  using self_pointer = stateful<applier_state, task_actor::base>*;
   explicit applier_state(self_pointer s) : self(s) {}
 
   task<> poll();
-  /// Returns the reason for a failure, or an empty string.
-  task<std::string> apply(const api::json::object& object);
+  task<error_or<>> apply(const api::json::object& object);
   void pass_ended();
   /// Lists one health problem for each file that has errors.
   void report_files();
@@ -59,7 +63,8 @@ struct applier_state {
   applier_config config;
   events::host_reporter reporter;
   apiserver::apiserver_actor api;
-  weak_handle<> waiter;
+  actor_timer poll_timer{self->core(), "poll", [this] { start_task(poll()); }};
+  weak_handle<manifest_waiter_actor> waiter;
   std::map<std::string, std::string> reported; ///< The errors of each subject that has a health problem
   std::optional<std::string> version;          ///< Of the files in `manifests`
   policies::cluster::manifest_set manifests;
@@ -68,7 +73,7 @@ struct applier_state {
   caf::actor_clock::time_point due; ///< The next pass, if no file changes
 };
 
-task<std::string> applier_state::apply(const api::json::object& object) {
+task<error_or<>> applier_state::apply(const api::json::object& object) {
   const auto call = apply_call(object, *env->types());
   try {
     if (!call && api::string_at(object, {"apiVersion"}) == policies::helm::api_version) {
@@ -80,17 +85,17 @@ task<std::string> applier_state::apply(const api::json::object& object) {
         const apiserver::resource_path path{target->group, target->version, target->resource};
         const auto request = apiserver::create(apiserver::admin(), path, definition);
         const auto created = co_await server.execute(request);
-        if (!created->ok() && created->reason() != "AlreadyExists") co_return std::string(created->message());
+        if (!created->ok() && created->reason() != "AlreadyExists") co_return failure(std::string(created->message()));
       }
     }
-    if (!call) co_return call.error();
+    if (!call) co_return failure(call.error());
     const auto reply = co_await apiserver::client(self->core(), api, apply_timeout).execute(*call);
-    if (reply->ok()) co_return std::string();
-    if (api::string_at(object, {"kind"}) != "Secret") co_return std::string(reply->message());
+    if (reply->ok()) co_return error_or<>();
+    if (api::string_at(object, {"kind"}) != "Secret") co_return failure(std::string(reply->message()));
     // The message may quote a value, and users who cannot read Secrets can read Events.
-    co_return fmt::format("rejected with status {}; apply the file with kubectl to see why", reply->code);
+    co_return failure(fmt::format("rejected with status {}; apply the file with kubectl to see why", reply->code));
   } catch (const request_error& error) {
-    co_return text_of(error.cause());
+    co_return failure(text_of(error.cause()));
   }
 }
 
@@ -112,20 +117,21 @@ task<> applier_state::poll() {
       if (lacks_helm_types && !errors.empty() && env->types()->find_stored(policies::helm::charts_type) != nullptr &&
           api::string_at(object.body, {"apiVersion"}) == policies::helm::api_version)
         continue;
-      const auto error = co_await apply(object.body);
-      if (!error.empty()) errors.push_back(fmt::format("{}: {}", object.source, error));
+      const auto applied = co_await apply(object.body);
+      if (!applied) errors.push_back(fmt::format("{}: {}", object.source, applied.error()));
     }
     if (api) pass_ended();
   }
-  self->delayed_send(self, manifest_poll_interval, tick_atom::value);
+  poll_timer.start(manifest_poll_interval);
 }
 
 void applier_state::pass_ended() {
   // The first passes often fail because a CRD or a webhook from the same files is not ready yet.
   constexpr int quiet_passes = 2, backoff_steps = 5;
   failed_passes = errors.empty() ? 0 : std::min(failed_passes + 1, backoff_steps + 1);
-  const bool retries_early = failed_passes > 0 && failed_passes <= backoff_steps;
-  due = self->clock().now() + (retries_early ? std::chrono::seconds(1 << failed_passes) : manifest_resync_interval);
+  const auto retry_delay =
+      policies::queueing::backoff_delay(std::chrono::seconds(1), manifest_resync_interval, failed_passes);
+  due = self->clock().now() + (errors.empty() ? manifest_resync_interval : retry_delay);
   waiter.notify(status_atom::value, text::valid_utf8(api::json::serialize(describe())));
   if (errors.empty() || failed_passes > quiet_passes) report_files();
   if (errors.empty()) return reporter.report({});
@@ -149,9 +155,9 @@ void applier_state::report_files() {
         {"ManifestsNotApplied", subject, cause, "Correct or remove the file in this node's manifests directory."});
 }
 
-caf::behavior manifest_applier(applier_state::self_pointer self, const environment_ptr& env,
-                               const directory::directory_actor& directory, const applier_config& config,
-                               const weak_handle<>& waiter) {
+task_actor::behavior_type manifest_applier(applier_state::self_pointer self, const environment_ptr& env,
+                                           const directory::directory_actor& directory, const applier_config& config,
+                                           const weak_handle<manifest_waiter_actor>& waiter) {
   auto& s = self->state;
   s.waiter = waiter;
   s.env = env;
@@ -160,8 +166,8 @@ caf::behavior manifest_applier(applier_state::self_pointer self, const environme
   needs.bind(roles::api_server, s.api);
   s.reporter.start(needs, env, {config.node_name, "manifests", "ManifestsNotApplied"});
   tell_state(self, [&s] { return s.describe(); });
-  self->delayed_send(self, std::chrono::milliseconds(200), tick_atom::value);
-  return {[&s](tick_atom) { start_task(s.poll()); }};
+  s.poll_timer.start(std::chrono::milliseconds(200));
+  return no_messages();
 }
 
 struct manifest_waiter_state {
@@ -171,29 +177,34 @@ struct manifest_waiter_state {
   std::string applier_status = "{}";
 };
 
-caf::behavior manifest_waiter(stateful<manifest_waiter_state>* self, const environment_ptr& env,
-                              const directory::directory_actor& directory, const applier_config& config) {
+/// Waits until the manifests directory exists.
+void start_applier(stateful<manifest_waiter_state, manifest_waiter_actor::base>* self, const environment_ptr& env,
+                   const directory::directory_actor& directory, const applier_config& config) {
+  self->state.started = config.source->exists();
+  if (!self->state.started)
+    return self->after("find_directory", std::chrono::seconds(5), [=] { start_applier(self, env, directory, config); });
+  const weak_handle<manifest_waiter_actor> waiter(self);
+  self->link_to(spawn_blocking(*self, *env, manifest_applier, env, directory, config, waiter));
+}
+
+manifest_waiter_actor::behavior_type manifest_waiter(stateful<manifest_waiter_state, manifest_waiter_actor::base>* self,
+                                                     const environment_ptr& env,
+                                                     const directory::directory_actor& directory,
+                                                     const applier_config& config) {
   tell_state(self, [self] {
     auto out = api::parse_or_empty(self->state.applier_status);
     out["directoryFound"] = self->state.started;
     return out;
   });
-  self->send(self, tick_atom::value);
-  return {[self](status_atom, const std::string& status) { self->state.applier_status = status; },
-          [=](tick_atom) {
-            self->state.started = config.source->exists();
-            if (self->state.started)
-              self->link_to(spawn_blocking(*self, *env, manifest_applier, env, directory, config, weak_handle<>(self)));
-            else
-              self->delayed_send(self, std::chrono::seconds(5), tick_atom::value);
-          }};
+  self->defer("find_directory", [=] { start_applier(self, env, directory, config); });
+  return {[self](status_atom, const std::string& status) { self->state.applier_status = status; }};
 }
 
 } // namespace
 
 caf::actor spawn_manifest_applier(caf::local_actor& parent, const environment_ptr& env,
                                   const directory::directory_actor& directory, applier_config config) {
-  return parent.spawn(manifest_waiter, env, directory, std::move(config));
+  return any_actor(parent.spawn(manifest_waiter, env, directory, std::move(config))).handle();
 }
 
 } // namespace troupe::actors::cluster

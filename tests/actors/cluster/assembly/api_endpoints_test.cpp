@@ -21,7 +21,7 @@ public:
   void start(std::vector<std::uint64_t> ids) {
     start_api();
     api_endpoints_config config{.node_id = 1, .service = kubernetes_service({})};
-    endpoints = own(caf::actor(sys.spawn(api_endpoints, dir, std::move(config))));
+    endpoints = own(caf::actor_cast<caf::actor>(sys.spawn(api_endpoints, dir, std::move(config))));
     tell(ids);
   }
   void tell(std::vector<std::uint64_t> ids, std::uint16_t other_port = 6443) {

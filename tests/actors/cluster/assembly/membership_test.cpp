@@ -15,11 +15,10 @@ using records = std::vector<node_record>;
 class membership_test : public actor_fixture {
 public:
   void start(node_record own, bool founder) {
-    auto r = own_actor(sys.spawn(membership, env, dir, membership_config{std::move(own), founder}));
+    auto r = this->own(sys.spawn(membership, env, dir, membership_config{std::move(own), founder}));
     self->send(r, watch_atom::value, caf::actor_cast<caf::actor>(self));
     run();
   }
-  caf::actor own_actor(caf::actor a) { return own(a); }
   /// The newest list that was told; empty if none was.
   std::optional<records> told() {
     std::optional<records> out;

@@ -24,7 +24,7 @@ public:
 
 TEST_F(role_label_test, a_node_is_labelled_once_it_has_registered_and_no_other) {
   start_api();
-  auto one = own(caf::actor(sys.spawn(role_label, dir, role_label_config{.node = "n1"})));
+  auto one = own(caf::actor_cast<caf::actor>(sys.spawn(role_label, dir, role_label_config{.node = "n1"})));
   pass(3s);
   register_node("n1");
   register_node("n2");

@@ -18,7 +18,7 @@ struct session_test : scene {
   std::shared_ptr<client> begin(session_config config = {}) {
     config.about = "me";
     auto to = std::make_shared<client>();
-    reading = caf::actor(own(sys.spawn(session, env, dir, config, outlet_ptr(to))));
+    reading = caf::actor_cast<caf::actor>(own(sys.spawn(session, env, dir, config, outlet_ptr(to))));
     run();
     return to;
   }

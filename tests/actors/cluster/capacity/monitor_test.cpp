@@ -21,7 +21,7 @@ struct fake_capacity final : capacity_probe {
 };
 
 struct capacity_monitor_test : api_fixture {
-  caf::actor start_monitor(std::uint64_t id, const environment_ptr& host, const std::shared_ptr<fake_capacity>& probe) {
+  auto start_monitor(std::uint64_t id, const environment_ptr& host, const std::shared_ptr<fake_capacity>& probe) {
     const capacity_config config{id, "n" + std::to_string(id), true, true, {}, probe};
     initialize_budget(*host->memory(), config.options, *probe);
     auto monitor = own(spawn_capacity_monitor(*self.ptr(), host, dir, config));

@@ -28,7 +28,7 @@ struct beacon_test : join_fixture {
       if (broken) return tl::make_unexpected("broken");
       return [this](addresses a) { published.push_back(std::move(a)); };
     };
-    return own(caf::actor(sys.spawn(beacon, env, dir, c, certificates::system_random(), starter)));
+    return own(caf::actor_cast<caf::actor>(sys.spawn(beacon, env, dir, c, certificates::system_random(), starter)));
   }
   void tell(const caf::actor& who, node_list nodes) {
     actors::notify(who, nodes_atom::value, share(std::move(nodes)));

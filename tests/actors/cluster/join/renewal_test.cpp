@@ -17,9 +17,9 @@ struct renewal_test : actor_fixture {
   }
   renewal_config config(std::chrono::seconds life) {
     renewal_config c{.current = make(life), .common_name = "a"};
-    c.ask = [this, life](const std::string& request) -> tl::expected<renewed, renewal_failure> {
+    c.ask = [this, life](const std::string& request) -> error_or<renewed> {
       ++asked;
-      if (refuse) return tl::make_unexpected(renewal_failure{"no", is_removed});
+      if (refuse) return troupe::failure(is_removed ? error_code::unauthenticated : error_code::unknown, "no");
       auto holder = certificates::verify_signing_request(request).value();
       return renewed{certificates::issue_for(ca, holder, {.common_name = "system:node:a", .client = true},
                                              {env->now(), life}, certificates::system_random())

@@ -36,7 +36,7 @@ struct standing_test : actor_fixture {
     }
   }
 
-  caf::actor watch;
+  standing_actor watch;
   standing says = standing::member;
   int asked = 0, removed = 0;
 };
