@@ -25,15 +25,20 @@ struct device_health {
   std::map<std::string, api::json::array> containers; ///< The `allocatedResourcesStatus`, by container name
 };
 
+using synced_pods_atom = caf::atom_constant<caf::atom("syncedpods")>;
+using device_capacity_atom = caf::atom_constant<caf::atom("capacity")>;
+using device_health_atom = caf::atom_constant<caf::atom("dev_health")>;
+using watch_health_atom = caf::atom_constant<caf::atom("sub_health")>;
+
 /// The kubelet lists the pods that have not ended. It fails with `unavailable` until it knows all of them.
-using reads_active_pods = caf::replies_to<read_atom>::with<shared<pod_list>>;
+using reads_active_pods = caf::replies_to<synced_pods_atom>::with<shared<pod_list>>;
 
 /// Gives the devices of a node to its pods. Errors are `runtime_failed` with a text for the user.
 using devices_actor = caf::typed_actor<
-    /// The subscriber gets (stats_atom, node::device_amounts) now and after each change.
+    /// The subscriber gets (device_capacity_atom, node::device_amounts) now and after each change.
     caf::reacts_to<watch_atom, caf::actor>,
-    /// The subscriber gets (changed_atom, shared<device_health>) for the pod with this UID, now and after each change.
-    caf::reacts_to<watch_atom, std::string, caf::actor>,
+    /// The subscriber gets `device_health_atom` for the pod with this UID, now and after each change.
+    caf::reacts_to<watch_health_atom, std::string, caf::actor>,
     /// Gives a pod what its containers ask for, once for its life; what nobody here offers is not looked at. With the
     /// uids of the pods that have not ended: the devices of others are free. The last argument lists the pods that were
     /// already running when the kubelet started.

@@ -129,20 +129,20 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
         });
       },
       [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },
-      [](read_atom, const shared<disk_limits>& all) {
+      [](measure_atom, const shared<disk_limits>& all) {
         std::vector<std::int64_t> out;
         for (auto& place : *all)
           out.push_back(use_of(place));
         return out;
       },
-      [](read_atom, const shared<env_file_places>& places) {
+      [](env_files_atom, const shared<env_file_places>& places) {
         return respond_with([&] { return share(read_env_files(*places)); });
       },
-      [](stats_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
+      [](check_limits_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
       [=](stats_atom, const std::string& path) {
         return workers.run(path, [path] { return file_system_of(path); }, 1);
       },
-      [](logs_atom, const std::string& root,
+      [](node_log_atom, const std::string& root,
          const std::string& path) -> caf::result<std::uint32_t, std::string, std::string> {
         auto page = read_node_log(root, path);
         return {page.code, std::move(page.content_type), std::move(page.body)};

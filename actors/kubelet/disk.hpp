@@ -48,24 +48,31 @@ using resolved_mounts = std::vector<policies::oci::mount_point>;
 /// A file that variables come from, and the directory of its volume.
 using env_file_places = std::vector<std::pair<policies::node::env_file, std::string>>;
 
+using measure_atom = caf::atom_constant<caf::atom("measure")>;
+using check_limits_atom = caf::atom_constant<caf::atom("limits")>;
+using env_files_atom = caf::atom_constant<caf::atom("env_files")>;
+using node_log_atom = caf::atom_constant<caf::atom("node_log")>;
+
 /// Does the file work of pods, blocking. Errors are `runtime_failed` with a text for the user.
 using disk_actor = caf::typed_actor<
   /// Makes volumes that are not there and brings content volumes up to date, atomically.
   caf::reacts_to<write_atom, shared<pod_order>>,
+  /// Prepares the files of a container, and returns its mounts.
   caf::replies_to<start_atom, shared<container_order>>::with<shared<resolved_mounts>>,
   /// Removes a pod's directory, with what is mounted there, and its logs; what is not there is fine.
   caf::reacts_to<remove_atom, std::string, std::string>,
   /// The ids of those logs that are larger than the limit; one `stat` each.
   caf::replies_to<logs_atom, shared<log_order>>::with<std::vector<std::string>>,
   /// What each of them takes, in the same order.
-  caf::replies_to<read_atom, shared<disk_limits>>::with<std::vector<std::int64_t>>,
+  caf::replies_to<measure_atom, shared<disk_limits>>::with<std::vector<std::int64_t>>,
   /// The text of the first limit that is exceeded, as `du` counts; empty: none.
-  caf::replies_to<stats_atom, shared<disk_limits>>::with<std::string>,
-  caf::replies_to<read_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
+  caf::replies_to<check_limits_atom, shared<disk_limits>>::with<std::string>,
+  /// Reads the files from which a container takes environment variables.
+  caf::replies_to<env_files_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
   /// The usage of a path's file system, or zeros. Fails while an earlier request for the path hangs.
   caf::replies_to<stats_atom, std::string>::with<policies::metrics::file_system>,
   /// Status code, content type and body for a path below a directory of logs. See `read_node_log`.
-  caf::replies_to<logs_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
+  caf::replies_to<node_log_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
   /// Generates a key of this type for a pod certificate, on a worker thread.
   caf::replies_to<make_atom, std::string>::with<net::certificates::pod_key>,
   /// Names in a directory; none if it is not there.
@@ -108,9 +115,9 @@ public:
     return request(remove_atom::value, pod, logs);
   }
   auto find_large_logs(const shared<log_order>& order) const { return request(logs_atom::value, order); }
-  auto measure(const shared<disk_limits>& places) const { return request(read_atom::value, places); }
-  auto check_limits(const shared<disk_limits>& limits) const { return request(stats_atom::value, limits); }
-  auto read_env_files(const shared<env_file_places>& places) const { return request(read_atom::value, places); }
+  auto measure(const shared<disk_limits>& places) const { return request(measure_atom::value, places); }
+  auto check_limits(const shared<disk_limits>& limits) const { return request(check_limits_atom::value, limits); }
+  auto read_env_files(const shared<env_file_places>& places) const { return request(env_files_atom::value, places); }
   auto file_system_usage(const std::string& path) const { return request(stats_atom::value, path); }
   auto generate_key(const std::string& type) const { return request(make_atom::value, type); }
   auto list(const std::string& path) const { return request(list_atom::value, path); }

@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/image_reference.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -36,7 +37,7 @@ void eviction_manager_state::look() {
   auto now_short = node::shortages(config.thresholds, machine);
   auto before = pressure;
   pressure.see(now_short, env->now());
-  if (!(pressure == before)) actors::notify(kubelet, status_atom::value, pressure);
+  if (!(pressure == before)) actors::notify(kubelet, pressure_atom::value, pressure);
 
   const auto capacity = machine.disk.capacity_bytes / 100;
   auto used = machine.disk.capacity_bytes - std::min(machine.disk.available_bytes, machine.disk.capacity_bytes);
@@ -184,17 +185,17 @@ task<> eviction_manager_state::evict_for(node::shortage s) {
   ++pods_evicted;
   kubelet_metrics::instance().count_eviction(s.what);
   spdlog::warn("kubelet: pod_evicted pod={} why=\"{}\"", victim->pod->key().text(), victim->message);
-  actors::notify(kubelet, stop_atom::value, std::string(victim->pod->uid()), victim->message);
+  actors::notify(kubelet, evict_atom::value, std::string(victim->pod->uid()), victim->message);
 }
 
-eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
-                                                       pod_control_actor kubelet, eviction_config config) {
+task_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
+                                           pod_control_actor kubelet, eviction_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.kubelet = std::move(kubelet);
   s.config = std::move(config);
   start_task(s.track_images_in_background());
-  self->delayed_send(self, s.config.interval, tick_atom::value);
+  periodic_call{self->core(), "check_pressure", s.config.interval, [&s] { s.look(); }}.start();
   tell_state(self, [self] {
     auto& now = self->state;
     return api::json::object{{"memoryPressure", now.pressure.memory()},
@@ -203,12 +204,7 @@ eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::s
                              {"imagesRemoved", now.images_removed},
                              {"podsEvicted", now.pods_evicted}};
   });
-  return {
-      [=](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.look();
-      },
-  };
+  return no_messages();
 }
 
 } // namespace troupe::actors::kubelet

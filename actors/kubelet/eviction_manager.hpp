@@ -15,10 +15,6 @@
 
 namespace troupe::actors::kubelet {
 
-/// Watches over what the machine has left. It removes images that nobody uses, tells the kubelet which pressure there
-/// is, and asks it to evict a pod when nothing else helps.
-using eviction_manager_actor = caf::typed_actor<caf::reacts_to<tick_atom>>;
-
 struct eviction_config {
   std::function<policies::metrics::machine_usage()> machine;
   std::vector<policies::node::eviction_threshold> thresholds;
@@ -32,9 +28,11 @@ struct eviction_config {
   caf::timespan timeout = std::chrono::minutes(2);
 };
 
+/// Watches the host's free resources. It removes unused images, reports node pressure to the kubelet, and requests an
+/// eviction when nothing else helps.
 struct eviction_manager_state {
   static inline const char* name = "eviction_manager";
-  using self_pointer = stateful<eviction_manager_state, eviction_manager_actor::base>*;
+  using self_pointer = stateful<eviction_manager_state, task_actor::base>*;
   explicit eviction_manager_state(self_pointer s) : self(s) {}
 
   [[nodiscard]] runtime::client cri() const { return {self->core(), config.runtime, config.timeout}; }
@@ -59,7 +57,7 @@ struct eviction_manager_state {
   std::uint64_t images_removed = 0, pods_evicted = 0;
 };
 
-eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
-                                                       pod_control_actor kubelet, eviction_config config);
+task_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
+                                           pod_control_actor kubelet, eviction_config config);
 
 } // namespace troupe::actors::kubelet

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/node/loaded_keys.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include <caf/send.hpp>
 
@@ -26,7 +27,8 @@ meter_config meter_config_of(const kubelet_config& c, const std::shared_ptr<clai
 } // namespace
 
 kubelet_state::kubelet_state(self_pointer self)
-    : context_(self), node_(context_, [this] { statics_.sync_all(); }, [this] { pods_.on_node_changed(); }) {}
+    : context_(self, [this] { on_retry_timer(); }),
+      node_(context_, [this] { statics_.sync_all(); }, [this] { pods_.on_node_changed(); }) {}
 
 kubelet_state::~kubelet_state() {
   pods_.stop_actors();
@@ -52,7 +54,7 @@ void kubelet_state::start(directory::directory_actor dir, node_context_ptr ctx) 
   });
   needs.watch(roles::loaded_keys, [this](const caf::actor& loaded) {
     if (!loaded) return;
-    for (const auto& each : pods_.all()) pods_.notify_pod(each.first, load_atom::value);
+    for (const auto& each : pods_.all()) pods_.notify_pod(each.first, renew_tokens_atom::value);
   });
   volume_agents_.recover();
   reconciler_.follow_checkpoints();
@@ -62,11 +64,12 @@ void kubelet_state::start(directory::directory_actor dir, node_context_ptr ctx) 
   self->send(config.runtime.pods, watch_atom::value, self->core().subscriber());
   if (config.devices) self->send(config.devices, watch_atom::value, self->core().subscriber());
   if (config.manifests) self->send(config.manifests, watch_atom::value, self->core().subscriber());
-  const auto first = [&](caf::timespan interval) {
-    return std::chrono::duration_cast<caf::timespan>(interval * config.first_interval_share);
+  const auto repeat = [&](const char* label, caf::timespan interval, std::function<void()> callback) {
+    const auto first = std::chrono::duration_cast<caf::timespan>(interval * config.first_interval_share);
+    periodic_call{self->core(), label, interval, std::move(callback)}.start_after(first);
   };
-  self->delayed_send(self, first(config.status_interval), status_atom::value);
-  self->delayed_send(self, first(config.lease_interval), tick_atom::value);
+  repeat("sync_node_status", config.status_interval, [this] { on_status_timer(); });
+  repeat("renew_lease", config.lease_interval, [this] { start_task(node_.renew_lease()); });
 }
 
 void kubelet_state::on_runtime_event(const shared<runtime::container_event>& event) {
@@ -79,14 +82,12 @@ void kubelet_state::on_runtime_event(const shared<runtime::container_event>& eve
 }
 
 void kubelet_state::on_status_timer() {
-  context_.self->delayed_send(context_.self, context_.config().status_interval, status_atom::value);
   node_.sync_status();
   statics_.sync_all();
   start_task(reconciler_.remove_orphan_files());
 }
 
 void kubelet_state::on_retry_timer() {
-  context_.on_retry();
   start_task(reconciler_.take_inventory());
   start_task(node_.register_node());
   pods_.admit_pods();
@@ -125,27 +126,23 @@ kubelet_inside::behavior_type kubelet_state::handlers() {
       },
       [this](write_atom, const object_handle& checkpoint) { reconciler_.save_checkpoint(checkpoint); },
       [this](event_atom, const shared<runtime::container_event>& event) { on_runtime_event(event); },
-      [this](tick_atom) {
-        context_.self->delayed_send(context_.self, context_.config().lease_interval, tick_atom::value);
-        start_task(node_.renew_lease());
-      },
-      [this](status_atom) { on_status_timer(); },
-      [this](retry_atom) { on_retry_timer(); },
       [this](status_atom, const std::string& reason, const std::string& message) {
         node_.change_host([&](host_status& host) {
           host.network_reason = reason;
           host.network_message = message;
         });
       },
-      [this](status_atom, const node_rules::node_pressure& pressure) { node_.set_pressure(pressure); },
-      [this](status_atom, bool down) { node_.change_host([&](host_status& host) { host.shutting_down = down; }); },
-      [this](stats_atom, const node_rules::device_amounts& amounts) {
+      [this](pressure_atom, const node_rules::node_pressure& pressure) { node_.set_pressure(pressure); },
+      [this](host_shutdown_atom, bool down) {
+        node_.change_host([&](host_status& host) { host.shutting_down = down; });
+      },
+      [this](device_capacity_atom, const node_rules::device_amounts& amounts) {
         node_.change_host([&](host_status& host) { host.devices = amounts; });
       },
-      [this](stop_atom stop, const std::string& uid, std::int64_t seconds) { pods_.notify_pod(uid, stop, seconds); },
-      [this](stop_atom stop, const std::string& uid, const std::string& cause) { pods_.notify_pod(uid, stop, cause); },
+      [this](shutdown_atom verb, const std::string& uid, std::int64_t grace) { pods_.notify_pod(uid, verb, grace); },
+      [this](evict_atom verb, const std::string& uid, const std::string& cause) { pods_.notify_pod(uid, verb, cause); },
       [this](list_atom) { return share(pods_.active()); },
-      [this](read_atom) -> caf::result<shared<pod_list>> {
+      [this](synced_pods_atom) -> caf::result<shared<pod_list>> {
         if (!context_.adopted) return make_error(errc::unavailable, "the kubelet has not loaded its pods yet");
         return share(pods_.active());
       },
@@ -164,7 +161,7 @@ kubelet_inside::behavior_type kubelet_state::handlers() {
       [this](read_atom, const std::string& target) { return page(target); },
       [this](stats_atom) { return context_.self->delegate(context_.ctx->meter, stats_atom::value); },
       [this](load_atom, const shared<pod_list>& all, bool complete) { reconciler_.manifests_changed(*all, complete); },
-      [this](make_atom, const object_handle& pod) { return pods_.request_devices(pod, statics_.unmatched()); },
+      [this](allocate_atom, const object_handle& pod) { return pods_.request_devices(pod, statics_.unmatched()); },
       [this](runtime::resize_atom, const object_handle& pod) -> caf::result<std::string, std::string> {
         node_rules::refusal obstacle;
         if (node_.object())

@@ -156,7 +156,7 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
   if (path == "/metrics/probes") return metrics_page(probes_page(*context_.ctx->probes));
   if (auto& c = context_.config();
       (path == "/logs" || path.starts_with("/logs/")) && c.disk && !c.node_logs_dir.empty())
-    return context_.self->delegate(c.disk, logs_atom::value, c.node_logs_dir,
+    return context_.self->delegate(c.disk, node_log_atom::value, c.node_logs_dir,
                                    std::string(path.substr(sizeof "/logs" - 1)));
   if (path == "/configz") return json_page(configuration(context_.config()));
   if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners")

@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
 #include "policies/text/error.hpp"
@@ -101,16 +102,15 @@ manifests_actor::behavior_type manifests(manifests_state::self_pointer self, man
   auto& s = self->state;
   s.config = std::move(config);
   (void)s.look();
-  self->delayed_send(self, s.config.interval, tick_atom::value);
+  const auto scan = [&s] {
+    if (s.look()) s.tell();
+  };
+  periodic_call{self->core(), "scan_manifests", s.config.interval, scan}.start();
   tell_state(self, [self] { return describe_manifests(self->state); });
   return {
       [self](watch_atom, const caf::actor& who) {
         self->state.subscriber = who;
         self->state.tell();
-      },
-      [self](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        if (self->state.look()) self->state.tell();
       },
   };
 }

@@ -11,9 +11,7 @@ namespace troupe::actors::kubelet {
 /// Follows a directory with manifests of static pods, or a single one.
 using manifests_actor = caf::typed_actor<
     /// The subscriber gets (load_atom, shared<pod_list>, bool complete) now and after each change.
-    caf::reacts_to<watch_atom, caf::actor>,
-    /// Its own timer.
-    caf::reacts_to<tick_atom>>;
+    caf::reacts_to<watch_atom, caf::actor>>;
 
 struct manifests_config {
   std::string path; ///< absolute; it may come later

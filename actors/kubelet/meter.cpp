@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/problem_kind.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/node_pages.hpp"
@@ -261,15 +262,13 @@ meter_actor::behavior_type meter(meter_state::self_pointer self, environment_ptr
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
-  if (s.config.interval.count() > 0) self->send(self, tick_atom::value); // Rates need a first reading.
+  const auto sample = [&s] { s.measure(s.unresponsive.empty() ? detail::cpu : detail::all, [](auto&) {}); };
+  // Rates need a first reading.
+  if (s.config.interval.count() > 0) periodic_call{self->core(), "measure", s.config.interval, sample}.start_now();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](read_atom, const std::string& target) { return self->state.page(target); },
       [=](stats_atom) { return self->state.objects(); },
-      [=](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.measure(self->state.unresponsive.empty() ? detail::cpu : detail::all, [](auto&) {});
-      },
   };
 }
 

@@ -21,9 +21,7 @@ using meter_actor = caf::typed_actor<
     /// A page with figures, by path and query: code, type and text of the answer.
     caf::replies_to<read_atom, std::string>::with<std::uint32_t, std::string, std::string>,
     /// The figures as objects of metrics.k8s.io.
-    caf::replies_to<stats_atom>::with<std::string>,
-    /// Its own timer.
-    caf::reacts_to<tick_atom>>;
+    caf::replies_to<stats_atom>::with<std::string>>;
 
 struct meter_config {
   std::string node;

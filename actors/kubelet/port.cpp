@@ -31,7 +31,7 @@ std::string_view token_of(const net::http::request& r) {
 
 } // namespace
 
-void entrance::lead_to(caf::actor whom) {
+void entrance::lead_to(port_actor whom) {
   std::lock_guard guard(mutex_);
   to_ = std::move(whom);
 }
@@ -153,8 +153,8 @@ api::json::object describe(const port_state& s) {
 
 } // namespace
 
-caf::behavior port(port_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
-                   port_config config) {
+port_actor::behavior_type port(port_state::self_pointer self, environment_ptr env,
+                               const directory::directory_actor& directory, port_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);

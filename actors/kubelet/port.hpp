@@ -7,7 +7,6 @@
 #include "net/http/message.hpp"
 #include "net/http/responder.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
-#include <caf/event_based_actor.hpp>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -23,15 +22,19 @@ struct exchange {
 };
 using exchange_ptr = std::shared_ptr<exchange>;
 
+using port_actor = caf::typed_actor<
+    /// Serves one HTTP request. The response goes to its responder.
+    caf::reacts_to<http_atom, exchange_ptr>>;
+
 /// Takes requests from the threads of the HTTP server to whoever answers them. Thread safe.
 class entrance {
 public:
-  void lead_to(caf::actor whom); ///< null: nobody answers
+  void lead_to(port_actor whom); ///< null: nobody answers
   void accept(net::http::request r, net::http::responder to) const;
 
 private:
   mutable std::mutex mutex_;
-  caf::actor to_;
+  port_actor to_;
 };
 
 struct port_config {
@@ -44,7 +47,7 @@ struct port_config {
 /// Asks the API server who somebody is and what he may, as kubelets do, and the kubelet for its page.
 struct port_state {
   static inline const char* name = "kubelet_port";
-  using self_pointer = stateful<port_state>*;
+  using self_pointer = stateful<port_state, port_actor::base>*;
   explicit port_state(self_pointer s) : self(s) {}
 
   struct caller {
@@ -72,8 +75,8 @@ struct port_state {
   std::map<std::string, verdict> verdicts; ///< by token, or by user and right
 };
 
-caf::behavior port(port_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
-                   port_config config);
+port_actor::behavior_type port(port_state::self_pointer self, environment_ptr env,
+                               const directory::directory_actor& directory, port_config config);
 
 } // namespace troupe::actors::kubelet_port
 

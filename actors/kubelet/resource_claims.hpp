@@ -10,7 +10,7 @@ using resource_claims_actor = caf::typed_actor<
     /// With an empty name, before a sandbox is made: prepares all claims of the pod. With that of a container: what it
     /// gets of them.
     caf::replies_to<start_atom, object_handle, std::string>::with<shared<device_grant>>,
-    /// The subscriber gets (changed_atom, shared<device_health>) for the pod, now and after each change.
+    /// The subscriber gets `device_health_atom` for the pod, now and after each change.
     caf::reacts_to<watch_atom, object_handle, caf::actor>,
     /// Nothing runs any more of the pod with this uid. Answered when the claims that no other pod has are unprepared.
     caf::reacts_to<remove_atom, std::string>,

@@ -20,7 +20,7 @@ bool any_container_runs(const runtime::inventory& all, const std::set<std::strin
 
 void shutdown_manager_state::on_host_status(bool shutting_down) {
   ++generation;
-  actors::notify(kubelet, status_atom::value, shutting_down);
+  actors::notify(kubelet, host_shutdown_atom::value, shutting_down);
   ending.clear();
   if (!shutting_down) return groups.clear();
   spdlog::info("kubelet: machine_goes_down");
@@ -51,7 +51,7 @@ task<> shutdown_manager_state::stop_first_group() {
   const auto deadline = self->clock().now() + std::chrono::seconds(seconds);
   for (const auto& pod : groups.front().pods) {
     ending.emplace(pod->uid());
-    actors::notify(kubelet, stop_atom::value, std::string(pod->uid()), seconds);
+    actors::notify(kubelet, shutdown_atom::value, std::string(pod->uid()), seconds);
   }
   const auto is_ending = [this](const auto& pod) { return ending.contains(pod->uid()); };
   auto exited_at = deadline;

@@ -87,7 +87,7 @@ void sources_state::changed(const informer::update& u) {
     std::set<caf::actor> told;
     auto tell = [&](auto& list) {
       for (auto& w : list)
-        if (told.insert(w).second) actors::notify(w, changed_atom::value);
+        if (told.insert(w).second) actors::notify(w, source_changed_atom::value);
     };
     // After a new list nobody knows what changed in between.
     if (u.replace) {

@@ -23,13 +23,14 @@ struct found_objects {
   std::vector<object_handle> services;                  ///< of the namespace, and default/kubernetes
 };
 
+using source_changed_atom = caf::atom_constant<caf::atom("new_source")>;
+
 /// The config maps, secrets, claims with their volumes, and services that pods of this process ask for. One per
 /// process: all kubelets share it.
 using sources_actor = caf::typed_actor<
     /// What exists now of the wanted; waits until the informers are there.
     caf::replies_to<read_atom, shared<wanted_objects>>::with<shared<found_objects>>,
-    /// Sends the subscriber (changed_atom) at each change of one of its config maps, secrets, claims or volumes, until
-    /// it dies.
+    /// Sends the subscriber `source_changed_atom` whenever one of these objects changes, until the subscriber exits.
     caf::reacts_to<watch_atom, shared<wanted_objects>, caf::actor>,
     /// From the informers.
     caf::reacts_to<changed_atom, shared<informer::update>>>;

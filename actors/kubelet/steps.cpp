@@ -15,23 +15,23 @@ std::exception_ptr exception_of(const std::function<void()>& step) {
   }
 }
 
-task<> discard_error(task<std::string> error) { co_await error; }
+task<> discard_error(task<error_or<>> steps) { co_await steps; }
 
 } // namespace
 
-step_error::step_error(std::string message)
-    : request_error(make_error(errc::runtime_failed, message)), message_(std::move(message)) {}
+step_error::step_error(std::string message, errc code)
+    : request_error(make_error(code, message)), message_(std::move(message)) {}
 
-task<std::string> error_of(task<> steps) {
+task<error_or<>> try_steps(task<> steps) {
   try {
     co_await steps;
   } catch (const step_error& error) {
-    co_return std::string(error.what());
+    co_return failure(error.what());
   }
-  co_return std::string();
+  co_return error_or<>();
 }
 
-void start_repeated(task<> steps) { start_task(discard_error(error_of(std::move(steps)))); }
+void start_repeated(task<> steps) { start_task(discard_error(try_steps(std::move(steps)))); }
 
 task<> suspend_task(std::function<void(const resume_function&)> keep) {
   completion<> resumed;

@@ -1,15 +1,16 @@
 #pragma once
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/text/error.hpp"
 
 namespace troupe::actors::kubelet {
 
-/// A failed step of a volume or device operation. `respond_with` sends its message to the user as `runtime_failed`.
+/// A failed step of a volume or device operation. `respond_with` sends its code and message to the caller.
 class step_error : public request_error {
 public:
-  explicit step_error(std::string message);
+  explicit step_error(std::string message, errc code = errc::runtime_failed);
   [[nodiscard]] const char* what() const noexcept override { return message_.c_str(); }
 
 private:
@@ -22,8 +23,8 @@ template <class T> T or_throw(error_or<T> result) {
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 
-/// Returns the message of the `step_error` that `steps` throws, or an empty string.
-task<std::string> error_of(task<> steps);
+/// Returns the `step_error` that `steps` throws as a value.
+task<error_or<>> try_steps(task<> steps);
 /// Runs `steps` in the background and ignores a `step_error`. Only for steps that a timer repeats.
 void start_repeated(task<> steps);
 

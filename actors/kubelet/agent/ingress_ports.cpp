@@ -22,11 +22,13 @@ std::uint16_t ingress_port_guard::port_taken_by(corev1::pod pod) const {
   return policies::node::ingress_port_taken_by(pod, ports_);
 }
 
-std::string ingress_port_guard::conflict(corev1::pod pod) const {
+error_or<> ingress_port_guard::check(corev1::pod pod) const {
   const auto port = port_taken_by(pod);
   if (port == 0) return {};
-  return fmt::format("hostPort {}/TCP is in use by the built-in ingress proxy; choose another port, or use an Ingress",
-                     port);
+  return failure(
+      error_code::in_use,
+      fmt::format("hostPort {}/TCP is in use by the built-in ingress proxy; choose another port, or use an Ingress",
+                  port));
 }
 
 void ingress_port_guard::report(const health::reporter& problems, const std::string& subject,

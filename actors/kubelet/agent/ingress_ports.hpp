@@ -2,6 +2,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod_list.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/error.hpp"
 #include <mutex>
 #include <set>
 
@@ -13,8 +14,8 @@ class ingress_port_guard {
 public:
   /// Returns whether the node serves Ingresses.
   bool update(corev1::node node);
-  /// Why the pod cannot get a sandbox now, or an empty string.
-  [[nodiscard]] std::string conflict(corev1::pod pod) const;
+  /// Fails if the pod cannot get a sandbox now.
+  [[nodiscard]] error_or<> check(corev1::pod pod) const;
   /// Reports the running pod that had a port before the first Ingress, if there is one.
   void report(const health::reporter& problems, const std::string& subject, const pod_list& pods) const;
 

@@ -5,13 +5,15 @@
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/client.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 
 namespace troupe::actors::kubelet {
 
 /// What all parts of the kubelet's actor share. A part receives the other parts that it uses in its constructor.
 class kubelet_context {
 public:
-  explicit kubelet_context(inspectable<kubelet_inside::base>* actor) : self(actor) {}
+  kubelet_context(inspectable<kubelet_inside::base>* actor, std::function<void()> retry)
+      : self(actor), retry_timer_(actor->core(), "retry", std::move(retry)) {}
 
   [[nodiscard]] const kubelet_config& config() const { return ctx->config; }
   [[nodiscard]] api::time_point now() const { return ctx->env->now(); }
@@ -24,12 +26,9 @@ public:
 
   /// Schedules another attempt at registration, adoption and admission, with the backoff of a Kubernetes kubelet.
   void retry_later() {
-    if (std::exchange(retry_scheduled_, true)) return;
-    backoff_ = std::clamp<api::duration>(2 * backoff_, std::chrono::milliseconds(100), std::chrono::seconds(7));
-    self->delayed_send(self, backoff_, retry_atom::value);
+    if (!retry_timer_.is_pending()) retry_timer_.start(backoff_.next());
   }
-  void on_retry() { retry_scheduled_ = false; }
-  void reset_backoff() { backoff_ = {}; }
+  void reset_backoff() { backoff_.reset(); }
 
   inspectable<kubelet_inside::base>* const self;
   const health::reporter problems{*self};
@@ -40,8 +39,8 @@ public:
   std::size_t starting_static_pods = 0;  ///< The pod manager does not have these yet.
 
 private:
-  api::duration backoff_{};
-  bool retry_scheduled_ = false;
+  policies::queueing::backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(7)};
+  actor_timer retry_timer_;
 };
 
 } // namespace troupe::actors::kubelet

@@ -28,7 +28,7 @@ constexpr auto restart_delay = std::chrono::seconds(1);
 /// Runs an informer for ClusterTrustBundles while a pod is subscribed to it.
 struct trust_bundles_state {
   static inline const char* name = "kubelet_trust_bundles";
-  using self_pointer = stateful<trust_bundles_state>*;
+  using self_pointer = stateful<trust_bundles_state, publisher_actor::base>*;
   explicit trust_bundles_state(self_pointer s) : self(s) {}
 
   void subscribe(const caf::actor& pod) {
@@ -63,7 +63,8 @@ struct trust_bundles_state {
   std::size_t pods = 0;
 };
 
-caf::behavior trust_bundles_actor(trust_bundles_state::self_pointer self, const directory::directory_actor& directory) {
+publisher_actor::behavior_type trust_bundles_actor(trust_bundles_state::self_pointer self,
+                                                   const directory::directory_actor& directory) {
   auto& s = self->state;
   s.host_directory = directory;
   self->set_down_handler([&s](caf::down_msg&) { s.on_pod_down(); });
@@ -84,7 +85,7 @@ pod_manager::entry* pod_manager::find(std::string_view uid) {
 }
 
 void pod_manager::entry::mark_gone() {
-  if (!std::exchange(gone, true)) actors::notify(actor, changed_atom::value, object_handle{});
+  if (!std::exchange(gone, true)) actors::notify(actor, pod_deleted_atom::value);
 }
 
 std::vector<object_handle> pod_manager::forward_changes(const informer::update& u,
@@ -117,7 +118,7 @@ std::vector<object_handle> pod_manager::forward_changes(const informer::update& 
       }
       if (now_there->revision() == found->second.pod->revision()) continue;
       found->second.pod = now_there;
-      actors::notify(found->second.actor, changed_atom::value, now_there);
+      actors::notify(found->second.actor, pod_updated_atom::value, now_there);
     } else {
       found->second.mark_gone();
     }
@@ -247,7 +248,7 @@ void pod_manager::reserve_room(entry& candidate, const rules::refusal& obstacle,
     const rules::refusal cause{std::string(rules::preempted_reason), std::string(rules::preempted_message)};
     if (!victim.actor) start_pod_actor(victim, cause);
     victim.stage = admission_stage::preempted;
-    actors::notify(victim.actor, stop_atom::value, cause.reason, cause.message);
+    actors::notify(victim.actor, preempt_atom::value);
   }
   if (std::exchange(candidate.stage, admission_stage::reserved) == admission_stage::reserved) return;
   events::record(context_.config().recorder, context_.node_user(), "kubelet", context_.config().facts.name,
@@ -344,7 +345,7 @@ void pod_manager::publish_pods() {
 void pod_manager::subscribe_to_trust_bundles(const entry& pod) {
   if (!context_.config().disk || !policies::node::uses_trust_bundles(*pod.pod)) return;
   if (!trust_bundles_) trust_bundles_ = context_.self->spawn<caf::linked>(trust_bundles_actor, context_.host_directory);
-  actors::notify(trust_bundles_, watch_atom::value, pod.actor);
+  actors::notify(trust_bundles_, watch_atom::value, any_actor(pod.actor).handle());
 }
 
 bool finished_pods::forget_changed(const informer::update& update) {

@@ -38,7 +38,7 @@ public:
     preempted
   };
   struct entry {
-    caf::actor actor;  ///< Null until the pod is admitted or rejected.
+    pod_actor actor;   ///< Null until the pod is admitted or rejected.
     object_handle pod; ///< the newest version that the actor was sent
     bool gone = false; ///< the API has it no more
     admission_stage stage = admission_stage::arrived;
@@ -98,7 +98,7 @@ private:
   finished_pods finished_;
   api::object_table checkpoints_;
   std::set<std::string> found_running_; ///< The UIDs of the pods that had a ready sandbox before adoption
-  caf::actor trust_bundles_;            ///< Null until a pod mounts a ClusterTrustBundle
+  publisher_actor trust_bundles_;       ///< Null until a pod mounts a ClusterTrustBundle
   std::uint64_t restarts_ = 0;
   bool reading_node_ = false;
   bool has_published_ = false;

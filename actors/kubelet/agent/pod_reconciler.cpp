@@ -134,12 +134,12 @@ void pod_reconciler::remove_orphan_sandboxes(const std::vector<runtime::sandbox_
 }
 
 /// Returns the last error. A directory that cannot be removed does not hold up the others.
-task<std::string> pod_reconciler::remove_orphan_directories(bool logs) {
+task<error_or<>> pod_reconciler::remove_orphan_directories(bool logs) {
   const auto& config = context_.config();
   const auto& root = logs ? config.logs_dir : config.pods_dir;
   const volume_plugin_client drivers(context_.self->core(), config.drivers, config.runtime_timeout);
-  std::string failure;
-  if (root.empty()) co_return failure;
+  error_or<> done;
+  if (root.empty()) co_return done;
   const auto names = co_await context_.files().list(root);
   for (const auto& name : names) {
     const auto uid = logs ? name.substr(name.rfind('_') + 1) : name;
@@ -153,24 +153,24 @@ task<std::string> pod_reconciler::remove_orphan_directories(bool logs) {
       if (config.drivers) co_await drivers.unpublish(path);
       co_await context_.files().remove_pod(path, "");
     } catch (const request_error& error) {
-      failure = fmt::format("cannot remove {}: {}", path, error.what());
+      done = failure(fmt::format("cannot remove {}", path), error.what());
     }
   }
-  co_return failure;
+  co_return done;
 }
 
 task<> pod_reconciler::remove_orphan_files() {
   if (!std::exchange(has_orphan_files_, false) || !context_.config().disk) co_return;
-  std::string failure;
+  error_or<> done;
   try {
-    const auto log_failure = co_await remove_orphan_directories(true);
-    failure = co_await remove_orphan_directories(false);
-    if (failure.empty()) failure = log_failure;
+    const auto logs_removed = co_await remove_orphan_directories(true);
+    done = co_await remove_orphan_directories(false);
+    if (done) done = logs_removed;
   } catch (const request_error& error) {
-    failure = error.what();
+    done = failure(error.what());
   }
-  has_orphan_files_ = !failure.empty();
-  orphan_cleanup_failed.set(context_.problems, context_.node_subject(), failure);
+  has_orphan_files_ = !done;
+  orphan_cleanup_failed.set(context_.problems, context_.node_subject(), done ? "" : done.error().message());
 }
 
 } // namespace troupe::actors::kubelet

@@ -26,7 +26,7 @@ private:
   void adopt_saved_pods();
   bool is_orphan(const std::string& uid);
   void remove_orphan_sandboxes(const std::vector<runtime::sandbox_status>& sandboxes);
-  task<std::string> remove_orphan_directories(bool logs);
+  task<error_or<>> remove_orphan_directories(bool logs);
 
   kubelet_context& context_;
   pod_manager& pods_;

@@ -54,12 +54,13 @@ struct backup_agent_state {
   static inline const char* name = "volume_backup_agent";
   using self_pointer = stateful<backup_agent_state, volume_agent_actor::base>*;
   explicit backup_agent_state(self_pointer actor) : self(actor) {}
-  ~backup_agent_state() { channel->canceled = true; }
+  ~backup_agent_state() { cancel_job(); }
 
   backup_reply call(const std::string& operation, const api::json::object& arguments, const std::string& data);
   backup_reply open(const std::string& id);
   void run(const api::json::object& request);
   backup_reply respond(const api::json::object& arguments, const std::string& data);
+  void cancel_job() const;
   void close();
   api::json::object take_status();
   task<> next(response_promise<std::string, std::string> promise, std::string id);
@@ -70,7 +71,7 @@ struct backup_agent_state {
   std::string session;
   caf::strong_actor_ptr caller;
   bool was_called = false;
-  caf::actor job;
+  backup_job_actor job;
   std::shared_ptr<backup_channel> channel = std::make_shared<backup_channel>();
   repository_request current;
   std::shared_ptr<buffered_restic_response> response;
@@ -94,8 +95,13 @@ task<> backup_agent_state::close_when_silent(std::string id) {
   }
 }
 
-void backup_agent_state::close() {
+void backup_agent_state::cancel_job() const {
   channel->canceled = true;
+  actors::notify(job, cancel_atom::value);
+}
+
+void backup_agent_state::close() {
+  cancel_job();
   channel = std::make_shared<backup_channel>();
   session.clear();
   caller = nullptr;

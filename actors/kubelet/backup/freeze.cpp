@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
-#include <thread>
 
 namespace troupe::actors::kubelet {
 
@@ -33,11 +32,14 @@ cgroup_freeze::cgroup_freeze(std::vector<std::string> files, std::chrono::millis
     command.add({file});
   watchdog_ = unwrap(net::process::companion::start(std::move(command)));
   if (watchdog_->read_line().empty()) throw command_error("the process that freezes the pod exited");
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  deadline_ = std::chrono::steady_clock::now() + timeout;
+}
+
+task<> cgroup_freeze::wait_until_frozen(actor_core& self) const {
   while (!is_frozen()) {
-    if (std::chrono::steady_clock::now() > deadline)
+    if (std::chrono::steady_clock::now() > deadline_)
       throw command_error("the pod did not freeze in time; raise its annotation troupe.dev/backup-freeze-timeout");
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    co_await wait_for(self, std::chrono::milliseconds(2));
   }
 }
 

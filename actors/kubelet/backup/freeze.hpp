@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/response.hpp"
 #include "net/process/companion.hpp"
 
 namespace troupe::actors::kubelet {
@@ -7,9 +8,11 @@ namespace troupe::actors::kubelet {
 /// dies. The constructor and the destructor block.
 class cgroup_freeze {
 public:
-  /// Waits until all processes have stopped, or throws a `command_error`. `files` come from `freezer_file`.
+  /// Starts to freeze the cgroups, or throws a `command_error`. `files` come from `freezer_file`.
   cgroup_freeze(std::vector<std::string> files, std::chrono::milliseconds timeout);
 
+  /// Throws a `command_error` unless all processes stop in time. It polls, because cgroup v1 has no event for that.
+  task<> wait_until_frozen(actor_core& self) const;
   /// Once this is false, it stays false.
   [[nodiscard]] bool is_frozen() const;
   /// Does nothing if the cgroup is gone.
@@ -17,6 +20,7 @@ public:
 
 private:
   std::vector<std::string> files_;
+  std::chrono::steady_clock::time_point deadline_;
   std::unique_ptr<net::process::companion> watchdog_;
 };
 

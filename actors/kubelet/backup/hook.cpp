@@ -1,4 +1,5 @@
 #include "actors/kubelet/backup/hook.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/runtime/interface/client.hpp"
@@ -12,57 +13,52 @@ namespace {
 
 struct backup_hook_state {
   static inline const char* name = "volume_backup_hook";
-  ~backup_hook_state() {
-    if (result) result->done = true;
-  }
+  /// The job must not wait for a hook that was killed. This does nothing after a response.
+  ~backup_hook_state() { response.deliver(make_error(errc::unavailable)); }
 
   node_context_ptr node;
   backup_hook hook;
-  hook_result_ptr previous;
-  std::shared_ptr<hook_result> result;
+  response_promise<void> response;
 };
+using backup_hook_self = stateful<backup_hook_state, backup_hook_actor::base>;
 
-task<> execute_hook(stateful<backup_hook_state>* self) {
+task<> execute_hook(backup_hook_self* self) {
   const auto& s = self->state;
-  while (s.previous && !s.previous->done)
-    co_await wait_for(self->core(), std::chrono::milliseconds(200));
   const runtime::client client(self->core(), s.node->config.runtime, s.hook.timeout + std::chrono::seconds(30));
   const auto limit = static_cast<std::uint32_t>(s.hook.timeout.count());
   const auto ended = co_await client.exec(s.hook.container, s.hook.command, limit).or_error();
-  auto& failure = s.result->failure;
+  const auto fail = [&s](const std::string& message) { s.response.deliver(make_error(errc::runtime_failed, message)); };
   if (!ended)
-    failure = fmt::format("{} failed: {}", s.hook.label, user_text(ended.error()));
+    fail(fmt::format("{} failed: {}", s.hook.label, user_text(ended.error())));
   else if (ended->timed_out)
-    failure = s.hook.label + " timed out; raise troupe.dev/backup-hook-timeout";
+    fail(s.hook.label + " timed out; raise troupe.dev/backup-hook-timeout");
   else if (ended->exit_code != 0)
-    failure = fmt::format("{} exited with status {}: {}", s.hook.label, ended->exit_code,
-                          text::escape_controls(text::first_bytes(text::trim(ended->err + ended->out), 300)));
+    fail(fmt::format("{} exited with status {}: {}", s.hook.label, ended->exit_code,
+                     text::escape_controls(text::first_bytes(text::trim(ended->err + ended->out), 300))));
   else
-    failure.clear();
-  s.result->done = true;
+    s.response.deliver();
   self->quit();
 }
 
-caf::behavior backup_hook_actor(stateful<backup_hook_state>* self, node_context_ptr node, backup_hook hook,
-                                hook_result_ptr previous, std::shared_ptr<hook_result> result) {
+backup_hook_actor::behavior_type backup_hook_behavior(backup_hook_self* self, node_context_ptr node, backup_hook hook,
+                                                      const backup_hook_actor& previous) {
   auto& s = self->state;
   s.node = std::move(node);
   s.hook = std::move(hook);
-  s.previous = std::move(previous);
-  s.result = std::move(result);
   tell_state(self, [&s] { return api::json::object{{"hook", s.hook.label}}; });
-  self->send(self, run_atom::value);
-  return {[self](run_atom) { start_task(execute_hook(self)); }};
+  self->set_down_handler([self](caf::down_msg&) { start_task(execute_hook(self)); });
+  return {[self, previous](run_atom) -> caf::result<void> {
+    self->state.response = self->make_promise<void>();
+    previous ? self->monitor(previous) : start_task(execute_hook(self));
+    return self->state.response;
+  }};
 }
 
 } // namespace
 
-hook_result_ptr start_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
-                           hook_result_ptr previous) {
-  auto result = std::make_shared<hook_result>();
-  result->failure = hook.label + " was interrupted";
-  parent.spawn(backup_hook_actor, std::move(node), std::move(hook), std::move(previous), result);
-  return result;
+backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
+                                    backup_hook_actor previous) {
+  return parent.spawn(backup_hook_behavior, std::move(node), std::move(hook), std::move(previous));
 }
 
 } // namespace troupe::actors::kubelet

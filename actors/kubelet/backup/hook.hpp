@@ -1,6 +1,5 @@
 #pragma once
 #include "actors/kubelet/context.hpp"
-#include <atomic>
 
 namespace troupe::actors::kubelet {
 
@@ -10,15 +9,14 @@ struct backup_hook {
   std::chrono::milliseconds timeout{};
 };
 
-struct hook_result {
-  std::string failure; ///< Read it only after `done` is set.
-  std::atomic<bool> done{false};
-};
-using hook_result_ptr = std::shared_ptr<const hook_result>;
+/// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
+using backup_hook_actor = caf::typed_actor<
+    /// Responds when the command has ended. A failed command is `runtime_failed` with a text for the user.
+    caf::reacts_to<run_atom>>;
 
-/// Runs a hook in its own actor, so that a canceled job does not have to wait for a tenant's command. The hook starts
-/// when `previous` is done, which keeps a post hook behind the pre hook that it undoes. `previous` may be null.
-[[nodiscard]] hook_result_ptr start_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
-                                         hook_result_ptr previous);
+/// The command waits until `previous` has exited, which keeps a post hook behind the pre hook that it undoes.
+/// `previous` may be null.
+[[nodiscard]] backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
+                                                  backup_hook_actor previous);
 
 } // namespace troupe::actors::kubelet

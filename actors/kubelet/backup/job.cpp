@@ -1,4 +1,6 @@
 #include "actors/kubelet/backup/job.hpp"
+#include "actors/framework/base/completion.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
 #include "actors/kubelet/backup/restic.hpp"
@@ -17,24 +19,28 @@ namespace {
 constexpr std::string_view backup_scratch_prefix = ".backup-";
 /// How long the post hooks of a canceled job can delay the node's next job.
 constexpr std::chrono::seconds canceled_hook_grace{10};
+/// A hook enforces its own timeout, which starts only after the hooks before it.
+constexpr std::chrono::years hook_response_timeout{1};
 
 struct backup_job_state {
   static inline const char* name = "volume_backup_job";
+  std::unique_ptr<backup_job> job;
 };
+using backup_job_self = stateful<backup_job_state, backup_job_actor::base>;
 
 /// The job of a kubelet that has just restarted may still be running.
 std::mutex backup_job_mutex;
 
 task<> clean_up_backup_job(backup_job& job) {
-  std::string failure;
+  error_or<> done;
   try {
-    failure = co_await job.resume_pods();
+    done = co_await job.resume_pods();
     job.remove_scratch_directories();
   } catch (const std::runtime_error& error) {
-    failure = error.what();
+    done = failure(error.what());
   }
-  if (failure.empty()) co_return;
-  job.problems().record({"VolumeCleanupFailed", "", text::valid_utf8(failure),
+  if (done) co_return;
+  job.problems().record({"VolumeCleanupFailed", "", text::valid_utf8(done.error().message()),
                          "Check that the application works, and run a failed post hook yourself."});
 }
 
@@ -57,7 +63,8 @@ task<api::json::array> dispatch_backup_job(backup_job& job, std::string kind, ap
   co_return results;
 }
 
-task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::json::object request) {
+task<> run_backup_job(backup_job_self* self, api::json::object request) {
+  auto& job = *self->state.job;
   const std::string kind(api::string_at(request, {"kind"}));
   const auto volumes = api::list_at(request, {"volumes"});
   const std::lock_guard only_job(backup_job_mutex);
@@ -78,12 +85,14 @@ task<> run_backup_job(stateful<backup_job_state>* self, backup_job job, api::jso
   self->quit();
 }
 
-caf::behavior backup_job_actor(stateful<backup_job_state>* self, const volume_agent_config& config,
-                               const std::shared_ptr<backup_channel>& channel, const api::json::object& request) {
+backup_job_actor::behavior_type backup_job_behavior(backup_job_self* self, const volume_agent_config& config,
+                                                    const std::shared_ptr<backup_channel>& channel,
+                                                    const api::json::object& request) {
   const std::string kind(api::string_at(request, {"kind"}));
   tell_state(self, [kind] { return api::json::object{{"kind", kind}}; });
-  self->send(self, run_atom::value);
-  return {[=](run_atom) { start_task(run_backup_job(self, backup_job(self->core(), config, channel), request)); }};
+  self->state.job = std::make_unique<backup_job>(self->core(), config, channel);
+  self->defer("run", [self, request] { start_task(run_backup_job(self, request)); });
+  return {[self](cancel_atom) { self->state.job->interrupt_wait(); }};
 }
 
 bool uses_any_claim(corev1::pod pod, const api::json::array& volumes) {
@@ -100,36 +109,58 @@ runtime::client backup_job::cri() const {
 }
 
 task<pod_list> backup_job::pods_using(api::json::array volumes) const {
-  const auto active = co_await send_request(core_, config.parent, config.node->config.call_timeout, read_atom::value);
+  const auto active =
+      co_await send_request(core_, config.parent, config.node->config.call_timeout, synced_pods_atom::value);
   pod_list users;
   for (const auto& pod : *active)
     if (uses_any_claim(*pod, volumes)) users.push_back(pod);
   co_return users;
 }
 
-hook_result_ptr backup_job::queue_hook(const backup_hook& hook) {
-  auto& last = last_hooks_[hook.container];
-  return last = start_hook(core_.self(), config.node, hook, last);
+void backup_job::interrupt_wait() {
+  if (const auto callback = std::exchange(on_cancel_, nullptr)) callback();
 }
 
-task<bool> backup_job::await_hook(hook_result_ptr result, std::chrono::milliseconds grace) {
-  while (!result->done) {
-    if (channel->canceled && !canceled_at_) canceled_at_ = steady_now();
-    if (canceled_at_ && steady_now() - *canceled_at_ >= grace) co_return false;
-    co_await wait_for(core_, std::chrono::milliseconds(10));
-  }
-  co_return true;
+void backup_job::on_cancel(std::function<void()> callback) {
+  on_cancel_ = std::move(callback);
+  if (channel->canceled) interrupt_wait();
+}
+
+void backup_job::queue_hook(const backup_hook& hook, const hook_callback& finish) {
+  auto& last = last_hooks_[hook.container];
+  last = spawn_backup_hook(core_.self(), config.node, hook, last);
+  send_request(core_, last, hook_response_timeout, run_atom::value)
+      .then([finish] { finish({}); },
+            [finish, label = hook.label](caf::error& reason) {
+              finish(failure(code_of(reason) == errc::runtime_failed ? user_text(reason) : label + " was interrupted"));
+            });
+}
+
+void backup_job::abandon_hook(const std::string& label, caf::timespan grace, const hook_callback& finish) {
+  if (!canceled_at_) canceled_at_ = steady_now();
+  const auto remaining = std::max<caf::timespan>(*canceled_at_ + grace - steady_now(), caf::timespan(0));
+  core_.after("abandon_hook", remaining, [label, finish] {
+    finish(failure(error_code::canceled, label + " has not finished, and continues in the background"));
+  });
+}
+
+task<error_or<>> backup_job::run_hook(backup_hook hook, caf::timespan grace) {
+  completion<error_or<>> ended;
+  queue_hook(hook, ended.callback());
+  on_cancel(std::bind_front(&backup_job::abandon_hook, this, hook.label, grace, hook_callback(ended.callback())));
+  auto result = co_await ended;
+  on_cancel_ = nullptr;
+  co_return result;
 }
 
 task<> backup_job::run_pre_hook(backup_hook hook) {
   journal_["preHookContainer"] = hook.container;
   save_journal();
-  const auto result = queue_hook(hook);
-  co_await await_hook(result, std::chrono::milliseconds(0));
+  const auto result = co_await run_hook(hook, caf::timespan(0));
   channel->throw_if_canceled();
   journal_.erase("preHookContainer");
   save_journal();
-  if (!result->failure.empty()) throw command_error(result->failure);
+  unwrap(result);
 }
 
 task<> backup_job::outlast_pre_hook(backup_hook post) {
@@ -138,11 +169,13 @@ task<> backup_job::outlast_pre_hook(backup_hook post) {
         return each.id == post.container && each.state == runtime::container_state::running;
       }))
     co_return;
-  queue_hook(post); // The pre hook has usually ended, and the application should not wait for its timeout.
-  for (const auto deadline = steady_now() + post.timeout; steady_now() < deadline;) {
-    channel->throw_if_canceled();
-    co_await wait_for(core_, std::chrono::milliseconds(200));
-  }
+  // The pre hook has usually ended, and the application should not wait for its timeout.
+  queue_hook(post, [](const error_or<>&) {});
+  completion<> expired;
+  core_.after("pre_hook_timeout", post.timeout, expired.callback());
+  on_cancel(expired.callback());
+  co_await expired;
+  channel->throw_if_canceled();
 }
 
 std::string backup_job::path_of(const api::json::value& volume) const {
@@ -187,11 +220,11 @@ void backup_job::run_later(const backup_hook& hook) {
   save_journal();
 }
 
-task<std::string> backup_job::resume_pods() {
+task<error_or<>> backup_job::resume_pods() {
   for (const auto& freezer : api::strings_at(journal_, {"freezers"}))
     cgroup_freeze::thaw(freezer);
   journal_.erase("freezers");
-  std::string failure;
+  error_or<> done;
   const auto hooks = api::list_at(journal_, {"hooks"});
   for (const auto& saved : hooks) {
     const backup_hook hook{std::string(api::string_at(saved, {"label"})),
@@ -201,15 +234,14 @@ task<std::string> backup_job::resume_pods() {
     co_await cri().status();
     if (hook.container == api::string_at(journal_, {"preHookContainer"}) && !last_hooks_.contains(hook.container))
       co_await outlast_pre_hook(hook);
-    const auto result = queue_hook(hook);
-    const bool finished = co_await await_hook(result, canceled_hook_grace);
-    if (!finished) co_await cri().status();
-    if (!finished || !result->failure.empty())
-      failure = finished ? result->failure : hook.label + " has not finished, and continues in the background";
+    const auto result = co_await run_hook(hook, canceled_hook_grace);
+    if (result) continue;
+    if (result.error().code() == error_code::canceled) co_await cri().status();
+    done = result;
   }
   journal_.erase("hooks");
   journal_.erase("preHookContainer");
-  co_return failure;
+  co_return done;
 }
 
 void backup_job::remove_scratch_directories() {
@@ -225,9 +257,9 @@ void backup_job::remove_scratch_directories() {
   save_journal();
 }
 
-caf::actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
-                            std::shared_ptr<backup_channel> channel, api::json::object request) {
-  return spawn_blocking(parent, *config.node->env, backup_job_actor, config, std::move(channel), std::move(request));
+backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
+                                  std::shared_ptr<backup_channel> channel, api::json::object request) {
+  return spawn_blocking(parent, *config.node->env, backup_job_behavior, config, std::move(channel), std::move(request));
 }
 
 } // namespace troupe::actors::kubelet

@@ -9,6 +9,10 @@ namespace troupe::actors::kubelet {
 /// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
 inline constexpr const char* backup_journal_name = ".backup-journal";
 
+using backup_job_actor = caf::typed_actor<
+    /// Ends a wait for a hook. The sender first sets `backup_channel::canceled`, which stops the steps that block.
+    caf::reacts_to<cancel_atom>>;
+
 /// The context of one job on a node. It has its own thread, and its methods throw on failure.
 class backup_job {
 public:
@@ -20,6 +24,8 @@ public:
   [[nodiscard]] runtime::client cri() const;
   [[nodiscard]] health::reporter problems() const { return health::reporter(core_.self()); }
   [[nodiscard]] probe_pauses::instant steady_now() const { return core_.self().clock().now(); }
+  [[nodiscard]] actor_core& core() const { return core_; }
+  void interrupt_wait();
   /// Stops waiting for the hook if the job is canceled.
   task<> run_pre_hook(backup_hook hook);
   [[nodiscard]] std::string path_of(const api::json::value& volume) const;
@@ -33,7 +39,7 @@ public:
   void load_journal();
   void save_journal() const;
   /// Thaws the pods and runs the post hooks. Returns the error of a hook, which is not repeated.
-  task<std::string> resume_pods();
+  task<error_or<>> resume_pods();
   /// Also deletes the journal, unless a pod must still be resumed.
   void remove_scratch_directories();
 
@@ -41,15 +47,20 @@ public:
   const std::shared_ptr<backup_channel> channel;
 
 private:
-  hook_result_ptr queue_hook(const backup_hook& hook);
+  using hook_callback = std::function<void(error_or<>)>;
+  void queue_hook(const backup_hook& hook, const hook_callback& finish);
+  /// Runs `callback` as soon as the job is canceled. It replaces the previous one.
+  void on_cancel(std::function<void()> callback);
   /// Waits for the timeout of a pre hook that an earlier process started, because no runtime reports its end.
   task<> outlast_pre_hook(backup_hook post);
-  /// Returns false if the hook is still running `grace` after the job was canceled.
-  task<bool> await_hook(hook_result_ptr result, std::chrono::milliseconds grace);
+  /// Fails with `canceled` if the hook is still running `grace` after the job was canceled.
+  task<error_or<>> run_hook(backup_hook hook, caf::timespan grace);
+  void abandon_hook(const std::string& label, caf::timespan grace, const hook_callback& finish);
 
   actor_core& core_;
-  std::map<std::string, hook_result_ptr> last_hooks_; ///< By container ID
+  std::map<std::string, backup_hook_actor> last_hooks_; ///< By container ID
   std::optional<probe_pauses::instant> canceled_at_;
+  std::function<void()> on_cancel_;
   api::json::object journal_;
 };
 
@@ -62,7 +73,7 @@ task<api::json::array> restore_volume(backup_job& job, api::json::array volumes)
 void prune_repositories(backup_job& job, const api::json::array& volumes);
 
 /// Starts an actor that cleans up after an earlier job, runs the request, cleans up again and exits.
-[[nodiscard]] caf::actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
-                                          std::shared_ptr<backup_channel> channel, api::json::object request);
+[[nodiscard]] backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
+                                                std::shared_ptr<backup_channel> channel, api::json::object request);
 
 } // namespace troupe::actors::kubelet

@@ -124,7 +124,8 @@ void update_staged_copies(const backup_job& job, std::vector<staged_volume>& sta
   }
 }
 
-void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, const std::vector<volume_writer>& writers) {
+task<> copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged,
+                         const std::vector<volume_writer>& writers) {
   std::vector<std::string> freezers;
   auto timeout = std::chrono::milliseconds::max();
   for (const auto& writer : writers) {
@@ -150,6 +151,7 @@ void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, cons
   if (!freezers.empty()) pause_probes(timeout + thaw_margin);
   {
     const cgroup_freeze freeze(std::move(freezers), timeout);
+    co_await freeze.wait_until_frozen(job.core());
     update_staged_copies(job, staged, mode, &freeze);
   }
   pause_probes(thaw_margin);
@@ -236,14 +238,14 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
     job.channel->report("progress", "running " + hook.label);
     co_await job.run_pre_hook(hook);
   }
-  copy_while_frozen(job, staged, writers);
+  co_await copy_while_frozen(job, staged, writers);
   const auto afterwards = co_await find_volume_writers(job, volumes);
   for (const auto& writer : afterwards)
     if (std::ranges::find(writers, writer.uid, &volume_writer::uid) == writers.end())
       throw command_error(fmt::format("pod {} started during the backup; try again", writer.name));
-  const auto failure = co_await job.resume_pods();
+  const auto resumed = co_await job.resume_pods();
   job.save_journal();
-  if (!failure.empty()) throw command_error(failure);
+  unwrap(resumed);
   auto results = upload_staged_copies(job, staged, caveat);
   // Without a running pod, only the previous backup shows whether the volume needs a hook.
   const bool has_hook = std::ranges::any_of(writers, [](const auto& each) { return !each.rules.pre_hook.empty(); });

@@ -23,8 +23,6 @@ constexpr health::problem_kind plugin_registration_failed{
     "PluginRegistrationFailed", "Check the plugin's pod. If the plugin was uninstalled, remove the socket.",
     std::chrono::seconds(120), true};
 
-constexpr std::chrono::milliseconds first_pause{500};
-constexpr std::chrono::seconds longest_pause{15};
 /// The first check of a CSIDriver follows after the shortest period that the API accepts.
 constexpr std::chrono::seconds first_limit_check{10}, limit_check_interval{60};
 constexpr std::uint64_t looks_between_entries = 60;
@@ -46,8 +44,8 @@ std::map<std::string, std::string> sockets_in(const std::string& folder) {
 } // namespace
 
 task<> run_periodic(caf::local_actor& self, task<> steps, std::string subject) {
-  const auto error = co_await kubelet::error_of(std::move(steps));
-  csi_sync_failed.set(self, subject, error);
+  const auto done = co_await kubelet::try_steps(std::move(steps));
+  csi_sync_failed.set(self, subject, done ? "" : done.error().message());
 }
 
 bool driver_registry::scan() {
@@ -97,16 +95,16 @@ task<> driver_registry::register_plugin(std::string socket) {
     if (config_.others) config_.others(socket, true);
     co_return;
   }
-  auto registration = kubelet::error_of(register_driver(socket));
-  const auto problem = co_await registration;
+  auto registration = kubelet::try_steps(register_driver(socket));
+  const auto done = co_await registration;
   auto& each = sockets_[socket];
   each.busy = false;
-  each.registered = problem.empty();
-  plugin_registration_failed.set(self_, socket, problem);
+  each.registered = done.has_value();
+  plugin_registration_failed.set(self_, socket, done ? "" : done.error().message());
   if (each.registered) co_return;
-  spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config_.node, socket, problem);
-  each.backoff = std::clamp<caf::timespan>(2 * each.backoff, first_pause, longest_pause);
-  each.next = env_.now() + std::chrono::duration_cast<api::duration>(each.backoff);
+  spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config_.node, socket,
+               done.error().message());
+  each.next = env_.now() + std::chrono::duration_cast<api::duration>(each.backoff.next());
 }
 
 task<> driver_registry::register_driver(std::string socket) {
@@ -119,17 +117,17 @@ task<> driver_registry::register_driver(std::string socket) {
     if (config_.others) config_.others(socket, true);
     co_return;
   }
-  auto written = kubelet::error_of(write_node_objects(d));
-  const auto problem = co_await written;
-  if (problem.empty()) {
+  auto written = kubelet::try_steps(write_node_objects(d));
+  const auto done = co_await written;
+  if (done) {
     drivers_[d->about.name] = d;
     limits_[d->about.name] = {env_.now(), env_.now() + first_limit_check};
     sockets_[socket].driver = d;
     spdlog::info("drivers: registered node={} driver={}", config_.node, d->about.name);
   }
   const auto notify_driver = [&] {
-    const auto notified = welcome(socket, problem);
-    if (!problem.empty()) throw step_error(problem);
+    const auto notified = welcome(socket, done ? "" : done.error().message());
+    kubelet::or_throw(done);
     kubelet::or_throw(notified);
   };
   co_await workers_.run(socket, notify_driver);
@@ -179,9 +177,9 @@ task<> driver_registry::unregister(std::string socket) {
   csi_sync_failed.set(self_, removed, "");
   csi_sync_failed.set(self_, "csidrivers/" + removed, "");
   spdlog::info("drivers: left node={} driver={}", config_.node, removed);
-  auto removal = kubelet::error_of(remove_from_csi_node(removed));
-  const auto error = co_await removal;
-  if (!error.empty()) csi_node_outdated.record(self_, removed, error);
+  auto removal = kubelet::try_steps(remove_from_csi_node(removed));
+  const auto done = co_await removal;
+  if (!done) csi_node_outdated.record(self_, removed, done.error().message());
 }
 
 task<> driver_registry::remove_from_csi_node(std::string driver_name) {

@@ -2,6 +2,7 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/kubelet/csi/mounts.hpp"
 #include "actors/kubelet/steps.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 
 namespace troupe::actors::csi {
 
@@ -51,7 +52,7 @@ private:
     std::string identity; ///< Changes when another process listens there.
     driver_ptr driver;    ///< Null for another kind of plugin, and before the registration.
     bool busy = false, registered = false;
-    caf::timespan backoff{};
+    policies::queueing::backoff backoff{std::chrono::milliseconds(500), std::chrono::seconds(15)};
     api::time_point next{};
   };
   struct limit_schedule {

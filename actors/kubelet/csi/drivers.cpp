@@ -3,11 +3,13 @@
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/node/loaded_keys.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/volumes/node_expansion.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
@@ -35,13 +37,14 @@ constexpr std::chrono::minutes queue_timeout{2};
 const apiserver::resource_path attachments_path{"storage.k8s.io", "v1", "volumeattachments"};
 const apiserver::resource_path volumes_path{"", "v1", "persistentvolumes"};
 
-/// Why the driver does not do volumes of the kind; empty if it does.
-std::string wrong_life(const volumes::driver_rules& rules, bool own, bool described, std::string_view driver_name) {
-  if (own ? rules.ephemeral : rules.persistent) return {};
-  return fmt::format("volume mode \"{}\" not supported by driver {} ({})", own ? "Ephemeral" : "Persistent",
-                     driver_name,
-                     described ? fmt::format("only supports \"{}\"", own ? "Persistent" : "Ephemeral")
-                               : std::string("no CSIDriver object"));
+/// Throws if the driver does not support this lifecycle mode.
+void require_lifecycle_mode(const volumes::driver_rules& rules, bool own, bool described,
+                            std::string_view driver_name) {
+  if (own ? rules.ephemeral : rules.persistent) return;
+  throw step_error(fmt::format("volume mode \"{}\" not supported by driver {} ({})", own ? "Ephemeral" : "Persistent",
+                               driver_name,
+                               described ? fmt::format("only supports \"{}\"", own ? "Persistent" : "Ephemeral")
+                                         : std::string("no CSIDriver object")));
 }
 
 /// Returns null after any failure.
@@ -81,8 +84,7 @@ task<> drivers_state::prepare(shared<kubelet::volume_use> use) {
   check_needed(*use, env->now());
   mount_order order{config.home, config.node, use, by, volumes::rules_of(csi_driver.get()), {}, {}};
   const bool is_inline = !use->what.claim;
-  if (const auto error = wrong_life(order.rules, is_inline, csi_driver != nullptr, by->about.name); !error.empty())
-    throw step_error(error);
+  require_lifecycle_mode(order.rules, is_inline, csi_driver != nullptr, by->about.name);
   if (!is_inline && order.rules.attach) {
     in_use.insert(unique);
     wanted_by[unique].insert(use->directory);
@@ -120,7 +122,8 @@ task<> drivers_state::wait_for_attachment(mount_order& order, bool has_mutable_l
   // From here on the volume may be mounted, so the API must first know that it must not be detached.
   co_await report_use();
   api::time_point attached_at{};
-  for (auto delay = first_look;; delay = std::min(2 * delay, longest_look)) {
+  policies::queueing::backoff delays(first_look, longest_look);
+  while (true) {
     const bool attached = co_await is_attached(order, has_mutable_limit);
     if (attached) {
       if (attached_at == api::time_point{}) attached_at = env->now();
@@ -135,7 +138,10 @@ task<> drivers_state::wait_for_attachment(mount_order& order, bool has_mutable_l
       throw step_error(fmt::format("timed out waiting for external-attacher of {} CSI driver to attach volume {}",
                                    order.by->about.name, volumes::handle_of(volume)));
     // The release of the pod's volumes ends this wait early.
-    self->delayed_send(self, delay, retry_atom::value, ++last_timer);
+    const auto wake = [this, number = ++last_timer] {
+      if (const auto found = waiting.extract(number)) found.mapped().resume();
+    };
+    self->after("check_attachment", delays.next(), wake);
     const auto keep = [&](const kubelet::resume_function& resume) {
       waiting[last_timer] = {order.use->directory, resume};
     };
@@ -152,7 +158,7 @@ task<bool> drivers_state::is_attached(mount_order& order, bool has_mutable_limit
   const auto status = storagev1::volume_attachment(*attachment).status();
   if (has_mutable_limit && status.attach_error().error_code() == grpc_resource_exhausted) {
     start_task(registry->update_limit(order.by));
-    throw step_error(std::string(volumes::attach_limit_error));
+    throw step_error(std::string(volumes::attach_limit_error), errc::attach_limit);
   }
   if (const auto why = status.attach_error().message(); !why.empty())
     throw step_error(fmt::format("failed to attach the volume: {}", why));
@@ -226,25 +232,24 @@ void drivers_state::drop_wishes(const std::string& pod_directory) {
 
 /// A deleted pod repeats its request. Each repetition would otherwise queue another call to a driver that hangs.
 task<> drivers_state::release_once(held_volume volume) {
-  std::string error;
+  error_or<> result;
   const auto join = [&](const kubelet::resume_function& resume) {
-    releases[volume.directory].push_back({&error, resume});
+    releases[volume.directory].push_back({&result, resume});
   };
   if (releases.try_emplace(volume.directory).second) {
-    error = co_await release_volume(volume);
+    result = co_await release_volume(volume);
     const auto finished = releases.extract(volume.directory);
     for (const auto& other : finished.mapped()) {
-      *other.error = error;
+      *other.result = result;
       other.resume();
     }
   } else {
     co_await kubelet::suspend_task(join);
   }
-  if (!error.empty()) throw step_error(error);
+  kubelet::or_throw(result);
 }
 
-/// Returns the error, or an empty string.
-task<std::string> drivers_state::release_volume(const held_volume& volume) {
+task<error_or<>> drivers_state::release_volume(const held_volume& volume) {
   const auto unique = volumes::unique_name(volume.driver, volume.handle);
   const auto home = config.home;
   driver_ptr by;
@@ -254,15 +259,15 @@ task<std::string> drivers_state::release_volume(const held_volume& volume) {
   co_await workers->run(unique, find_driver, call_driver);
   if (!left_node) {
     ready[unique].staged = false;
-    co_return fmt::format("UnmountVolume.TearDown failed for volume \"{}\" : {}",
-                          volume.directory.substr(volume.directory.rfind('/') + 1), left_node.error());
+    co_return failure(fmt::format("UnmountVolume.TearDown failed for volume \"{}\" : {}",
+                                  volume.directory.substr(volume.directory.rfind('/') + 1), left_node.error()));
   }
   if (*left_node || !volume.persistent) {
     ready.erase(unique);
     // The next pod may already be waiting for the volume. The timer retries the report.
     if (!wanted_by.contains(unique) && in_use.erase(unique) > 0) kubelet::start_repeated(report_use());
   }
-  co_return std::string();
+  co_return error_or<>();
 }
 
 task<std::string> drivers_state::publish_volume(shared<kubelet::volume_use> use) {
@@ -412,8 +417,12 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
       each.second.refresh = {};
   });
   s.api.bind(dependencies(self, std::move(dir)), s.config.node, s.config.call_timeout);
-  self->send(self, tick_atom::value);
-  self->delayed_send(self, s.config.renew_interval, renew_atom::value);
+  const auto scan = [&s] {
+    if (s.registry->scan() && !s.in_use.empty()) s.reported.reset();
+    if (s.api) start_task(run_periodic(*s.self, s.report_use(), "nodes/" + s.config.node));
+  };
+  kubelet::periodic_call{self->core(), "scan_drivers", s.config.look_interval, scan}.start_now();
+  kubelet::periodic_call{self->core(), "renew_volumes", s.config.renew_interval, [&s] { s.renew(); }}.start();
   tell_state(self, [self] { return describe_drivers(self->state); });
   return {
       [self](kubelet::prepare_atom, const shared<kubelet::volume_use>& use) {
@@ -427,19 +436,6 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
       },
       [self](kubelet::grow_atom, const shared<kubelet::volume_use>& use) {
         return self->respond_with(self->state.expand(*use));
-      },
-      [self](tick_atom) {
-        self->delayed_send(self, self->state.config.look_interval, tick_atom::value);
-        if (self->state.registry->scan() && !self->state.in_use.empty()) self->state.reported.reset();
-        if (self->state.api)
-          start_task(run_periodic(*self, self->state.report_use(), "nodes/" + self->state.config.node));
-      },
-      [self](renew_atom) {
-        self->delayed_send(self, self->state.config.renew_interval, renew_atom::value);
-        self->state.renew();
-      },
-      [self](retry_atom, std::uint64_t number) {
-        if (const auto found = self->state.waiting.extract(number)) found.mapped().resume();
       },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.workers->done(worker, lane, next);

@@ -6,14 +6,10 @@
 
 namespace troupe::actors::csi {
 
-using renew_atom = caf::atom_constant<caf::atom("renew")>;
-
 /// The volume plugin for drivers of the Container Storage Interface. It finds them by their sockets, tells the API of
 /// them, waits until their volumes are attached, and has the blocking steps done by workers, those of one volume one
 /// after another.
 using drivers_actor = kubelet::volume_plugin_actor::extend<
-    /// Its own timers: looks for drivers; asks again for an attachment; renews volumes.
-    caf::reacts_to<tick_atom>, caf::reacts_to<retry_atom, std::uint64_t>, caf::reacts_to<renew_atom>,
     /// From its workers.
     caf::reacts_to<runtime::done_atom, std::uint32_t, std::string, runtime::continuation>>;
 
@@ -30,7 +26,7 @@ struct drivers_state {
   task<> expand(kubelet::volume_use use);
   task<> release_volumes(const std::string& pod_directory);
   task<> release_once(held_volume volume);
-  task<std::string> release_volume(const held_volume& volume);
+  task<error_or<>> release_volume(const held_volume& volume);
   void drop_wishes(const std::string& pod_directory);
   /// Throws if the pod does not need a call any more that was queued at that time.
   void check_needed(const kubelet::volume_use& use, api::time_point queued) const;
@@ -64,7 +60,7 @@ struct drivers_state {
   /// The directories of pods, from their first request until their release.
   std::map<std::string, std::stop_source> active_pods;
   struct release_waiter {
-    std::string* error; ///< A variable of the waiting task
+    error_or<>* result; ///< A variable of the waiting task
     kubelet::resume_function resume;
   };
   std::map<std::string, std::vector<release_waiter>> releases; ///< By the directory of the volume

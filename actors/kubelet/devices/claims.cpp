@@ -26,29 +26,24 @@ using policies::dra::held_claim;
 
 const apiserver::resource_path resource_claims_path{"resource.k8s.io", "v1", "resourceclaims"};
 
-void throw_if_failed(const std::string& error) {
-  if (!error.empty()) throw step_error(error);
-}
-
 std::string claim_file(const std::string& home, const held_claim& claim) {
   return fmt::format("{}/claims/{}.json", home, claim.uid);
 }
 
-/// These three block, and say what went wrong.
-std::string keep_claim(const std::string& home, const held_claim& claim) {
-  const auto done = runtime::files::write_durably(claim_file(home, claim), api::json::serialize(claim.document()));
-  return done ? "" : done.error();
+/// These three block.
+error_or<> keep_claim(const std::string& home, const held_claim& claim) {
+  return runtime::files::write_durably(claim_file(home, claim), api::json::serialize(claim.document()));
 }
 
-std::string prepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request,
-                       const std::string& driver_name, std::vector<held_claim::prepared_device>& out) {
+error_or<> prepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request,
+                      const std::string& driver_name, std::vector<held_claim::prepared_device>& out) {
   auto answer = driver.prepare(request);
-  if (!answer) return "NodePrepareResources: " + answer.error();
+  if (!answer) return failure("NodePrepareResources", answer.error());
   auto& claim = request.claims(0);
   for (auto& entry : answer->claims()) {
     if (entry.uid() != claim.uid()) continue;
     if (auto& why = entry.result().error(); !why.empty())
-      return fmt::format("NodePrepareResources failed for ResourceClaim {}: {}", claim.name(), why);
+      return failure(fmt::format("NodePrepareResources failed for ResourceClaim {}: {}", claim.name(), why));
     for (auto& each : entry.result().devices())
       out.push_back({{each.request_names().begin(), each.request_names().end()},
                      {each.cdi_device_ids().begin(), each.cdi_device_ids().end()},
@@ -58,19 +53,20 @@ std::string prepare_at(const net::devices::dra_client& driver, const net::device
                      each.share_id()});
     return {};
   }
-  return "NodePrepareResources skipped 1 ResourceClaims";
+  return failure("NodePrepareResources skipped 1 ResourceClaims");
 }
 
-std::string unprepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request) {
+error_or<> unprepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request) {
   auto answer = driver.unprepare(request);
-  if (!answer) return "NodeUnprepareResources: " + answer.error();
+  if (!answer) return failure("NodeUnprepareResources", answer.error());
   auto& claim = request.claims(0);
   for (auto& entry : answer->claims()) {
     if (entry.uid() != claim.uid()) continue;
     auto& why = entry.result().error();
-    return why.empty() ? why : fmt::format("NodeUnprepareResources failed for ResourceClaim {}: {}", claim.name(), why);
+    if (why.empty()) return {};
+    return failure(fmt::format("NodeUnprepareResources failed for ResourceClaim {}: {}", claim.name(), why));
   }
-  return "NodeUnprepareResources skipped 1 ResourceClaims";
+  return failure("NodeUnprepareResources skipped 1 ResourceClaims");
 }
 
 net::devices::dra::Request request_about(const held_claim& claim) {
@@ -184,7 +180,7 @@ task<> claims_state::prepare_claim(const held_claim& wanted) {
   auto clients = clients_for(wanted, drivers); // A missing driver fails the request before it waits for the lane.
   const auto home = config.home;
   auto claim = wanted;
-  std::string error;
+  error_or<> done;
   const auto read_state = [&] {
     clients = clients_for(wanted, drivers);
     if (const auto found = held.find(wanted.uid); found != held.end()) claim = found->second;
@@ -192,18 +188,18 @@ task<> claims_state::prepare_claim(const held_claim& wanted) {
     claim.drivers.insert(wanted.drivers.begin(), wanted.drivers.end());
   };
   const auto call_drivers = [&] {
-    throw_if_failed(keep_claim(home, claim));
+    kubelet::or_throw(keep_claim(home, claim));
     std::vector<held_claim::prepared_device> given;
     for (auto driver_name = wanted.drivers.begin(); const auto& each : clients)
-      if (error.empty()) error = prepare_at(each, request_about(claim), *driver_name++, given);
-    if (!error.empty()) return;
+      if (done) done = prepare_at(each, request_about(claim), *driver_name++, given);
+    if (!done) return;
     claim.prepared = true;
     claim.devices = std::move(given);
-    error = keep_claim(home, claim);
+    done = keep_claim(home, claim);
   };
   co_await workers->run(wanted.uid, read_state, call_drivers);
   held[claim.uid] = claim;
-  throw_if_failed(error);
+  kubelet::or_throw(done);
 }
 
 shared<kubelet::device_grant> claims_state::grant(const api::object& pod, const std::string& container) const {
@@ -240,9 +236,9 @@ task<> claims_state::release_claim(std::string pod, std::string uid) {
     if (claim.pods.empty()) clients = clients_for(claim, drivers);
   };
   const auto call_drivers = [&] {
-    if (!claim.pods.empty()) return throw_if_failed(keep_claim(home, claim));
+    if (!claim.pods.empty()) return kubelet::or_throw(keep_claim(home, claim));
     for (const auto& each : clients)
-      throw_if_failed(unprepare_at(each, request_about(claim)));
+      kubelet::or_throw(unprepare_at(each, request_about(claim)));
     // After a failure the file stays, so that the claim is unprepared again.
     (void)net::owned::directory(home + "/claims").remove(claim.uid + ".json");
   };
@@ -289,21 +285,18 @@ task<> claims_state::greet(std::string socket) {
 }
 
 task<> claims_state::release_orphan(std::string pod) {
-  auto released = kubelet::error_of(release(pod));
-  const auto error = co_await released;
-  claim_cleanup_failed.set(*self, pod, error);
-  if (!error.empty()) orphans.insert(pod);
+  auto released = kubelet::try_steps(release(pod));
+  const auto done = co_await released;
+  claim_cleanup_failed.set(*self, pod, done ? "" : done.error().message());
+  if (!done) orphans.insert(pod);
   arm();
 }
 
 void claims_state::arm() {
-  if (armed || (drivers.empty() && silent.empty() && orphans.empty())) return;
-  armed = true;
-  self->delayed_send(self, config.interval, tick_atom::value);
+  if (!drivers.empty() || !silent.empty() || !orphans.empty()) timer.start(config.interval);
 }
 
 void claims_state::look() {
-  armed = false;
   for (auto& socket : std::exchange(silent, {}))
     start_task(greet(socket));
   for (auto& pod : std::exchange(orphans, {}))
@@ -377,7 +370,6 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
       },
       [self](read_atom) { return share(held_claims(self->state.held)); },
       [self](offer_atom, const std::string& socket, bool there) { self->state.offered(socket, there); },
-      [self](tick_atom) { self->state.look(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.workers->done(worker, lane, next);
       },

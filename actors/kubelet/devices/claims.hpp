@@ -25,8 +25,6 @@ using claims_actor = kubelet::resource_claims_actor::extend<
     caf::reacts_to<offer_atom, std::string, bool>,
     /// From the health stream of a driver.
     caf::reacts_to<changed_atom>,
-    /// Its own timer.
-    caf::reacts_to<tick_atom>,
     /// From its workers.
     caf::reacts_to<runtime::done_atom, std::uint32_t, std::string, runtime::continuation>>;
 
@@ -70,7 +68,7 @@ struct claims_state {
   std::set<std::string> sockets;          ///< that are in the registry
   std::set<std::string> silent;           ///< those of them that are to be asked again
   std::set<std::string> orphans;          ///< uids of pods that are gone and still hold claims
-  bool armed = false;
+  actor_timer timer{self->core(), "check_drivers", [this] { look(); }};
 };
 
 /// `system.spawn(resource_claims, env, directory, config)`.

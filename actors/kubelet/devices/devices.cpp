@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/problem_kind.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/asio/guard.hpp"
 #include "policies/api/devices/extended_claim.hpp"
@@ -69,8 +70,8 @@ api::json::object describe_devices(const manager_state& s) {
 }
 
 /// Fails if another pod uses devices of `resource` that the ledger does not list, because those may be any of them.
-error_or<> check_records(const manager_state& s, const rules::asker& who,
-                                              const std::string& resource, const kubelet::pod_list& running) {
+error_or<> check_records(const manager_state& s, const rules::asker& who, const std::string& resource,
+                         const kubelet::pod_list& running) {
   if (s.ledger.has(who.pod, who.container, resource)) return {};
   for (const auto& other : running) {
     if (other->uid() == who.pod || s.ledger.accounts_for(*other, resource)) continue;
@@ -195,7 +196,7 @@ void manager_state::report_health() {
     auto current = ledger.health_of(uid);
     if (current == each.reported.containers) continue;
     each.reported.containers = std::move(current);
-    each.pod.notify(changed_atom::value, share(kubelet::device_health(each.reported)));
+    each.pod.notify(kubelet::device_health_atom::value, share(kubelet::device_health(each.reported)));
   }
 }
 
@@ -207,7 +208,7 @@ void manager_state::tell() {
   });
   if (same || !subscriber) return;
   told = now;
-  actors::notify(subscriber, stats_atom::value, std::move(now));
+  actors::notify(subscriber, kubelet::device_capacity_atom::value, std::move(now));
 }
 
 void manager_state::save() const {
@@ -262,7 +263,7 @@ task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> runn
         if (const auto known = check_records(*this, who, resource, *running); !known)
           throw request_error(make_error(errc::runtime_failed, known.error()));
         const auto request = share(device_request{who, resource, static_cast<std::size_t>(limit.second.value())});
-        co_await self->request(me, 2 * allocation_timeout, make_atom::value, request);
+        co_await self->request(me, 2 * allocation_timeout, allocate_one_atom::value, request);
       }
     }
   } catch (const request_error& error) {
@@ -306,7 +307,8 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
   self->state.config = std::move(config);
   self->state.pool.emplace(self, self->state.env);
   self->state.prepare();
-  self->delayed_send(self, self->state.config.interval, tick_atom::value);
+  const auto check = [self] { self->state.check_plugins(); };
+  kubelet::periodic_call{self->core(), "check_plugins", self->state.config.interval, check}.start();
   tell_state(self, [self] { return describe_devices(self->state); });
   return {
       [self](watch_atom, const caf::actor& who) {
@@ -314,7 +316,7 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         self->state.told.clear();
         self->state.tell();
       },
-      [self](watch_atom, const std::string& uid, const caf::actor& pod) {
+      [self](kubelet::watch_health_atom, const std::string& uid, const caf::actor& pod) {
         self->state.health_subscribers[uid] = {pod};
         self->state.report_health();
       },
@@ -329,7 +331,7 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         return self->state.start(pod, container);
       },
       [self](read_atom) { return share(rules::ledger(self->state.ledger)); },
-      [self](make_atom, const shared<device_request>& request) { return self->state.allocate_one(request); },
+      [self](allocate_one_atom, const shared<device_request>& request) { return self->state.allocate_one(request); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.pool.value().done(worker, lane, next);
       },
@@ -345,10 +347,6 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         self->state.changed(number, *list);
       },
       [self](close_atom, std::uint64_t number) { self->state.closed(number); },
-      [self](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.check_plugins();
-      },
   };
 }
 

@@ -29,21 +29,22 @@ struct device_list {
   policies::devices::numa_nodes topology{};
 };
 
+using allocate_one_atom = caf::atom_constant<caf::atom("alloc_one")>;
+
 /// Device plugins of the node. It blocks for the disk, and calls plugins in its workers.
 using manager_actor = kubelet::devices_actor::extend<
     /// For the pod resources API.
     caf::replies_to<read_atom>::with<shared<policies::devices::ledger>>,
-    /// From itself and its workers.
-    caf::reacts_to<make_atom, shared<device_request>>,
+    /// From itself: allocates one resource. It is a request so that it times out behind a plugin that hangs.
+    caf::reacts_to<allocate_one_atom, shared<device_request>>,
+    /// From its workers.
     caf::reacts_to<runtime::done_atom, std::uint32_t, std::string, runtime::continuation>,
     /// A socket in plugins_registry that belongs to no CSI driver has appeared, or a socket has disappeared.
     caf::reacts_to<offer_atom, std::string, bool>,
     /// From the socket where plugins register.
     caf::reacts_to<open_atom, shared<plugin_registration>>,
     /// From the thread that listens to a plugin, with the plugin's number: its devices; its end.
-    caf::reacts_to<changed_atom, std::uint64_t, shared<device_list>>, caf::reacts_to<close_atom, std::uint64_t>,
-    /// Its own timer.
-    caf::reacts_to<tick_atom>>;
+    caf::reacts_to<changed_atom, std::uint64_t, shared<device_list>>, caf::reacts_to<close_atom, std::uint64_t>>;
 
 struct manager_state {
   static inline const char* name = "devices";

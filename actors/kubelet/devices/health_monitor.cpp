@@ -65,7 +65,7 @@ void health_monitor::sync(const std::map<std::string, policies::dra::held_claim>
     auto current = health_.status_of(*each.pod, claims, now);
     if (current.empty() || current == each.reported.containers) continue;
     each.reported.containers = std::move(current);
-    each.receiver.notify(changed_atom::value, share(kubelet::device_health(each.reported)));
+    each.receiver.notify(kubelet::device_health_atom::value, share(kubelet::device_health(each.reported)));
   }
 }
 

@@ -13,14 +13,14 @@ namespace {
 
 constexpr std::string_view plugin_api_version = "v1beta1";
 
-std::string registration_error(std::string_view version, const std::string& resource) {
+error_or<> check_registration(std::string_view version, const std::string& resource) {
   if (version != plugin_api_version)
-    return fmt::format("requested API version \"{}\" is not supported by kubelet. Supported version is \"{}\"", version,
-                       plugin_api_version);
+    return failure(fmt::format("requested API version \"{}\" is not supported by kubelet. Supported version is \"{}\"",
+                               version, plugin_api_version));
   const auto slash = resource.find('/');
   if (slash == std::string::npos || resource.substr(0, slash).ends_with("kubernetes.io") ||
       resource.starts_with("requests."))
-    return fmt::format("the ResourceName \"{}\" is invalid", resource);
+    return failure(fmt::format("the ResourceName \"{}\" is invalid", resource));
   return {};
 }
 
@@ -77,8 +77,8 @@ template <class T> void add_if_path_is_free(std::vector<T>& all, T added) {
 error_or<plugin_registration> parse_registration(const std::string& request, const std::string& directory) {
   ::v1beta1::RegisterRequest parsed;
   if (!parsed.ParseFromString(request)) return tl::make_unexpected("the message is not a valid RegisterRequest");
-  if (auto error = registration_error(parsed.version(), parsed.resource_name()); !error.empty())
-    return tl::unexpected(std::move(error));
+  if (const auto valid = check_registration(parsed.version(), parsed.resource_name()); !valid)
+    return failure(valid.error());
   if (parsed.endpoint().empty() || parsed.endpoint().find('/') != std::string::npos)
     return tl::unexpected(fmt::format(
         "the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory", parsed.endpoint()));
@@ -94,17 +94,17 @@ error_or<std::optional<plugin_registration>> register_from_registry(const std::s
   for (const auto& each : info->supported_versions())
     if (version != plugin_api_version) version = each;
   net::csi::registration::RegistrationStatus status;
-  status.set_error(registration_error(version, info->name()));
-  status.set_plugin_registered(status.error().empty());
+  const auto valid = check_registration(version, info->name());
+  status.set_error(valid ? "" : valid.error().message());
+  status.set_plugin_registered(valid.has_value());
   const auto notified = plugin.call(status);
-  if (!status.plugin_registered()) return tl::unexpected(status.error());
+  if (!valid) return failure(valid.error());
   if (!notified) return tl::unexpected("NotifyRegistrationStatus: " + notified.error());
   return plugin_registration{info->name(), info->endpoint().empty() ? socket : info->endpoint()};
 }
 
-error_or<rules::allocation> allocate_at(net::devices::client& plugin,
-                                                    const ::v1beta1::DevicePluginOptions& options,
-                                                    const rules::choice& candidates) {
+error_or<rules::allocation> allocate_at(net::devices::client& plugin, const ::v1beta1::DevicePluginOptions& options,
+                                        const rules::choice& candidates) {
   const bool can_prefer = options.get_preferred_allocation_available() && candidates.given.size() < candidates.count;
   const auto preferred = can_prefer ? preferred_devices(plugin, candidates) : rules::id_set();
   if (!preferred) return tl::unexpected(preferred.error());

@@ -26,6 +26,10 @@ namespace {
 
 using net::devices::socket_server;
 
+using pod_resources_actor = caf::typed_actor<
+    /// From the socket's thread. The response goes to the call's responder.
+    caf::reacts_to<call_atom, shared<pod_resources_call>>>;
+
 constexpr health::problem_kind pod_resources_unavailable{"PodResourcesUnavailable",
                                                          "Correct the cause and restart the node."};
 constexpr std::chrono::seconds snapshot_timeout{10};
@@ -38,10 +42,11 @@ socket_server::response rpc_failure(net::rpc::code code, std::string message) {
 struct pod_resources_state {
   static inline const char* name = "pod_resources";
   using verb = pod_resources_call::verb;
-  explicit pod_resources_state(stateful<pod_resources_state>* actor) : self(actor) {}
+  explicit pod_resources_state(stateful<pod_resources_state, pod_resources_actor::base>* actor) : self(actor) {}
 
   [[nodiscard]] auto forward(verb method) const {
-    return [method, me = weak_handle<>(self)](const std::string& request, const socket_server::responder& respond) {
+    return [method, me = weak_handle<pod_resources_actor>(self)](const std::string& request,
+                                                                 const socket_server::responder& respond) {
       if (request.size() > pod_resources_request_max)
         return respond(rpc_failure(net::rpc::code::resource_exhausted, "the request is too large"));
       me.notify(call_atom::value, share(pod_resources_call{method, request, respond}));
@@ -64,7 +69,7 @@ struct pod_resources_state {
     const auto ledger = co_await self->request(config.devices, snapshot_timeout, read_atom::value);
     if (call->method == verb::allocatable) co_return report_allocatable(*ledger).SerializeAsString();
     if (!pod_source) co_return rpc_failure(net::rpc::code::unavailable, "the kubelet is not running");
-    const auto pods = co_await self->request(pod_source, snapshot_timeout, read_atom::value);
+    const auto pods = co_await self->request(pod_source, snapshot_timeout, kubelet::synced_pods_atom::value);
     const auto claims = co_await self->request(config.claims, snapshot_timeout, read_atom::value);
     if (call->method == verb::list) {
       podresources::ListResponse all;
@@ -95,15 +100,16 @@ struct pod_resources_state {
     call->respond(response);
   }
 
-  stateful<pod_resources_state>* self;
+  stateful<pod_resources_state, pod_resources_actor::base>* self;
   pod_resources_config config;
   caf::typed_actor<kubelet::reads_active_pods> pod_source;
   std::size_t open_calls = 0;
   std::unique_ptr<socket_server> server;
 };
 
-caf::behavior pod_resources(stateful<pod_resources_state>* self, const directory::directory_actor& directory,
-                            pod_resources_config config) {
+pod_resources_actor::behavior_type pod_resources(stateful<pod_resources_state, pod_resources_actor::base>* self,
+                                                 const directory::directory_actor& directory,
+                                                 pod_resources_config config) {
   auto& state = self->state;
   state.config = std::move(config);
   dependencies(self, directory).bind(roles::local_kubelet(state.config.node), state.pod_source);
@@ -114,8 +120,8 @@ caf::behavior pod_resources(stateful<pod_resources_state>* self, const directory
 
 } // namespace
 
-caf::actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
-                               pod_resources_config config) {
+any_actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
+                              pod_resources_config config) {
   return system.spawn(pod_resources, directory, std::move(config));
 }
 

@@ -12,7 +12,7 @@ struct pod_resources_config {
 };
 
 /// Serves the kubelet's pod resources API, from which node agents learn which container has which device.
-[[nodiscard]] caf::actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
-                                             pod_resources_config config);
+[[nodiscard]] any_actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
+                                            pod_resources_config config);
 
 } // namespace troupe::actors::devices

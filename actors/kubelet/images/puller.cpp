@@ -86,7 +86,8 @@ caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& o
   else
     queue.push_back({key, {order, {{order->pod_uid, promise}}}});
   next();
-  if (!running.contains(key)) self->delayed_send(self, node::pull_queue_timeout, retry_atom::value, order);
+  if (!running.contains(key))
+    self->after("pull_overdue", node::pull_queue_timeout, [this, order] { mark_overdue(order); });
   return promise;
 }
 
@@ -100,6 +101,12 @@ void puller_state::cancel(const std::string& pod_uid) {
   for (auto& [key, job] : queue)
     leave(job);
   std::erase_if(queue, [](const auto& each) { return each.second.waiting.empty(); });
+}
+
+void puller_state::mark_overdue(const shared<pull_order>& order) {
+  for (auto& [key, job] : queue)
+    job.is_overdue |= &*job.order == &*order;
+  next();
 }
 
 void puller_state::next() {
@@ -196,7 +203,7 @@ void puller_state::finish(const std::string& key, const shared<pulled_image>& re
 caf::result<runtime::pull_progress> puller_state::watch(const std::string& image) {
   auto answer = self->make_promise<runtime::pull_progress>();
   watchers.emplace(++last_watcher, watcher{image, answer});
-  self->delayed_send(self, config.progress_interval, tick_atom::value, last_watcher);
+  self->after("report_progress", config.progress_interval, [this, id = last_watcher] { tell(id); });
   return answer;
 }
 
@@ -245,12 +252,6 @@ puller_actor::behavior_type puller(puller_state::self_pointer self, environment_
       },
       [self](stats_atom, const std::string& image) { return self->state.watch(image); },
       [self](stop_atom, const std::string& pod_uid) { self->state.cancel(pod_uid); },
-      [self](retry_atom, const shared<pull_order>& overdue) {
-        for (auto& [key, job] : self->state.queue)
-          job.is_overdue |= &*job.order == &*overdue;
-        self->state.next();
-      },
-      [self](tick_atom, std::uint64_t watcher) { self->state.tell(watcher); },
   };
 }
 

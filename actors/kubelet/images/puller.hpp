@@ -29,8 +29,7 @@ using puller_actor =
                      /// How far the pull of an image is, told after a while; zeros if it is over or nobody knows.
                      caf::replies_to<stats_atom, std::string>::with<runtime::pull_progress>,
                      /// Fails the open pull requests of the pod with this UID. Pulls that have started continue.
-                     caf::reacts_to<stop_atom, std::string>, caf::reacts_to<retry_atom, shared<pull_order>>,
-                     caf::reacts_to<tick_atom, std::uint64_t>>;
+                     caf::reacts_to<stop_atom, std::string>>;
 
 struct puller_config {
   std::size_t pulls_max = 4;                          ///< at the same time; 1: one after another
@@ -62,6 +61,7 @@ struct puller_state {
   [[nodiscard]] std::vector<provider_entry> providers_for(const std::string& image) const;
   caf::result<shared<pulled_image>> pull(const shared<pull_order>& order);
   void cancel(const std::string& pod_uid);
+  void mark_overdue(const shared<pull_order>& order);
   void next();
   [[nodiscard]] runtime::client cri(caf::timespan timeout) const { return {self->core(), services, timeout}; }
   task<> run(std::string key);

@@ -51,7 +51,7 @@ bool has_others(const std::string& home, const std::string& target) {
 task<> iscsi_sessions::serialize(std::string target, task<> steps) {
   const auto enqueue = [&](const kubelet::resume_function& resume) { waiting_[target].push_back(resume); };
   if (!waiting_.try_emplace(target).second) co_await kubelet::suspend_task(enqueue);
-  const auto error = co_await kubelet::error_of(std::move(steps));
+  const auto done = co_await kubelet::try_steps(std::move(steps));
   if (auto& queue = waiting_[target]; queue.empty()) {
     waiting_.erase(target);
   } else {
@@ -59,7 +59,7 @@ task<> iscsi_sessions::serialize(std::string target, task<> steps) {
     queue.pop_front();
     next();
   }
-  if (!error.empty()) throw step_error(error);
+  kubelet::or_throw(done);
 }
 
 task<std::string> iscsi_sessions::log_in(const kubelet::volume_use& use) {
@@ -77,8 +77,8 @@ task<std::string> iscsi_sessions::log_in(const kubelet::volume_use& use) {
   // Each portal is a separate path to the disk, and one that works is enough.
   for (const auto& portal : disk.portals) {
     const auto commands = volumes::login_commands(disk, portal, secrets);
-    const auto error = co_await run_all(use.directory, commands);
-    if (!error.empty()) last_error = error;
+    const auto done = co_await run_all(use.directory, commands);
+    if (!done) last_error = done.error().message();
   }
   const bool may_have_session = last_error.empty() || disk.portals.size() != 1;
   const auto deadline = self_.self().clock().now() + disk_limit;
@@ -106,14 +106,14 @@ task<volumes::secret_words> iscsi_sessions::read_secret(const kubelet::volume_us
   }
 }
 
-task<std::string> iscsi_sessions::run_all(std::string owner, const std::vector<volumes::tolerant_command>& commands) {
+task<error_or<>> iscsi_sessions::run_all(std::string owner, const std::vector<volumes::tolerant_command>& commands) {
   for (const auto& command : commands) {
     const auto result = co_await programs_.run(owner, command.words, login_limit);
     if (result.code == 0 || command.optional || std::ranges::count(command.fine, result.code) > 0) continue;
-    if (result.code == -1 && !result.timed_out) co_return result.output;
-    co_return fmt::format("{}: {}", result.status(), result.output);
+    if (result.code == -1 && !result.timed_out) co_return failure(result.output);
+    co_return failure(result.status(), result.output);
   }
-  co_return std::string();
+  co_return error_or<>();
 }
 
 task<> iscsi_sessions::release(std::string pod_directory) {
@@ -122,10 +122,10 @@ task<> iscsi_sessions::release(std::string pod_directory) {
     const auto usage_file = find_usage_file(config_.home, pod_directory);
     if (usage_file.empty()) co_return;
     const auto disk = read_disk(usage_file.parent_path().parent_path());
-    auto released = kubelet::error_of(serialize(disk.target, release_disk(usage_file, disk)));
-    const auto error = co_await released;
+    auto released = kubelet::try_steps(serialize(disk.target, release_disk(usage_file, disk)));
+    const auto done = co_await released;
     // Another pass would find the same file.
-    if (!error.empty()) co_return iscsi_logout_failed.record(self_.self(), usage_file.string(), error);
+    if (!done) co_return iscsi_logout_failed.record(self_.self(), usage_file.string(), done.error().message());
   }
 }
 
@@ -140,8 +140,8 @@ task<> iscsi_sessions::release_disk(fs::path usage_file, volumes::iscsi_disk dis
   if (has_others(config_.home, disk.target)) co_return;
   // An unresponsive target must not block the pod's deletion. Its session ends with the host.
   const auto commands = volumes::logout_commands(disk);
-  const auto error = co_await run_all("", commands);
-  if (!error.empty()) iscsi_logout_failed.record(self_.self(), disk.target, error);
+  const auto done = co_await run_all("", commands);
+  if (!done) iscsi_logout_failed.record(self_.self(), disk.target, done.error().message());
 }
 
 } // namespace troupe::actors::mounts

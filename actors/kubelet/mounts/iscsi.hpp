@@ -28,7 +28,7 @@ public:
 private:
   task<policies::volumes::secret_words> read_secret(const kubelet::volume_use& use) const;
   /// Stops at the first command that fails, and returns its error.
-  task<std::string> run_all(std::string owner, const std::vector<policies::volumes::tolerant_command>& commands);
+  task<error_or<>> run_all(std::string owner, const std::vector<policies::volumes::tolerant_command>& commands);
   task<> release_disk(std::filesystem::path usage_file, policies::volumes::iscsi_disk disk);
 
   actor_core& self_;

@@ -65,11 +65,11 @@ caf::result<std::string> mounter_state::publish(const shared<kubelet::volume_use
 
 task<> mounter_state::run_job(job j) {
   const auto mount_point = j.path;
-  auto mounted = kubelet::error_of(mount_volume(j));
-  const auto error = co_await mounted;
+  auto mounted = kubelet::try_steps(mount_volume(j));
+  const auto done = co_await mounted;
   const auto finished = callers.extract(mount_point);
   for (const auto& caller : finished.mapped())
-    error.empty() ? caller.deliver(j.path) : caller.deliver(make_error(errc::runtime_failed, error));
+    done ? caller.deliver(j.path) : caller.deliver(make_error(errc::runtime_failed, done.error().message()));
 }
 
 task<> mounter_state::mount_volume(job& j) {

@@ -1,5 +1,6 @@
 #include "actors/kubelet/mounts/tools.hpp"
 #include "net/process/programs.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
 #include <caf/scheduled_actor.hpp>
 #include <fmt/format.h>
@@ -34,8 +35,9 @@ task<command_result> tools::run(std::string owner, policies::volumes::command_li
   const auto& clock = self_.self().clock();
   // Only this task erases the job, so the iterator stays valid.
   const auto own = jobs_.insert(jobs_.end(), job{std::move(owner), std::move(*started), clock.now() + timeout});
-  for (auto delay = first_poll;; delay = std::min(2 * delay, poll_max)) {
-    co_await wait_for(self_, delay);
+  policies::queueing::backoff delays(first_poll, poll_max);
+  while (true) {
+    co_await wait_for(self_, delays.next());
     if (auto done = own->program.look()) {
       result.code = done->code;
       result.output = text::escape_controls(done->out);

@@ -5,6 +5,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
 #include "policies/kubelet/offline/local_addresses.hpp"
@@ -117,9 +118,13 @@ error_or<> state_log::save(tables state) {
   return done;
 }
 
+using offline_state_inside = checkpoint_store_actor::extend<
+    /// From the informers of the saved types.
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
+
 struct offline_state_state {
   static inline const char* name = "offline_state";
-  using self_pointer = stateful<offline_state_state>*;
+  using self_pointer = stateful<offline_state_state, offline_state_inside::base>*;
   explicit offline_state_state(self_pointer s) : self(s) {}
 
   void start(const directory::directory_actor& directory);
@@ -130,6 +135,7 @@ struct offline_state_state {
   void schedule_write();
   void write();
   void schedule_erase();
+  void erase_obsolete_secrets();
   void on_restore_timer();
   void publish();
   [[nodiscard]] api::json::object describe() const;
@@ -145,7 +151,10 @@ struct offline_state_state {
   caf::timespan waited{0};
   std::string write_error;
   bool restoring = false, dirty = false;
-  bool write_scheduled = false, erase_scheduled = false, publish_scheduled = false;
+  actor_timer write_timer{self->core(), "write", [this] { write(); }};
+  actor_timer erase_timer{self->core(), "erase", [this] { erase_obsolete_secrets(); }};
+  actor_timer publish_timer{self->core(), "publish", [this] { publish(); }};
+  actor_timer restore_timer{self->core(), "restore", [this] { on_restore_timer(); }};
 };
 
 void offline_state_state::start(const directory::directory_actor& directory) {
@@ -155,9 +164,12 @@ void offline_state_state::start(const directory::directory_actor& directory) {
   log = state_log(config.parts.disk, config.owner);
   known = log.load(saved_types, health::reporter(*self));
   known.try_emplace(offline::checkpoints_type);
-  if (known.size() > 1) self->delayed_send(self, config.restore_delay, load_atom::value);
+  if (known.size() > 1) restore_timer.start(config.restore_delay);
   schedule_erase();
-  self->delayed_send(self, damage_check_interval, tick_atom::value);
+  const auto check_damage = [this] {
+    if (log.is_damaged()) schedule_write();
+  };
+  periodic_call{self->core(), "check_damage", damage_check_interval, check_damage}.start();
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, api_server);
   for (const auto& type : config.types)
@@ -217,13 +229,12 @@ void offline_state_state::on_checkpoint(const object_handle& checkpoint) {
   checkpoints.put(checkpoint);
   schedule_write();
   if (api::is_terminal(*checkpoint) && !(before && api::is_terminal(*before))) record_ended_pod();
-  if (restoring && !std::exchange(publish_scheduled, true)) self->delayed_send(self, republish_delay, run_atom::value);
+  if (restoring) publish_timer.start(republish_delay);
 }
 
 void offline_state_state::schedule_write() {
   dirty = true;
-  if (std::exchange(write_scheduled, true)) return;
-  self->delayed_send(self, write_error.empty() ? config.write_delay : config.retry_delay, write_atom::value);
+  write_timer.start(write_error.empty() ? config.write_delay : config.retry_delay);
 }
 
 void offline_state_state::write() {
@@ -242,15 +253,19 @@ void offline_state_state::write() {
 }
 
 void offline_state_state::schedule_erase() {
-  if (log.has_obsolete_secret() && !std::exchange(erase_scheduled, true))
-    self->delayed_send(self, config.erase_delay, remove_atom::value);
+  if (log.has_obsolete_secret()) erase_timer.start(config.erase_delay);
+}
+
+void offline_state_state::erase_obsolete_secrets() {
+  if (!log.has_obsolete_secret()) return;
+  log.request_rewrite();
+  schedule_write();
 }
 
 void offline_state_state::on_restore_timer() {
   if (live.size() == config.types.size()) return;
   waited += config.restore_delay;
-  if (api_server && waited < config.linked_restore_delay)
-    return self->delayed_send(self, config.restore_delay, load_atom::value);
+  if (api_server && waited < config.linked_restore_delay) return restore_timer.start(config.restore_delay);
   restoring = true;
   spdlog::warn("offline: using_saved_state reason=\"the control plane is unreachable\"");
   publish();
@@ -281,8 +296,9 @@ api::json::object offline_state_state::describe() const {
           {"objects", std::move(objects)}};
 }
 
-caf::behavior offline_state_actor(offline_state_state::self_pointer self, const directory::directory_actor& directory,
-                                  offline_config config) {
+offline_state_inside::behavior_type offline_state_actor(offline_state_state::self_pointer self,
+                                                        const directory::directory_actor& directory,
+                                                        offline_config config) {
   auto& s = self->state;
   s.config = std::move(config);
   self->set_exit_handler([self](caf::exit_msg& exit) {
@@ -298,26 +314,6 @@ caf::behavior offline_state_actor(offline_state_state::self_pointer self, const 
         actors::notify(kubelet, changed_atom::value, restored_update(type, s.known[type]));
       },
       [&s](write_atom, const object_handle& checkpoint) { s.on_checkpoint(checkpoint); },
-      // The remaining messages are timers.
-      [&s](write_atom) {
-        s.write_scheduled = false;
-        s.write();
-      },
-      [&s](tick_atom) {
-        s.self->delayed_send(s.self, damage_check_interval, tick_atom::value);
-        if (s.log.is_damaged()) s.schedule_write();
-      },
-      [&s](remove_atom) {
-        s.erase_scheduled = false;
-        if (!s.log.has_obsolete_secret()) return;
-        s.log.request_rewrite();
-        s.schedule_write();
-      },
-      [&s](load_atom) { s.on_restore_timer(); },
-      [&s](run_atom) {
-        s.publish_scheduled = false;
-        s.publish();
-      },
   };
 }
 
@@ -325,11 +321,12 @@ struct discard_state {
   static inline const char* name = "discard_offline_state";
 };
 
-caf::behavior discard(stateful<discard_state>* self, const std::shared_ptr<state_disk>& disk) {
+task_actor::behavior_type discard(stateful<discard_state, task_actor::base>* self,
+                                  const std::shared_ptr<state_disk>& disk) {
   if (const auto removed = disk->remove(); !removed)
     offline_state_not_removed.record(*self, offline_state_file, removed.error());
   self->quit();
-  return {};
+  return task_actor::behavior_type::make_empty_behavior();
 }
 
 } // namespace

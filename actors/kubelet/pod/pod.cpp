@@ -8,6 +8,7 @@
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
+#include "policies/kubelet/pod/preemption.hpp"
 #include "policies/kubelet/pod/restart_all.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
@@ -34,11 +35,11 @@ api::json::object describe_container(const policies::node::container_record& c) 
 } // namespace
 
 pod_state::pod_state(self_pointer self)
-    : context_(
-          self, [this] { sync(); }, [this] { report(); }),
+    : context_(self, [this] { sync(); }, [this] { report(); }, [this] { on_source_changed(); }),
       prober_(context_, [this](const std::string& container, std::int64_t grace,
                                std::string message) { containers_.stop(container, grace, std::move(message)); }),
-      status_(context_, resource_claims_, [this](bool exists) { on_status_written(exists); }) {
+      status_(context_, resource_claims_, [this](bool exists) { on_status_written(exists); },
+              [this] { retry_status(); }) {
   start_gradually(*self);
 }
 
@@ -157,14 +158,18 @@ void pod_state::on_status_written(bool exists) {
   if (exists) sync();
 }
 
+void pod_state::retry_status() {
+  // After the cleanup, no sync would repeat the final status.
+  termination_.cleaned_up() ? termination_.report_and_delete() : sync();
+}
+
 void pod_state::on_pod_changed(const object_handle& fresh) {
-  if (!fresh) {
-    context_.gone = true;
-  } else if (fresh->revision() == context_.pod->revision() && fresh->revision() > 0 && !node::is_static(*fresh)) {
+  if (fresh->revision() == context_.pod->revision() && fresh->revision() > 0 && !node::is_static(*fresh)) {
     // This version came in the response to a write. The informer's copy is shared with other components.
     context_.pod = fresh;
     return;
-  } else if (fresh->revision() > context_.pod->revision()) {
+  }
+  if (fresh->revision() > context_.pod->revision()) {
     const bool relabeled =
         fresh->labels() != context_.pod->labels() || fresh->annotations() != context_.pod->annotations();
     context_.pod = fresh;
@@ -220,55 +225,38 @@ api::json::object pod_state::describe() const {
            })}};
 }
 
-caf::behavior pod_state::handlers() {
+pod_actor::behavior_type pod_state::handlers() {
   return {
-      [this](changed_atom, const object_handle& fresh) { on_pod_changed(fresh); },
-      [this](changed_atom) { on_source_changed(); },
-      [this](changed_atom, const shared<informer::update>& bundles) {
-        volumes_.set_trust_bundles(bundles->all);
-        on_source_changed();
-      },
-      [this](changed_atom, const shared<device_health>& update) {
-        for (const auto& [container, resources] : update->containers)
-          policies::devices::merge_resource_status(context_.record_of(container).device_health, resources);
+      [this](pod_updated_atom, const object_handle& fresh) { on_pod_changed(fresh); },
+      [this](pod_deleted_atom) {
+        context_.gone = true;
         sync();
       },
+      [this](evict_atom, const std::string& message) { eviction_.evict(node::evicted_reason, message); },
+      [this](preempt_atom) { eviction_.evict(node::preempted_reason, std::string(node::preempted_message)); },
+      [this](shutdown_atom, std::int64_t seconds) { termination_.on_node_shutdown(seconds); },
+      [this](renew_tokens_atom) { volumes_.renew_tokens(); },
       [this](event_atom, const shared<runtime::container_event>& event) { on_runtime_event(*event); },
       [this](open_atom, const shared<streams::request>& request, const caf::actor& client) {
         return open(request, client);
       },
-      [this](tick_atom, std::uint64_t generation) { context_.on_wake(generation); },
-      [this](tick_atom, const std::string& run_id, std::uint32_t kind) {
-        start_task(prober_.run_probe(run_id, static_cast<node::probe_kind>(kind)));
+      [this](source_changed_atom) { on_source_changed(); },
+      [this](device_health_atom, const shared<device_health>& update) {
+        for (const auto& [container, resources] : update->containers)
+          policies::devices::merge_resource_status(context_.record_of(container).device_health, resources);
+        sync();
       },
-      [this](status_atom) {
-        if (status_.on_settle_timer()) sync();
+      [this](changed_atom, const shared<informer::update>& bundles) {
+        volumes_.set_trust_bundles(bundles->all);
+        on_source_changed();
       },
-      [this](tick_atom) { volumes_.on_token_timer(); },
-      [this](load_atom) { volumes_.renew_tokens(); },
-      [this](retry_atom) { volumes_.refresh(); },
-      [this](stats_atom) { start_task(eviction_.measure_disk_usage()); },
-      [this](write_atom) {
-        status_.on_backoff_expired();
-        // After the cleanup, no sync would repeat the final status.
-        termination_.cleaned_up() ? termination_.report_and_delete() : sync();
-      },
-      // The timers of postStart and preStop hooks that sleep.
-      [this](start_atom, const std::string& container, const runtime::container_id& id) {
-        containers_.on_post_start_done(container, id, true);
-      },
-      [this](stop_atom, const std::string& container, const runtime::container_id& id, std::int64_t grace) {
-        start_task(containers_.kill_container(container, id, std::max<std::int64_t>(2, grace)));
-      },
-      [this](stop_atom, const std::string& why) { eviction_.evict(node::evicted_reason, why); },
-      [this](stop_atom, const std::string& reason, const std::string& message) { eviction_.evict(reason, message); },
-      [this](stop_atom, std::int64_t seconds) { termination_.on_node_shutdown(seconds); },
   };
 }
 
-caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
-                  std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
-                  std::optional<policies::node::refusal> misfit, const api::object_table& checkpoints) {
+pod_actor::behavior_type pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet,
+                             object_handle object, std::vector<runtime::sandbox_status> sandboxes,
+                             std::vector<runtime::container_status> runs, std::optional<policies::node::refusal> misfit,
+                             const api::object_table& checkpoints) {
   self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit, checkpoints);
   tell_state(self, [self] { return self->state.describe(); });
   return self->state.handlers();

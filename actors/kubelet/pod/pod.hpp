@@ -20,28 +20,18 @@
 
 namespace troupe::actors::kubelet {
 
-/// Owns one pod from its sandbox to its removal. Untyped, as only its kubelet, the runtime and itself talk to it:
-///   (changed_atom, object_handle)            the pod as it shall be; a null handle: it is gone from the API
-///   (changed_atom)                           a config map or secret that it uses changed
-///   (changed_atom, shared<informer::update>) all ClusterTrustBundles, if it mounts one
-///   (changed_atom, shared<device_health>)    from the device manager
-///   (event_atom, shared<container_event>)    from the runtime
-///   (open_atom, shared<streams::request>, actor client) → actor: a session
-///   (stop_atom, std::string why)             the node has no room for it any more
-///   (stop_atom, reason, message)             a critical pod preempts it
-///   (tick_atom, …), (status_atom), (retry_atom), (stats_atom)  its own timers
-/// It quits when nothing of the pod is left on the node and in the API.
+/// Implements `pod_actor`. It connects the parts of a pod, and passes each message to the part that owns it.
 class pod_state {
 public:
   static inline const char* name = "pod";
-  using self_pointer = stateful<pod_state>*;
+  using self_pointer = stateful<pod_state, pod_actor::base>*;
   explicit pod_state(self_pointer self);
 
   /// `sandboxes` and `runs` are what an earlier kubelet left. `misfit` says why the pod does not fit on the node.
   void start(node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
              const std::vector<runtime::sandbox_status>& sandboxes, const std::vector<runtime::container_status>& runs,
              const std::optional<policies::node::refusal>& misfit, const api::object_table& checkpoints);
-  caf::behavior handlers();
+  pod_actor::behavior_type handlers();
   [[nodiscard]] api::json::object describe() const;
 
 private:
@@ -54,13 +44,14 @@ private:
   void on_source_changed();
   void on_runtime_event(const runtime::container_event& event);
   void on_status_written(bool exists);
+  void retry_status();
   caf::result<caf::actor> open(const shared<streams::request>& request, const caf::actor& client);
 
   pod_context context_;
   pod_prober prober_;
   pod_sources sources_{context_};
   pod_images images_{context_};
-  pod_claims claims_{context_};
+  pod_claims claims_{context_, [this] { volumes_.refresh(); }};
   pod_volumes volumes_{context_, sources_, claims_};
   pod_containers containers_{context_, prober_};
   pod_sandbox sandbox_{context_, containers_};
@@ -73,8 +64,9 @@ private:
                                  sources_, images_,          claims_,  containers_};
 };
 
-caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
-                  std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
-                  std::optional<policies::node::refusal> misfit, const api::object_table& checkpoints);
+pod_actor::behavior_type pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet,
+                             object_handle object, std::vector<runtime::sandbox_status> sandboxes,
+                             std::vector<runtime::container_status> runs, std::optional<policies::node::refusal> misfit,
+                             const api::object_table& checkpoints);
 
 } // namespace troupe::actors::kubelet

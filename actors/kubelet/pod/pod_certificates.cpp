@@ -94,7 +94,7 @@ task<> pod_certificates::sync() {
     }
   }
   if (!changed) co_return;
-  context_.self->send(context_.self, changed_atom::value);
+  context_.self->defer("certificate_decided", context_.reload);
   if (!context_.saves_checkpoints()) co_return;
   for (const auto& state : states_)
     if (state.credential) context_.checkpoint.certificates[state.id] = state.credential.value();

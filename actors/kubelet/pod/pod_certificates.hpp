@@ -8,7 +8,7 @@ namespace troupe::actors::kubelet {
 
 class pod_context;
 
-/// Requests and refreshes the certificates of one pod. The pod's actor gets `changed_atom` after a signer's decision.
+/// Requests and refreshes the certificates of one pod. The pod reloads its volumes after a signer's decision.
 class pod_certificates {
 public:
   explicit pod_certificates(pod_context& context) : context_(context) {}

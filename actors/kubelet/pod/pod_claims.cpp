@@ -75,9 +75,10 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
     co_await plugin.prepare(use);
     path = co_await plugin.publish(use);
   } catch (const request_error& error) {
-    reject_at_attach_limit(user_text(error.cause()));
+    if (code_of(error.cause()) == errc::attach_limit) reject_at_attach_limit();
     const char* step = block ? "MapVolume.SetUpDevice" : "MountVolume.SetUp";
-    throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
+    throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())),
+                       block);
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
@@ -86,12 +87,12 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
 }
 
 /// The pod's controller then replaces it, and the scheduler knows the node's lower limit by now.
-void pod_claims::reject_at_attach_limit(std::string_view error) const {
+void pod_claims::reject_at_attach_limit() const {
   auto& record = context_.record;
-  if (error != policies::volumes::attach_limit_error || !record.sandbox_busy || !record.reason.empty()) return;
+  if (!record.sandbox_busy || !record.reason.empty()) return;
   if (context_.steady_now() - context_.seen_since < attach_limit_grace) return;
   record.reason = "VolumeAttachmentLimitExceeded";
-  record.message = fmt::format("Pod was rejected: {}", error);
+  record.message = fmt::format("Pod was rejected: {}", policies::volumes::attach_limit_error);
   context_.event(true, record.reason, record.message);
 }
 
@@ -110,7 +111,7 @@ task<> pod_claims::run_adoption(shared<found_objects> found) {
   } catch (const volume_error& error) {
     volume_not_adopted.set(*context_.self, context_.subject(), error.what());
     next_adoption_ = context_.steady_now() + plugin_backoff;
-    context_.set_timer(plugin_backoff, retry_atom::value);
+    context_.self->after("retry_volume_plugin", plugin_backoff, retry_);
   }
 }
 
@@ -141,7 +142,7 @@ task<> pod_claims::expand_one(shared<volume_use> use) {
                    fmt::format("NodeExpandVolume failed for volume \"{}\" : {}", name, user_text(error.cause())));
     // The failure is written to the PVC, and that change must not start the next attempt at once.
     next_expansion_[use->what.name] = context_.steady_now() + plugin_backoff;
-    context_.set_timer(plugin_backoff, retry_atom::value);
+    context_.self->after("retry_volume_plugin", plugin_backoff, retry_);
   }
 }
 

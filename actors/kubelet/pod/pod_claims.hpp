@@ -15,7 +15,8 @@ class pod_context;
 /// The volumes of one pod that come from a plugin: PVCs, CSI volumes and network file systems.
 class pod_claims {
 public:
-  explicit pod_claims(pod_context& context) : context_(context) {}
+  /// `retry` runs after the backoff of a failed `adopt` or `expand`.
+  pod_claims(pod_context& context, std::function<void()> retry) : context_(context), retry_(std::move(retry)) {}
 
   [[nodiscard]] const policies::node::claimed_places& published() const { return published_; }
 
@@ -38,12 +39,13 @@ private:
   [[nodiscard]] shared<volume_use> use_of(policies::node::claimed_volume volume, bool containers_run) const;
   [[nodiscard]] volume_plugin_actor plugin_of(const volume_use& use) const;
   task<> publish_one(shared<volume_use> use);
-  void reject_at_attach_limit(std::string_view error) const;
+  void reject_at_attach_limit() const;
   task<> run_adoption(shared<found_objects> found);
   void expand_if_due(policies::node::claimed_volume volume);
   task<> expand_one(shared<volume_use> use);
 
   pod_context& context_;
+  std::function<void()> retry_;
   policies::node::claimed_places published_;
   std::map<std::string, api::time_point> next_expansion_; ///< By volume name. The maximum while one is running.
   api::time_point next_adoption_{};

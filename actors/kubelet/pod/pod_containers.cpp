@@ -148,8 +148,10 @@ task<> pod_containers::run_post_start(std::string container) {
   const auto hook = spec.lifecycle().post_start();
   const runtime::container_id id{state.current->id};
   if (!hook) co_return on_post_start_done(container, id, true);
-  if (hook.sleep())
-    co_return context_.set_timer(std::chrono::seconds(hook.sleep().seconds()), start_atom::value, container, id);
+  if (hook.sleep()) {
+    const auto finish = [this, container, id] { on_post_start_done(container, id, true); };
+    co_return context_.self->after("post_start_sleep", std::chrono::seconds(hook.sleep().seconds()), finish);
+  }
   const auto action = node::hook_check(hook, spec);
   const auto timeout = hook.exec() ? hook_command_timeout : hook_request_timeout;
   const auto result = co_await prober_.run_check(action, id.value, timeout);
@@ -178,7 +180,9 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   if (!hook || grace <= 0) return start_task(kill_container(container, id, std::max<std::int64_t>(0, grace)));
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
-    return context_.set_timer(std::chrono::seconds(delay), stop_atom::value, container, id, grace - delay);
+    return context_.self->after("pre_stop_sleep", std::chrono::seconds(delay), [=, this] {
+      start_task(kill_container(container, id, std::max<std::int64_t>(2, grace - delay)));
+    });
   }
   start_task(run_pre_stop(container, id, node::hook_check(hook, spec), grace));
 }

@@ -91,15 +91,9 @@ api::time_point pod_context::steady_now() const {
 
 void pod_context::wake_in(api::duration delay) {
   const auto when = steady_now() + delay;
-  if (next_wake_ != api::time_point{} && next_wake_ <= when && next_wake_ > steady_now()) return;
+  if (wake_timer_.is_pending() && next_wake_ <= when && next_wake_ > steady_now()) return;
   next_wake_ = when;
-  self->delayed_send(self, caf::timespan(std::max(delay, api::duration(1000))), tick_atom::value, ++wake_generation_);
-}
-
-void pod_context::on_wake(std::uint64_t generation) {
-  if (generation != wake_generation_) return;
-  next_wake_ = {};
-  sync();
+  wake_timer_.restart(std::max(delay, api::duration(1000)));
 }
 
 } // namespace troupe::actors::kubelet

@@ -16,9 +16,9 @@ namespace troupe::actors::kubelet {
 /// to the parts themselves. A part receives those that it uses in its constructor.
 class pod_context {
 public:
-  pod_context(inspectable<caf::event_based_actor>* actor, std::function<void()> on_sync,
-              std::function<void()> on_report)
-      : self(actor), sync(std::move(on_sync)), report(std::move(on_report)) {}
+  pod_context(inspectable<pod_actor::base>* actor, std::function<void()> on_sync, std::function<void()> on_report,
+              std::function<void()> on_reload)
+      : self(actor), sync(std::move(on_sync)), report(std::move(on_report)), reload(std::move(on_reload)) {}
 
   [[nodiscard]] const kubelet_config& config() const { return ctx->config; }
   [[nodiscard]] corev1::pod view() const { return *pod; }
@@ -41,10 +41,6 @@ public:
   }
   /// Whether the pod's deletion must wait for an operation on its sandbox or a container.
   [[nodiscard]] bool has_unfinished_steps() const;
-  /// Sends a message to this actor after `delay`.
-  template <class... Ts> void set_timer(caf::timespan delay, Ts&&... fields) const {
-    self->delayed_send(self, delay, std::forward<Ts>(fields)...);
-  }
   [[nodiscard]] runtime::client cri() const { return {self->core(), config().runtime, config().runtime_timeout}; }
   [[nodiscard]] disk_client files() const { return {self->core(), config().disk, config().runtime_timeout}; }
   [[nodiscard]] volume_plugin_client volume_plugin(const volume_plugin_actor& plugin) const {
@@ -68,11 +64,11 @@ public:
   /// Schedules a `sync`, unless an earlier one is already scheduled.
   void wake_in(api::duration delay);
   void wake_at(api::time_point when) { wake_in(when - now()); }
-  void on_wake(std::uint64_t generation);
 
-  inspectable<caf::event_based_actor>* const self;
+  inspectable<pod_actor::base>* const self;
   const std::function<void()> sync;   ///< Plans and starts the pod's next steps, then reports.
   const std::function<void()> report; ///< Writes the status if it has changed.
+  const std::function<void()> reload; ///< Refreshes the volumes, and retries the steps that wait for an object.
   node_context_ptr ctx;
   pod_parent_actor kubelet;
   object_handle pod; ///< The newest known version.
@@ -86,7 +82,7 @@ private:
   std::shared_ptr<bool> abandonable_steps_ = std::make_shared<bool>();
   bool counts_start_error_ = false;
   api::time_point next_wake_{};
-  std::uint64_t wake_generation_ = 0;
+  actor_timer wake_timer_{self->core(), "sync", sync};
 };
 
 [[nodiscard]] policies::node::container_run run_of(const runtime::container_status& status);

@@ -14,13 +14,10 @@ constexpr int idle_per_busy = 50;
 } // namespace
 
 void pod_eviction::schedule(caf::timespan delay) {
-  if (scheduled_ || !context_.config().disk || !node::has_disk_limits(*context_.pod)) return;
-  scheduled_ = true;
-  context_.set_timer(delay, stats_atom::value);
+  if (context_.config().disk && node::has_disk_limits(*context_.pod)) timer_.start(delay);
 }
 
 task<> pod_eviction::measure_disk_usage() {
-  scheduled_ = false;
   if (context_.record.ending || node::is_finished(*context_.pod, context_.record)) co_return;
   const auto places = node::volume_places(*context_.pod, context_.directory());
   if (!places) co_return;

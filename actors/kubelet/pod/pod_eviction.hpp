@@ -10,16 +10,16 @@ public:
   explicit pod_eviction(pod_context& context) : context_(context) {}
 
   void watch_disk_usage() { schedule(context_.config().usage_interval); }
-  task<> measure_disk_usage();
   void evict(std::string_view reason, std::string message);
   /// Enforces `activeDeadlineSeconds`.
   void check_deadline();
 
 private:
   void schedule(caf::timespan delay);
+  task<> measure_disk_usage();
 
   pod_context& context_;
-  bool scheduled_ = false;
+  actor_timer timer_{context_.self->core(), "measure_disk_usage", [this] { start_task(measure_disk_usage()); }};
 };
 
 } // namespace troupe::actors::kubelet

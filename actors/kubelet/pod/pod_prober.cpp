@@ -75,12 +75,12 @@ pod_prober::probe_job* pod_prober::find(const std::string& run_id, probe_kind ki
   return found == jobs_.end() ? nullptr : &*found;
 }
 
-void pod_prober::schedule(const probe_job& job) const {
+void pod_prober::schedule(const probe_job& job) {
   const auto& run = context_.record.of(job.container).current;
   const auto due =
       job.early_retry.value_or(node::next_probe(job.spec, run ? run->started : context_.now(), job.previous));
   const auto delay = std::max<api::duration>(due - context_.now(), api::duration(0));
-  context_.set_timer(caf::timespan(delay), tick_atom::value, job.run_id, static_cast<std::uint32_t>(job.kind));
+  context_.self->after("probe", delay, [this, id = job.run_id, kind = job.kind] { start_task(run_probe(id, kind)); });
 }
 
 task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {

@@ -28,7 +28,6 @@ public:
   void stop_probes(const std::string& run_id);
   /// The same for all runs of a container.
   void stop_probes_of(const std::string& container);
-  task<> run_probe(std::string run_id, policies::node::probe_kind kind);
 
   /// Runs the action of a probe or lifecycle hook once.
   task<check_outcome> run_check(policies::node::check action, std::string run_id, api::duration timeout) const;
@@ -44,7 +43,8 @@ private:
   };
 
   [[nodiscard]] probe_job* find(const std::string& run_id, policies::node::probe_kind kind);
-  void schedule(const probe_job& job) const;
+  void schedule(const probe_job& job);
+  task<> run_probe(std::string run_id, policies::node::probe_kind kind);
   void on_result(probe_job& job, bool success, bool errored, const std::string& output);
   void on_threshold(probe_job& job, bool passed);
 

@@ -17,7 +17,7 @@ wanted_objects pod_sources::referenced() const {
 
 void pod_sources::watch() const {
   if (const auto& sources = context_.config().sources)
-    context_.self->send(sources, watch_atom::value, share(referenced()), caf::actor(context_.self));
+    context_.self->send(sources, watch_atom::value, share(referenced()), context_.self->core().subscriber());
 }
 
 task<shared<found_objects>> pod_sources::read() {

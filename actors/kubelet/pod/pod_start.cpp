@@ -43,7 +43,7 @@ task<> allocate_devices(pod_context& context) {
   const auto& config = context.config();
   if (!config.devices || !wants_devices(*context.pod)) co_return;
   try {
-    const auto allocating = context.request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod);
+    const auto allocating = context.request(context.kubelet, config.runtime_timeout, allocate_atom::value, context.pod);
     co_await context.abandon_on_deletion(allocating);
   } catch (const request_error& error) {
     const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
@@ -144,8 +144,8 @@ private:
     if (name_.empty()) {
       if (const auto reason = node::sandbox_complaint(*context_.pod, config_.abilities); !reason.empty())
         throw pod_sandbox::creation_failed(reason);
-      if (const auto reason = context_.ctx->ingress_ports->conflict(*context_.pod); !reason.empty())
-        throw pod_sandbox::creation_failed(reason);
+      if (const auto allowed = context_.ctx->ingress_ports->check(*context_.pod); !allowed)
+        throw pod_sandbox::creation_failed(allowed.error().message());
       co_await allocate_devices(context_);
       co_await services_.volumes.mount();
       co_await services_.resource_claims.prepare();
@@ -339,7 +339,7 @@ private:
 
 void watch_device_health(pod_context& context) {
   if (context.config().devices && wants_devices(*context.pod))
-    actors::notify(context.config().devices, watch_atom::value, std::string(context.pod->uid()),
+    actors::notify(context.config().devices, watch_health_atom::value, std::string(context.pod->uid()),
                    context.self->core().subscriber());
 }
 

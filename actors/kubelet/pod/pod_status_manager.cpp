@@ -27,8 +27,6 @@ constexpr health::problem_kind pod_status_conflict{policies::controllers::write_
                                                    "Stop the other writer. Look in the pod's managedFields.",
                                                    std::chrono::seconds(0), true};
 
-constexpr api::duration first_backoff = std::chrono::milliseconds(500), backoff_max = std::chrono::seconds(10);
-
 /// Merge patch between two statuses: changed members as they are, missing ones as null.
 api::json::object difference(const api::json::object& before, const api::json::object& after) {
   api::json::object out;
@@ -106,14 +104,12 @@ bool pod_status_manager::wait_to_settle(std::string_view phase) {
   auto until = first_seen_ + settle;
   if (!first || context_.now() >= until) until = last_image_change(*context_.pod, context_.record) + settle;
   if (context_.now() >= until) return false;
-  if (!std::exchange(settle_timer_set_, true))
-    context_.set_timer(caf::timespan(std::min(until - context_.now(), settle)), status_atom::value);
+  settle_timer_.start(std::min(until - context_.now(), settle));
   return true;
 }
 
-bool pod_status_manager::on_settle_timer() {
-  settle_timer_set_ = false;
-  return settling_;
+void pod_status_manager::on_settle_timer() const {
+  if (settling_) context_.sync();
 }
 
 shared<apiserver::call> pod_status_manager::patch_call(api::json::object patch) const {
@@ -143,7 +139,7 @@ task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t con
   report_rejection("");
   writing_ = false;
   if (missing) co_return on_written_(false);
-  backoff_ = {};
+  backoff_.reset();
   if (std::exchange(written_, content) == content) repeats_.repeat(context_.self->clock().now());
   checkpoint_status();
   if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
@@ -152,12 +148,14 @@ task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t con
 
 /// An empty `cause` clears the problem. The kubelet reports an unreachable API server once for all pods.
 void pod_status_manager::report_rejection(std::string_view cause) const {
-  if (backoff_ != api::duration{}) pod_status_rejected.set(*context_.self, context_.subject(), cause);
+  if (backoff_.failures() > 0) pod_status_rejected.set(*context_.self, context_.subject(), cause);
 }
 
 void pod_status_manager::back_off() {
-  backoff_ = std::clamp(backoff_ * 2, first_backoff, backoff_max);
-  context_.set_timer(caf::timespan(backoff_), write_atom::value);
+  context_.self->after("retry_status", backoff_.next(), [this] {
+    writing_ = false;
+    retry_();
+  });
   checkpoint_status();
 }
 
@@ -167,7 +165,7 @@ void pod_status_manager::checkpoint_status() {
   if (!context_.saves_checkpoints() || context_.record.reason == node::shutdown_reason) return;
   api::json::object status;
   // The kubelet accepts the status of a static pod even if it cannot update the mirror pod.
-  if (context_.is_offline() || backoff_ != api::duration{} || node::is_static(*context_.pod))
+  if (context_.is_offline() || backoff_.failures() > 0 || node::is_static(*context_.pod))
     status = policies::offline::local_status(node::pod_status(*context_.pod, context_.record, context_.now()),
                                              context_.record.sandbox_ready);
   if (status == context_.checkpoint.status) return;

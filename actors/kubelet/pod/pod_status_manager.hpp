@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/queueing/loop_backoff.hpp"
 #include <functional>
 
@@ -10,22 +11,23 @@ namespace troupe::actors::kubelet {
 class pod_status_manager {
 public:
   /// `on_written` runs after each write that needs no retry. Its argument is false if the Pod no longer exists.
-  pod_status_manager(pod_context& context, pod_resource_claims& resource_claims, std::function<void(bool)> on_written)
-      : context_(context), resource_claims_(resource_claims), on_written_(std::move(on_written)) {}
+  /// `retry` runs after the backoff of a failed write.
+  pod_status_manager(pod_context& context, pod_resource_claims& resource_claims, std::function<void(bool)> on_written,
+                     std::function<void()> retry)
+      : context_(context), resource_claims_(resource_claims), on_written_(std::move(on_written)),
+        retry_(std::move(retry)) {}
 
   void set_first_seen(api::time_point time) { first_seen_ = time; }
   /// Also true during the backoff after a failed write.
   [[nodiscard]] bool writing() const { return writing_; }
   void report();
-  void on_backoff_expired() { writing_ = false; }
-  /// Returns whether a report has waited for this timer.
-  [[nodiscard]] bool on_settle_timer();
 
 private:
   [[nodiscard]] bool wait_to_settle(std::string_view phase);
   [[nodiscard]] bool wait_for_other_writer(bool is_repeat);
   [[nodiscard]] shared<apiserver::call> patch_call(api::json::object patch) const;
   task<> write(shared<apiserver::call> call, std::uint64_t content);
+  void on_settle_timer() const;
   void back_off();
   void report_rejection(std::string_view cause) const;
   void checkpoint_status();
@@ -33,13 +35,15 @@ private:
   pod_context& context_;
   pod_resource_claims& resource_claims_;
   std::function<void(bool)> on_written_;
+  std::function<void()> retry_;
   api::time_point first_seen_{};
-  api::duration backoff_{};
+  actor_timer settle_timer_{context_.self->core(), "status_settled", [this] { on_settle_timer(); }};
+  policies::queueing::backoff backoff_{std::chrono::milliseconds(500), std::chrono::seconds(10)};
   std::uint64_t written_ = 0; ///< The fingerprint of the last change that the API accepted.
   policies::queueing::loop_backoff repeats_;
   bool has_conflict_ = false;
   bool writing_ = false;
-  bool settling_ = false, settle_timer_set_ = false;
+  bool settling_ = false;
 };
 
 } // namespace troupe::actors::kubelet

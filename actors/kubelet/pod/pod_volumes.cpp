@@ -18,8 +18,6 @@ namespace node = policies::node;
 
 namespace {
 
-constexpr api::duration first_mount_backoff = std::chrono::milliseconds(500);
-constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
 /// A PVC that was bound just before its pod may reach the node this much later than the pod.
 constexpr api::duration claims_grace = std::chrono::seconds(2);
 constexpr api::duration trust_bundles_grace = std::chrono::seconds(2);
@@ -114,9 +112,9 @@ task<> pod_volumes::run_release() {
     not_released.set(*context_.self, context_.subject(), "");
   } catch (const request_error& error) {
     not_released.set(*context_.self, context_.subject(), user_text(error.cause()));
-    const auto delay = back_off("").backoff;
+    const auto delay = next_backoff();
     next_release_ = context_.steady_now() + delay;
-    context_.set_timer(delay, changed_atom::value);
+    context_.self->after("retry_release", delay, context_.reload);
   }
 }
 
@@ -129,7 +127,7 @@ task<> pod_volumes::run_refresh() {
   } catch (const sandbox_failure& failure) {
     // The containers keep running with the files that they have.
     if (!failure.event_reason.empty()) context_.event(true, failure.event_reason, failure.message);
-    if (context_.record.sandbox_ready) context_.set_timer(failure.backoff, retry_atom::value);
+    if (context_.record.sandbox_ready) context_.self->after("retry_refresh", failure.backoff, [this] { refresh(); });
   }
   refreshing_ = false;
   if (refresh_again_) refresh();
@@ -156,11 +154,11 @@ task<> pod_volumes::update() {
     co_await write_files(found, errors);
     if (!errors.empty()) throw volume_error(errors.front());
   } catch (const request_error& error) {
-    throw back_off(user_text(error.cause()));
+    throw sandbox_failure("FailedMount", user_text(error.cause()), next_backoff());
   } catch (const volume_error& error) {
-    throw back_off(error.what());
+    throw sandbox_failure(error.is_block ? "FailedMapVolume" : "FailedMount", error.what(), next_backoff());
   }
-  backoff_ = {};
+  backoff_.reset();
   schedule_token_check();
 }
 
@@ -301,23 +299,17 @@ void pod_volumes::renew_tokens() {
 }
 
 void pod_volumes::on_token_timer() {
-  token_timer_set_ = false;
   const auto is_due = [now = context_.now()](const auto& each) { return each.second.is_due(now); };
   std::ranges::any_of(tokens_, is_due) ? refresh() : schedule_token_check();
 }
 
 void pod_volumes::schedule_token_check() {
-  if (tokens_.empty() || std::exchange(token_timer_set_, true)) return;
+  if (tokens_.empty()) return;
   auto next = api::time_point::max();
   for (const auto& each : tokens_)
     next = std::min(next, each.second.refresh_at);
   const auto delay = std::clamp<api::duration>(next - context_.now(), std::chrono::seconds(1), token_check_interval);
-  context_.set_timer(delay, tick_atom::value);
-}
-
-sandbox_failure pod_volumes::back_off(const std::string& message) {
-  backoff_ = std::clamp(backoff_ * 2, first_mount_backoff, mount_backoff_max);
-  return {message.starts_with("MapVolume.") ? "FailedMapVolume" : "FailedMount", message, backoff_};
+  token_timer_.start(delay);
 }
 
 } // namespace troupe::actors::kubelet

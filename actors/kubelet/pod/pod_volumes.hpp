@@ -3,17 +3,17 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/kubelet/pod/pod_certificates.hpp"
 #include "actors/kubelet/pod/pod_claims.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
 #include "actors/kubelet/sources.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 #include <map>
 #include <optional>
 #include <string>
 
 namespace troupe::actors::kubelet {
-
-class pod_context;
 
 /// Mounts the volumes of one pod, and keeps projected files and service account tokens up to date.
 class pod_volumes {
@@ -32,7 +32,6 @@ public:
   task<> mount();
   /// Rewrites the files in the background.
   void refresh();
-  void on_token_timer();
   /// Replaces all tokens, because the key that signed them may be dropped.
   void renew_tokens();
   /// Interrupts the first `mount`, so that a deleted pod does not wait for its volumes.
@@ -65,7 +64,8 @@ private:
   /// Leaves out the volumes whose content is not available, and adds the reasons to `errors`.
   [[nodiscard]] pod_order files_to_write(const shared<found_objects>& found, std::vector<volume_error>& errors) const;
   void schedule_token_check();
-  [[nodiscard]] sandbox_failure back_off(const std::string& message);
+  void on_token_timer();
+  [[nodiscard]] api::duration next_backoff() { return std::chrono::duration_cast<api::duration>(backoff_.next()); }
 
   pod_context& context_;
   pod_sources& sources_;
@@ -73,13 +73,13 @@ private:
   pod_certificates certificates_{context_};
   std::map<policies::node::token_need, token> tokens_;
   std::optional<api::object_table> trust_bundles_; ///< Empty until they are listed, or if the pod mounts none
-  api::duration backoff_{};
+  actor_timer token_timer_{context_.self->core(), "check_tokens", [this] { on_token_timer(); }};
+  policies::queueing::backoff backoff_{std::chrono::milliseconds(500), std::chrono::seconds(122)};
   api::time_point next_release_{}; ///< The maximum during a release and after a successful one.
   std::uint32_t key_changes_ = 0;
   bool finished_ = false;
   bool mounted_ = false;
   bool refreshing_ = false;
-  bool token_timer_set_ = false;
   bool refresh_again_ = false; ///< An object changed after the current update had read it.
 };
 

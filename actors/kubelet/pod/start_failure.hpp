@@ -31,7 +31,10 @@ struct container_failure {
 
 /// A volume could not be prepared. This fails the sandbox or the container that needed it.
 struct volume_error : std::runtime_error {
-  using std::runtime_error::runtime_error;
+  explicit volume_error(const std::string& message, bool block = false)
+      : std::runtime_error(message), is_block(block) {}
+
+  bool is_block; ///< A raw block device could not be mapped.
 };
 
 } // namespace troupe::actors::kubelet

@@ -13,8 +13,6 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-using move_agent_actor = volume_agent_actor::extend<caf::reacts_to<tick_atom, std::string>>;
-
 constexpr std::chrono::seconds move_idle_timeout{90};
 /// These keep a request short on a slow disk.
 constexpr int measured_files_max = 50'000, read_steps_max = 512;
@@ -97,8 +95,19 @@ struct move_agent_state {
   }
 };
 
-move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent_actor::base>* self, std::string home,
-                                           disk_guard disk, std::size_t memory_bytes) {
+using move_agent_self = stateful<move_agent_state, volume_agent_actor::base>;
+
+void expire_idle_move(move_agent_self* self, const std::string& id) {
+  self->after("expire_idle_move", move_idle_timeout, [self, id] {
+    const auto found = self->state.sessions.find(id);
+    if (found == self->state.sessions.end()) return;
+    if (!std::exchange(found->second.idle, true)) return expire_idle_move(self, id);
+    self->state.sessions.erase(found);
+  });
+}
+
+volume_agent_actor::behavior_type move_agent(move_agent_self* self, std::string home, disk_guard disk,
+                                             std::size_t memory_bytes) {
   self->state.disk = std::move(disk);
   self->state.memory_bytes = memory_bytes;
   self->state.home = std::move(home);
@@ -108,7 +117,7 @@ move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent
              const std::string& data) -> caf::result<std::string, std::string> {
         const auto request = api::parse_or_empty(arguments);
         const std::string id(api::string_at(request, {"id"}));
-        if (!self->state.sessions.contains(id)) self->delayed_send(self, move_idle_timeout, tick_atom::value, id);
+        if (!self->state.sessions.contains(id)) expire_idle_move(self, id);
         try {
           std::string out;
           const auto fields = self->state.run(operation, request, data, out);
@@ -117,14 +126,6 @@ move_agent_actor::behavior_type move_agent(stateful<move_agent_state, move_agent
           self->state.sessions.erase(id);
           return make_error(errc::runtime_failed, error.what());
         }
-      },
-      [self](tick_atom, const std::string& id) {
-        const auto found = self->state.sessions.find(id);
-        if (found == self->state.sessions.end()) return;
-        if (std::exchange(found->second.idle, true))
-          self->state.sessions.erase(found);
-        else
-          self->delayed_send(self, move_idle_timeout, tick_atom::value, id);
       },
   };
 }

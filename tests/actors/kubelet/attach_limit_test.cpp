@@ -8,12 +8,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-volume_plugin_actor::behavior_type failing_plugin(stateful<hollow_volumes_state, volume_plugin_actor::base>*,
+volume_plugin_actor::behavior_type failing_plugin(stateful<hollow_volumes_state, volume_plugin_actor::base>*, errc code,
                                                   const std::string& error) {
   return {
-      [error](prepare_atom, const shared<volume_use>&) -> caf::result<void> {
-        return make_error(errc::runtime_failed, error);
-      },
+      [code, error](prepare_atom, const shared<volume_use>&) -> caf::result<void> { return make_error(code, error); },
       [](publish_atom, const shared<volume_use>&) { return std::string(); },
       [](unpublish_atom, const std::string&) {},
       [](grow_atom, const shared<volume_use>&) {},
@@ -21,9 +19,9 @@ volume_plugin_actor::behavior_type failing_plugin(stateful<hollow_volumes_state,
 }
 
 struct attach_limit : world {
-  void create_pod_whose_volume_fails(std::string_view error) {
+  void create_pod_whose_volume_fails(errc code, std::string_view error) {
     config.directories = sys.spawn(hollow_volumes, std::make_shared<std::set<std::string>>());
-    config.drivers = sys.spawn(failing_plugin, std::string(error));
+    config.drivers = sys.spawn(failing_plugin, code, std::string(error));
     actors.push_back(caf::actor_cast<caf::actor>(config.directories));
     actors.push_back(caf::actor_cast<caf::actor>(config.drivers));
     start();
@@ -32,7 +30,7 @@ struct attach_limit : world {
 };
 
 TEST_F(attach_limit, a_pod_fails_if_its_node_stays_full) {
-  create_pod_whose_volume_fails(policies::volumes::attach_limit_error);
+  create_pod_whose_volume_fails(errc::attach_limit, policies::volumes::attach_limit_error);
   advance(110s);
   EXPECT_EQ(phase(), "Pending");
   advance(40s);
@@ -41,7 +39,7 @@ TEST_F(attach_limit, a_pod_fails_if_its_node_stays_full) {
 }
 
 TEST_F(attach_limit, a_pod_keeps_waiting_after_other_errors) {
-  create_pod_whose_volume_fails("failed to attach the volume: no slot");
+  create_pod_whose_volume_fails(errc::runtime_failed, "failed to attach the volume: no slot");
   advance(150s);
   EXPECT_EQ(phase(), "Pending");
 }

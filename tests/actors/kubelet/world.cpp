@@ -61,9 +61,9 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
           if (w->log_sizes[id] > o->bytes_max) out.push_back(id);
         return out;
       },
-      [w](read_atom, const shared<env_file_places>&) { return share(w->env_texts); },
-      [](read_atom, const shared<disk_limits>& all) { return std::vector<std::int64_t>(all->size(), 1); },
-      [w](stats_atom, const shared<disk_limits>& all) {
+      [w](env_files_atom, const shared<env_file_places>&) { return share(w->env_texts); },
+      [](measure_atom, const shared<disk_limits>& all) { return std::vector<std::int64_t>(all->size(), 1); },
+      [w](check_limits_atom, const shared<disk_limits>& all) {
         ++w->looks;
         for (auto& limit : *all)
           for (auto& directory : limit.directories)
@@ -71,7 +71,8 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
         return std::string();
       },
       [](stats_atom, const std::string&) { return policies::metrics::file_system(); },
-      [](logs_atom, const std::string&, const std::string&) -> caf::result<std::uint32_t, std::string, std::string> {
+      [](node_log_atom, const std::string&,
+         const std::string&) -> caf::result<std::uint32_t, std::string, std::string> {
         return {std::uint32_t{404}, std::string(), std::string()};
       },
       [count = std::make_shared<int>()](make_atom, const std::string& type) {

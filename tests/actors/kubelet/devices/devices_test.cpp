@@ -51,7 +51,7 @@ struct device_plugins : testing::Test {
   bool offers(std::int64_t allocatable, std::int64_t capacity, const std::string& resource = thing) {
     for (bool done = false, late = false; !late;) {
       self->receive(
-          [&](stats_atom, const policies::node::device_amounts& now) {
+          [&](kubelet::device_capacity_atom, const policies::node::device_amounts& now) {
             auto found = now.find(resource);
             done = found != now.end() && found->second.allocatable == allocatable && found->second.capacity == capacity;
           },

@@ -43,7 +43,7 @@ caf::behavior pages(stateful<kubelet_state>*) {
 struct kubelet_port_test : actor_fixture {
   std::vector<std::string> asked;
   apiserver::offline clients;
-  caf::actor subject;
+  port_actor subject;
 
   void SetUp() override {
     auto offer = [this](const std::string& role, const caf::actor& player) {
@@ -51,7 +51,7 @@ struct kubelet_port_test : actor_fixture {
     };
     offer("apiserver", own(caf::actor_cast<caf::actor>(sys.spawn(reviewer, &asked))));
     offer("kubelet/n1", own(caf::actor(sys.spawn(pages))));
-    subject = own(caf::actor(sys.spawn(port, env, dir, port_config{.node = "n1"})));
+    subject = own(sys.spawn(port, env, dir, port_config{.node = "n1"}));
     run();
   }
   void TearDown() override { subject = nullptr; }
