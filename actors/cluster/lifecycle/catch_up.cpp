@@ -96,7 +96,7 @@ public:
 
   task<> run(running_node& node) override {
     const auto now = node.context.steady_now();
-    if (node.process->linked && !must_reload_) {
+    if (node.is_linked && !must_reload_) {
       next_attempt_.reset();
       error_.clear();
       co_return;

@@ -43,8 +43,7 @@ struct key_follower final : lifecycle_step {
     }
     // An older API server does not record that this node reloads keys. Older hosts also remove that from the records
     // that they relay, but then from all of them.
-    const bool unrecorded =
-        !recorded.reloads && node.process->linked && policies::joining::servers_reload_keys(node.records);
+    const bool unrecorded = !recorded.reloads && node.is_linked && policies::joining::servers_reload_keys(node.records);
     if (due == key_task::report || (node.serving && (updates || unrecorded)))
       co_await report_key_version(node.context, node.config, node.keys);
   }

@@ -38,8 +38,14 @@ std::vector<named_step> lifecycle_steps() {
 
 struct lifecycle_state {
   static inline const char* name = "lifecycle";
-  explicit lifecycle_state(stateful<lifecycle_state>* s) : self(s) {}
+  using self_pointer = stateful<lifecycle_state, lifecycle_actor::base>*;
+  explicit lifecycle_state(self_pointer s) : self(s) {}
 
+  /// Damaged files and a wrong clock send no message, so the steps also run on a timer.
+  void run_periodically() {
+    self->after("periodic_pass", pass_interval, [this] { run_periodically(); });
+    start_task(run_pass());
+  }
   task<> run_pass();
   task<> run_step(const named_step& each);
 
@@ -48,11 +54,12 @@ struct lifecycle_state {
     std::chrono::steady_clock::time_point retry_at;
   };
 
-  stateful<lifecycle_state>* self;
+  self_pointer self;
   std::shared_ptr<running_node> node;
   std::vector<named_step> steps;
   std::map<std::string, step_failure> failures; ///< By the name of the step
   std::optional<node_list> received;            ///< For the next pass
+  bool is_serving = false;                      ///< For the next pass
   std::string current;                          ///< The name of the step that is running
 };
 
@@ -74,7 +81,7 @@ task<> lifecycle_state::run_step(const named_step& each) {
 task<> lifecycle_state::run_pass() {
   if (!current.empty()) co_return;
   if (received) node->records = std::exchange(received, std::nullopt).value();
-  node->serving = node->process->serving;
+  if (is_serving) node->serving = true;
   node->is_damaged = false;
   for (const auto& each : steps) {
     if (node->is_damaged || node->process->requested != process_exit::none) break;
@@ -84,7 +91,7 @@ task<> lifecycle_state::run_pass() {
   current.clear();
 }
 
-caf::behavior lifecycle_actor(stateful<lifecycle_state>* self, const lifecycle_parts& parts) {
+lifecycle_actor::behavior_type run_lifecycle(lifecycle_state::self_pointer self, const lifecycle_parts& parts) {
   auto& s = self->state;
   s.node = parts.node;
   s.node->context.actor = &self->core();
@@ -102,17 +109,18 @@ caf::behavior lifecycle_actor(stateful<lifecycle_state>* self, const lifecycle_p
                              {"step", s.current},
                              {"errors", std::move(errors)}};
   });
-  self->send(self, tick_atom::value);
+  self->defer("periodic_pass", [&s] { s.run_periodically(); });
   return {
       [&s](nodes_atom, const shared<node_list>& records) {
-        if (!s.received) s.self->delayed_send(s.self, reaction_delay, changed_atom::value);
+        if (!s.received) s.self->after("apply_records", reaction_delay, [&s] { start_task(s.run_pass()); });
         s.received = policies::cluster::with_newest_placements(*records, s.received ? *s.received : s.node->records);
       },
-      [&s](changed_atom) { start_task(s.run_pass()); },
-      [&s](tick_atom) {
-        s.self->delayed_send(s.self, pass_interval, tick_atom::value);
+      [&s](serving_atom) {
+        s.is_serving = true;
         start_task(s.run_pass());
       },
+      [&s](link_state_atom, bool is_linked) { s.node->is_linked = is_linked; },
+      [&s](reassigned_atom) { s.node->placement_needs_restart = true; },
   };
 }
 
@@ -120,7 +128,7 @@ join::standing_config standing_of(const running_node& node) {
   join::standing_config out;
   // A node whose trust changed while it was cut off may get no link, and so no other records, until it restarts.
   const auto received = [process = node.process](const node_list& records) {
-    actors::notify(process->lifecycle.get(), nodes_atom::value, share(node_list(records)));
+    actors::notify(process->lifecycle(), nodes_atom::value, share(node_list(records)));
   };
   out.ask = [host = &node.context.host, config = node.config, received](actor_core& self) {
     return ask_standing({*host, &self}, config, received);
@@ -154,7 +162,7 @@ supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shar
   config.disk = &node.context.host.disk();
   if (node.config.control_plane) config.channels = std::move(channels);
   config.linked = [process = node.process](bool linked) {
-    process->linked = linked;
+    process->set_linked(linked);
     actors::notify(process->standing.get(), peer_atom::value, linked);
   };
   auto child = supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);
@@ -167,11 +175,11 @@ supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shar
 child_list lifecycle_children(const lifecycle_parts& parts) {
   const auto& process = parts.node->process;
   const auto lifecycle = [parts, process](caf::event_based_actor* parent) {
-    return process->lifecycle.set(spawn_blocking(*parent, *parts.env, lifecycle_actor, parts));
+    return process->attach(spawn_blocking(*parent, *parts.env, run_lifecycle, parts));
   };
   const auto standing = [config = standing_of(*parts.node), process](caf::event_based_actor* parent) {
     auto instance = process->standing.set(parent->spawn(join::watch_standing, config));
-    if (process->linked) actors::notify(instance, peer_atom::value, true);
+    if (process->is_linked()) actors::notify(instance, peer_atom::value, true);
     return instance;
   };
   return {{.name = "lifecycle", .make = lifecycle},

@@ -23,8 +23,7 @@ struct lifecycle_parts {
                                                  const std::shared_ptr<link::transport>& transport,
                                                  std::shared_ptr<link::channels> channels);
 
-/// Returns the lifecycle actor, which receives `(nodes_atom, shared<node_list>)` and runs the steps, and the actor
-/// that checks the node's membership.
+/// Returns the `lifecycle_actor`, which runs the steps, and the actor that checks the node's membership.
 [[nodiscard]] child_list lifecycle_children(const lifecycle_parts& parts);
 
 } // namespace troupe::actors::cluster

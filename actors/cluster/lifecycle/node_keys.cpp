@@ -12,13 +12,14 @@ struct key_marker_state {
   static inline const char* name = "loaded_keys";
 };
 
-caf::behavior key_marker(stateful<key_marker_state>* self, const directory::directory_actor& directory,
-                         const reloadable<std::shared_ptr<const pki>>& keys) {
-  directory::offer(directory, roles::loaded_keys, self);
+task_actor::behavior_type key_marker(stateful<key_marker_state, task_actor::base>* self,
+                                     const directory::directory_actor& directory,
+                                     const reloadable<std::shared_ptr<const pki>>& keys) {
+  directory::offer(directory, roles::loaded_keys, self->core().subscriber());
   tell_state(self, [version = keys.get()->version] {
     return api::json::object{{"version", version.number}, {"step", version.step}};
   });
-  return {[](tick_atom) {}}; // CAF stops an actor that has no handler.
+  return no_messages();
 }
 
 join::registrar_keys registrar_keys_of(const pki& keys) {
@@ -73,7 +74,15 @@ supervisor::child_spec node_keys::marker_child(const directory::directory_actor&
 
 std::shared_ptr<void> node_keys::try_lock() const {
   if (locked_->exchange(true)) return nullptr;
-  return {locked_.get(), [locked = locked_](void*) { *locked = false; }};
+  return {locked_.get(), [locked = locked_](void*) {
+            *locked = false;
+            locked->notify_all();
+          }};
+}
+
+std::shared_ptr<void> node_keys::lock() const {
+  for (;; locked_->wait(true))
+    if (auto held = try_lock()) return held;
 }
 
 void node_keys::reload(const pki& next) {

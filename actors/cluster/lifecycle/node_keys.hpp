@@ -32,6 +32,8 @@ public:
 
   /// Keeps a rotation and a renewal from replacing a certificate at the same time. Returns null if the lock is taken.
   [[nodiscard]] std::shared_ptr<void> try_lock() const;
+  /// Blocks the thread until it has that lock.
+  [[nodiscard]] std::shared_ptr<void> lock() const;
   void reload(const pki& next);
   void replace_certificate(net::certificates::credential pki::* which, const net::certificates::credential& renewed);
 

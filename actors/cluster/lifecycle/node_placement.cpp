@@ -15,21 +15,21 @@ policies::cluster::assignment assignment_of(const cluster_config& config) {
   return {config.components(), config.disabled_in_cluster, config.generation};
 }
 
-/// Gets what the node needs to start with its assigned placement. Returns what prevents that, or an empty string.
-task<std::string> prepare_placement(node_context context, const cluster_config& current) {
+/// Gets what the node needs to start with its assigned placement.
+task<error_or<>> prepare_placement(node_context context, const cluster_config& current) {
   auto& disk = context.host.disk();
   const auto wanted = assigned_placement(current, disk);
   if (wanted.worker && !current.worker && needs_root(wanted) && !context.host.is_root())
-    co_return "the kubelet needs root: start this node with sudo, or remove the kubelet from it";
-  if (has_credentials_for(wanted, disk)) co_return "";
+    co_return failure("the kubelet needs root: start this node with sudo, or remove the kubelet from it");
+  if (has_credentials_for(wanted, disk)) co_return error_or<>();
   try {
     co_await fetch_credentials(context, current);
   } catch (const command_error& error) {
-    co_return std::string("cannot get the credentials for its components: ") + error.what();
+    co_return failure(std::string("cannot get the credentials for its components: ") + error.what());
   }
   // The response also has the newest records.
-  if (has_credentials_for(assigned_placement(current, disk), disk)) co_return "";
-  co_return "the cluster did not send the credentials";
+  if (has_credentials_for(assigned_placement(current, disk), disk)) co_return error_or<>();
+  co_return failure("the cluster did not send the credentials");
 }
 
 void remove_api_credentials(const cluster_config& config, node_host& host) {
@@ -46,7 +46,7 @@ struct placement_follower final : lifecycle_step {
   task<> run(running_node& node) override {
     using policies::cluster::placement_action;
     auto& host = node.context.host;
-    const bool requested = node.process->placement_needs_restart;
+    const bool requested = node.placement_needs_restart;
     if (node.records == applied && !requested) co_return;
     auto wanted = with_placement(node.config, node.records);
     const auto action = policies::cluster::plan_placement(assignment_of(node.config), assignment_of(wanted), requested);
@@ -60,8 +60,8 @@ struct placement_follower final : lifecycle_step {
     if (assigned_placement(node.config, host.disk()).generation < wanted.generation)
       unwrap(update_roster(node.config.data_dir, node.records, host.disk()));
     // Credentials are fetched first, because the cluster may need this process's store to issue them.
-    const auto obstacle = co_await prepare_placement(node.context, node.config);
-    if (!obstacle.empty()) throw command_error(obstacle);
+    const auto prepared = co_await prepare_placement(node.context, node.config);
+    if (!prepared) throw command_error(prepared.error().message());
     node.restart("the placement changed");
   }
 
@@ -91,10 +91,10 @@ bool needs_root(const cluster_config& config) {
 
 task<cluster_config> adopt_placement(node_context context, cluster_config saved) {
   auto& host = context.host;
-  const auto obstacle = co_await prepare_placement(context, saved);
+  const auto prepared = co_await prepare_placement(context, saved);
   auto next = assigned_placement(saved, host.disk());
   // The placement step keeps trying.
-  if (!obstacle.empty() && !policies::cluster::fits_same_process(saved.components(), next.components())) next = saved;
+  if (!prepared && !policies::cluster::fits_same_process(saved.components(), next.components())) next = saved;
   if (next.components() != saved.components())
     spdlog::info("troupe: placement_applied components={}", policies::cluster::to_text(next.components()));
   const auto plan = policies::cluster::plan_adoption(assignment_of(saved), assignment_of(next));

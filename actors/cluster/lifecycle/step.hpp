@@ -23,6 +23,8 @@ struct running_node {
   bool serving = false;    ///< The start is over.
   bool is_damaged = false; ///< The node could not start again, so the remaining steps of this pass are skipped.
   std::shared_ptr<node_keys> loaded{}; ///< The keys that the components use
+  // Messages of `lifecycle_actor` set these, also during a pass.
+  bool is_linked = false, placement_needs_restart = false;
 
   /// Returns null if the node has no record yet.
   [[nodiscard]] const policies::cluster::node_record* own_record() const;

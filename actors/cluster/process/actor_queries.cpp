@@ -17,9 +17,9 @@
 #include <caf/scoped_actor.hpp>
 #include <cstdlib>
 #include <fmt/format.h>
+#include <future>
 #include <optional>
 #include <spdlog/spdlog.h>
-#include <thread>
 
 namespace troupe::actors::cluster {
 
@@ -161,17 +161,13 @@ void hand_over(caf::actor_system& system, const directory::directory_actor& dire
 }
 
 void await_actor_exits(caf::actor_system& system, const std::function<void()>& on_timeout) {
-  auto living = [] { return probe_table::instance().rows(); };
-  // Listing the actors holds a lock that each of them needs in order to exit, so CAF's counter is checked first.
-  auto all_exited = [&] { return system.registry().running() == 0 && living().empty(); };
-  auto all_exit_within = [&](std::chrono::seconds timeout) {
-    auto until = std::chrono::steady_clock::now() + timeout;
-    while (!all_exited() && std::chrono::steady_clock::now() < until)
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    return all_exited();
+  // CAF's wait has no timeout, so another thread does it.
+  const auto exited = std::async(std::launch::async, [&system] { system.await_all_actors_done(); });
+  const auto all_exit_within = [&](std::chrono::seconds timeout) {
+    return exited.wait_for(timeout) == std::future_status::ready;
   };
   if (all_exit_within(std::chrono::seconds(3))) return;
-  for (auto& a : living())
+  for (const auto& a : probe_table::instance().rows())
     spdlog::warn("troupe: shutdown waits for actor={} id={} mail={}", a.name, a.id, a.mailbox_depth);
   if (all_exit_within(std::chrono::seconds(20))) return;
   // systemd cannot restart a process that hangs, and the store is safe without a clean shutdown.

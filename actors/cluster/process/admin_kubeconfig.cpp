@@ -1,4 +1,5 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/fd.hpp"
 #include "net/user_files/text_file.hpp"
@@ -17,7 +18,6 @@
 #include <functional>
 #include <optional>
 #include <sys/stat.h>
-#include <thread>
 
 namespace troupe::actors::cluster {
 
@@ -82,11 +82,10 @@ class kubeconfig_lock {
 public:
   explicit kubeconfig_lock(const std::string& file) : path_(file + ".lock") {
     // Writers hold the lock for milliseconds. A lock that outlasts the wait is stale and must not block the node.
-    for (int attempt = 0; attempt < 100; ++attempt) {
+    await_lock_file(path_, std::chrono::seconds(2), [this] {
       const net::process::fd created(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-      if (created || errno != EEXIST) return;
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    }
+      return created || errno != EEXIST;
+    });
   }
   kubeconfig_lock(const kubeconfig_lock&) = delete;
   kubeconfig_lock& operator=(const kubeconfig_lock&) = delete;
@@ -211,7 +210,7 @@ void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const
 }
 
 error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
-                                                            const admin_access& admin) {
+                                           const admin_access& admin) {
   merged_context context;
   const auto merge = [&](json::object& kubeconfig) { context = merge_admin(kubeconfig, admin); };
   const auto own_file = data_dir + "/kubeconfig";

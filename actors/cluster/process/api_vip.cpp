@@ -5,12 +5,13 @@
 #include "actors/cluster/process/network_listing.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/monitor.hpp"
 #include "net/netlink/route.hpp"
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <thread>
+#include <poll.h>
 #include <unistd.h>
 
 namespace troupe::actors::cluster {
@@ -20,13 +21,17 @@ namespace {
 /// Releasing an address that the host got elsewhere would harm the host. The lease of a process that has just crashed
 /// looks like a single address from DHCP, but it ends within seconds.
 bool is_host_address(const text::ip_address& vip) {
-  constexpr int polls_max = 25;
-  for (int poll = 0;; ++poll) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  const auto changes = net::netlink::subscribe_to_changes();
+  for (;;) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     const auto assigned = listing_or_warn(net::netlink::addresses());
     const auto found = std::ranges::find(assigned, vip, &net::netlink::address::ip);
     if (found == assigned.end()) return false;
-    if (found->permanent || found->bits != vip.bits() || poll == polls_max) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    if (found->permanent || found->bits != vip.bits() || left.count() <= 0) return true;
+    // Without a subscription, the address is checked again at the deadline.
+    pollfd event{changes ? changes->number() : -1, POLLIN, 0};
+    if (::poll(&event, 1, static_cast<int>(left.count())) > 0) net::netlink::take_changes(event.fd);
   }
 }
 
@@ -60,19 +65,19 @@ std::string vip_conflict(const cluster_config& c) {
 
 } // namespace
 
-std::string api_vip_error(const cluster_config& c) {
+error_or<> check_api_vip(const cluster_config& c) {
   if (!announces_vip(c)) return {};
-  if (::geteuid() != 0) return "--api-vip needs root: use sudo";
+  if (::geteuid() != 0) return failure("--api-vip needs root: use sudo");
   if (c.api_listener().address != "0.0.0.0" && c.api_listener().address != "::")
-    return "--api-vip needs an API server that listens on all addresses: remove --api-address";
+    return failure("--api-vip needs an API server that listens on all addresses: remove --api-address");
   const auto conflict = vip_conflict(c);
   if (conflict.empty()) return {};
-  return fmt::format("--api-vip: {} {}; choose an unused address in the subnet of the nodes", c.api_listener().vip,
-                     conflict);
+  return failure(fmt::format("--api-vip: {} {}; choose an unused address in the subnet of the nodes",
+                             c.api_listener().vip, conflict));
 }
 
-caf::actor announce_api_vip(caf::actor_system& system, const environment_ptr& env,
-                            const directory::directory_actor& directory, const cluster_config& c) {
+any_actor announce_api_vip(caf::actor_system& system, const environment_ptr& env,
+                           const directory::directory_actor& directory, const cluster_config& c) {
   if (!announces_vip(c)) return {};
   const auto vip = policies::services::parse_any_ip(c.api_listener().vip).value_or(policies::services::any_ip{});
   const auto open = [vip, c](net::lan::presence::listener heard) -> decltype(net::lan::open_presence({}, {})) {

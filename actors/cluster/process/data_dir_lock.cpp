@@ -7,8 +7,10 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
+#include <poll.h>
 #include <sstream>
 #include <sys/file.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <thread>
@@ -105,14 +107,31 @@ std::optional<pid_t> running_in(const std::string& data_dir) {
     return holder_in_lock_table(status);
   if (!lock) throw unknown(errno);
   // A starting node writes its process ID just after it takes the lock.
-  for (int attempt = 0; attempt < 25; ++attempt) {
-    if (flock(lock.number(), LOCK_SH | LOCK_NB) == 0) return std::nullopt;
+  std::optional<pid_t> pid;
+  const auto is_known = [&] {
+    if (flock(lock.number(), LOCK_SH | LOCK_NB) == 0) return true;
     if (errno != EWOULDBLOCK) throw unknown(errno);
-    if (const auto pid = pid_in_lock(lock.number())) return pid;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
+    pid = pid_in_lock(lock.number());
+    return pid.has_value();
+  };
+  if (await_lock_file(file, std::chrono::milliseconds(500), is_known)) return pid;
   throw command_error(
       fmt::format("a node is running, but {} does not contain its process ID; find the process with 'lslocks'", file));
+}
+
+bool await_lock_file(const std::string& file, std::chrono::milliseconds timeout, const std::function<bool()>& is_done) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  while (!is_done()) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (left.count() <= 0) return false;
+    const net::process::fd changes(::inotify_init1(IN_CLOEXEC));
+    const int watch = ::inotify_add_watch(changes.number(), file.c_str(), IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE);
+    if (watch < 0 && errno == ENOENT) continue;
+    if (is_done()) break; // The change came before the watch.
+    pollfd event{changes.number(), POLLIN, 0};
+    ::poll(&event, 1, static_cast<int>(left.count()));
+  }
+  return true;
 }
 
 } // namespace troupe::actors::cluster

@@ -1,6 +1,8 @@
 #pragma once
 #include "net/process/fd.hpp"
 #include "policies/text/error.hpp"
+#include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <sys/types.h>
@@ -21,5 +23,8 @@ private:
 
 /// Returns the process that holds the lock of a data directory, if any.
 [[nodiscard]] std::optional<pid_t> running_in(const std::string& data_dir);
+
+/// Calls `is_done` now, after each change or removal of `file`, and at the timeout. Returns whether it became true.
+bool await_lock_file(const std::string& file, std::chrono::milliseconds timeout, const std::function<bool()>& is_done);
 
 } // namespace troupe::actors::cluster

@@ -7,7 +7,7 @@ namespace troupe::actors::cluster {
 /// Blocks until the response has arrived.
 [[nodiscard]] error_or<cluster_response> call_registrar(const cluster_request& request);
 
-/// Sends the request on a helper thread of `caller`. If that is null, it blocks the calling thread instead.
+/// Suspends the task until the response has arrived. If `caller` is null, it blocks the thread instead.
 task<error_or<cluster_response>> send_over_https(actor_core* caller, cluster_request request);
 
 } // namespace troupe::actors::cluster

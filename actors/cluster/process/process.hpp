@@ -6,8 +6,11 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/servers.hpp"
+#include "actors/cluster/process/systemd.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/text/error.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include <future>
 
 namespace troupe::actors::cluster {
 
@@ -30,11 +33,12 @@ struct process_options {
 /// Returns the URL at which this host reaches its own API server.
 [[nodiscard]] std::string local_api_url(const cluster_config& config);
 
-/// The listeners of a node, and the root supervisor of its actors.
+struct process_resources;
+
+/// The listeners of a node, and the root supervisor of its actors. Only the main thread uses it.
 class cluster_process {
 public:
-  [[nodiscard]] static error_or<std::unique_ptr<cluster_process>> start(prepared_node node,
-                                                                                         process_options options);
+  [[nodiscard]] static error_or<std::unique_ptr<cluster_process>> start(prepared_node node, process_options options);
   ~cluster_process();
 
   /// Returns the configuration with the ports that were opened.
@@ -45,20 +49,29 @@ public:
   /// unless `on_timeout` replaces it.
   void stop(const std::function<void()>& on_timeout = {});
   /// Whether the root supervisor has exited.
-  [[nodiscard]] bool failed() const noexcept;
+  [[nodiscard]] bool failed() const;
   /// Describes the damage to the store and its fix, if that is why the node has failed.
   [[nodiscard]] std::string failure_text(const std::string& otherwise) const;
   /// Whether the node has used its saved state, because the control plane was unreachable at its start.
-  [[nodiscard]] bool started_offline() const noexcept;
+  [[nodiscard]] bool started_offline() const;
   /// Describes the other nodes that this one waits for, if any. Blocks for a moment.
   [[nodiscard]] std::string awaited() const;
   /// Whether this process's node can run pods. Blocks for a moment.
   [[nodiscard]] node_readiness readiness() const;
 
 private:
-  struct impl;
-  explicit cluster_process(std::unique_ptr<impl> i);
-  std::unique_ptr<impl> impl_;
+  cluster_process(prepared_node node, process_options options);
+
+  // If the start fails, the handles must be destroyed before the system, which waits for its actors.
+  std::unique_ptr<caf::actor_system_config> system_config_;
+  std::unique_ptr<caf::actor_system> system_;
+  std::unique_ptr<caf::scoped_actor> main_thread_; ///< Owns `problems_`
+  health::reporter problems_;
+  std::unique_ptr<process_resources> resources_;
+  directory::directory_actor directory_;
+  caf::actor root_;
+  std::future<void> root_exited_;
+  std::optional<systemd_watchdog> watchdog_;
 };
 
 } // namespace troupe::actors::cluster

@@ -100,8 +100,8 @@ serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<a
     if (pages && pages(r, to)) return;
     entry->accept(std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)}));
   });
-  if (!server && server.error().ends_with("Address already in use"))
-    return tl::make_unexpected(server.error() + "; choose another port with --api-port");
+  if (!server && server.error().code() == error_code::in_use)
+    return failure(error_code::in_use, server.error().message() + "; choose another port with --api-port");
   return server;
 }
 
@@ -186,20 +186,19 @@ supervisor::child_spec kubelet_port_child(const cluster_config& config, const en
                                           const directory::directory_actor& directory,
                                           const std::shared_ptr<kubelet_port::entrance>& entry) {
   return {.name = "kubelet_port", .make = [=, node = config.node_name](caf::event_based_actor* parent) {
-            auto made =
-                caf::actor(parent->spawn(kubelet_port::port, env, directory, kubelet_port::port_config{.node = node}));
+            auto made = parent->spawn(kubelet_port::port, env, directory, kubelet_port::port_config{.node = node});
             entry->lead_to(made);
             return made;
           }};
 }
 
-std::string etcd_refusal(const cluster_config& config) {
+error_or<> check_etcd_flag(const cluster_config& config) {
   const auto& address = config.options.get<store::etcd_options>().listen;
   if (address.empty()) return {};
-  if (auto where = etcd::parse_endpoint(address); !where) return "--etcd-listen: " + where.error();
+  if (auto where = etcd::parse_endpoint(address); !where) return failure("--etcd-listen", where.error());
   if (config.components().has_all(policies::cluster::trusted_components)) return {};
-  if (config.control_plane) return "--etcd-listen: the etcd API needs both store and apiserver on this host";
-  return "--etcd-listen: only control-plane nodes run the store; use the flag on one of them";
+  if (config.control_plane) return failure("--etcd-listen: the etcd API needs both store and apiserver on this host");
+  return failure("--etcd-listen: only control-plane nodes run the store; use the flag on one of them");
 }
 
 error_or<std::unique_ptr<net::etcd::server>>
@@ -236,9 +235,7 @@ supervisor::child_spec etcd_pool(const cluster_config& config, const environment
     const auto is_full = [](const auto& each) { return each.level >= policies::capacity::pressure::full; };
     return restrictions && std::ranges::any_of(*restrictions, is_full);
   });
-  return {.name = "etcd", .make = [=](caf::event_based_actor* parent) {
-            return caf::actor(parent->spawn(etcd::etcd_pool, env, directory, entry, c));
-          }};
+  return supervisor::child_of("etcd", etcd::etcd_pool, env, directory, entry, c);
 }
 
 supervisor::child_spec beacon_of(const cluster_config& config, const environment_ptr& env,
@@ -260,13 +257,10 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
       s->publish(std::move(addresses));
     };
   };
-  return {.name = "beacon",
-          .make =
-              [=](caf::event_based_actor* parent) {
-                return caf::actor(
-                    parent->spawn(join::beacon, env, directory, c, net::certificates::system_random(), start));
-              },
-          .restart_on = authority_pem.changes()};
+  auto child =
+      supervisor::child_of("beacon", join::beacon, env, directory, c, net::certificates::system_random(), start);
+  child.restart_on = authority_pem.changes();
+  return child;
 }
 
 } // namespace troupe::actors::cluster

@@ -45,8 +45,8 @@ void record_node_certificate(const net::certificates::credential& node);
                                                         const directory::directory_actor& directory,
                                                         const std::shared_ptr<kubelet_port::entrance>& entry);
 
-/// Returns the reason why this node cannot apply --etcd-listen, or an empty string.
-[[nodiscard]] std::string etcd_refusal(const cluster_config& config);
+/// Fails if this node cannot apply --etcd-listen.
+[[nodiscard]] error_or<> check_etcd_flag(const cluster_config& config);
 
 /// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
 [[nodiscard]] error_or<std::unique_ptr<net::etcd::server>>

@@ -63,12 +63,15 @@ error_or<> chaos_state::begin(const chaos_rules::order& what, const std::string&
   if (what.what == fault_kind::container_kill) return {};
   under_way.emplace(number, fault{what, by, now(self) + time + (late ? config.farewell : milliseconds(0))});
   if (late) {
-    self->delayed_send(self, config.farewell, start_atom::value, number);
+    self->after("begin_fault", config.farewell, [this, number] {
+      begin_late(number);
+      reconcile();
+    });
     return {};
   }
   if (what.what == fault_kind::slow_actor) slow_actors(what, milliseconds(what.amount_ms));
   adjust();
-  self->delayed_send(self, time, stop_atom::value, number);
+  end_after(time, number);
   return {};
 }
 
@@ -81,7 +84,7 @@ void chaos_state::begin_late(std::uint64_t number) {
   if (chaos_rules::of_ways(what.what)) {
     const auto percent = what.what == fault_kind::loss ? what.percent : 100;
     auto cut = config.how.cut(number, what.addresses, what.what != fault_kind::one_way, time, percent);
-    if (cut) return self->delayed_send(self, time, stop_atom::value, number);
+    if (cut) return end_after(time, number);
     spdlog::error("chaos: not_cut why=\"{}\"", cut.error());
   } else if (auto held = config.how.hold(time); !held) {
     spdlog::error("chaos: not_paused why=\"{}\"", held.error());
@@ -103,7 +106,7 @@ json::object chaos_state::begin_on_app(const json::object& question, const std::
 error_or<> chaos_state::begin_entry(const app_faults::entry& entry) {
   auto begun = on_apps.begin(++last, entry, config.how, *config.where->api);
   if (on_apps.active().contains(last))
-    self->delayed_send(self, milliseconds(entry.order.for_ms), stop_atom::value, last);
+    end_after(milliseconds(entry.order.for_ms), last);
   return begun;
 }
 
@@ -124,7 +127,7 @@ void chaos_state::reconcile() {
     problems.clear("FaultNotUndone");
   } else {
     problems.raise({"FaultNotUndone", {}, undone.error(), "Delete the pod that the file names."});
-    if (!std::exchange(retry_scheduled, true)) self->delayed_send(self, std::chrono::seconds(10), tick_atom::value);
+    retry_undo.start(std::chrono::seconds(10));
   }
   std::map<std::string, std::string> active;
   const auto add = [&](const std::string& subject, const std::string& text, const std::string& user) {
@@ -155,6 +158,13 @@ void chaos_state::end(std::uint64_t number) {
   if (what.what == fault_kind::slow_actor) slow_actors(what, milliseconds(0));
   adjust();
   spdlog::warn("chaos: ends fault=\"{}\"", chaos_rules::describe(what));
+}
+
+void chaos_state::end_after(milliseconds delay, std::uint64_t number) {
+  self->after("end_fault", delay, [this, number] {
+    end(number);
+    reconcile();
+  });
 }
 
 void chaos_state::heal() {
@@ -205,19 +215,7 @@ chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr
             self->state.reconcile();
             return json::serialize(response);
           },
-          [=](make_atom, const std::string& pod) { return self->state.begin_on_new_pod(api::parse_or_empty(pod)); },
-          [=](tick_atom) {
-            self->state.retry_scheduled = false;
-            self->state.reconcile();
-          },
-          [=](start_atom, std::uint64_t number) {
-            self->state.begin_late(number);
-            self->state.reconcile();
-          },
-          [=](stop_atom, std::uint64_t number) {
-            self->state.end(number);
-            self->state.reconcile();
-          }};
+          [=](make_atom, const std::string& pod) { return self->state.begin_on_new_pod(api::parse_or_empty(pod)); }};
 }
 
 } // namespace troupe::actors::chaos

@@ -24,7 +24,7 @@ struct chaos_config {
 struct chaos_state {
   static inline const char* name = "chaos";
   using self_pointer = stateful<chaos_state, chaos_actor::base>*;
-  explicit chaos_state(self_pointer s) : self(s) {}
+  explicit chaos_state(self_pointer s) : self(s), retry_undo(s->core(), "retry_undo", [this] { reconcile(); }) {}
   ~chaos_state() { heal(); } ///< Nothing that it has begun outlives it.
 
   [[nodiscard]] api::json::object answer(const api::json::object& question);
@@ -51,9 +51,10 @@ struct chaos_state {
   std::uint64_t last = 0;
   health::reporter problems;
   std::map<std::string, std::string> reported; ///< The causes of FaultInjected, by subject
-  bool retry_scheduled = false;
+  actor_timer retry_undo;
 
 private:
+  void end_after(std::chrono::milliseconds delay, std::uint64_t number);
   [[nodiscard]] error_or<> begin_entry(const app_faults::entry& entry);
   [[nodiscard]] api::json::object begin_on_app(const api::json::object& question, const std::string& by);
   /// Makes disk and clock as wrong as the faults that are under way want.

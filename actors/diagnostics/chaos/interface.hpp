@@ -13,13 +13,7 @@ using chaos_actor = caf::typed_actor<
   /// Never fails: what is wrong stands in "error".
   caf::replies_to<call_atom, std::string>::with<std::string>,
   /// See `kubelet::sandbox_hook_actor`.
-  caf::replies_to<make_atom, std::string>::with<std::string>,
-  /// Its own timer: retries the faults that could not be undone.
-  caf::reacts_to<tick_atom>,
-  /// Its own timer: a fault after which it can't answer begins now.
-  caf::reacts_to<start_atom, std::uint64_t>,
-  /// Its own timer: the time of a fault is up.
-  caf::reacts_to<stop_atom, std::uint64_t>>;
+  caf::replies_to<make_atom, std::string>::with<std::string>>;
 
 class client : public basic_client<chaos_actor> {
 public:

@@ -70,6 +70,16 @@ shared<streams::request> log_request_for(const inspection::node_query& query) {
   return share(std::move(out));
 }
 
+using log_tail_actor = caf::typed_actor<
+    /// Opens the session, and responds with the lines.
+    caf::replies_to<read_atom>::with<std::string>,
+    /// From the session: a part of the log.
+    caf::reacts_to<data_atom, streams::channel, std::string>,
+    /// From the session: a channel has ended.
+    caf::reacts_to<close_atom, streams::channel>,
+    /// From the session: credit for input, which a log does not have.
+    caf::reacts_to<credit_atom, std::uint32_t>>;
+
 struct log_tail_state {
   static inline const char* name = "log_tail";
   std::string received;
@@ -86,8 +96,9 @@ task<> open_log_session(log_tail_state& state, kubelet::kubelet_client node, sha
 }
 
 /// The client's end of one log session. It responds with the lines or an error, and exits.
-caf::behavior log_tail(stateful<log_tail_state>* self, const kubelet::kubelet_actor& source,
-                       const shared<streams::request>& wanted, caf::timespan timeout) {
+log_tail_actor::behavior_type log_tail(stateful<log_tail_state, log_tail_actor::base>* self,
+                                       const kubelet::kubelet_actor& source, const shared<streams::request>& wanted,
+                                       caf::timespan timeout) {
   return {[=](read_atom) -> caf::result<std::string> {
             auto promise = self->make_promise<std::string>();
             self->state.finish = [self, promise](const caf::error& error) {
@@ -100,7 +111,7 @@ caf::behavior log_tail(stateful<log_tail_state>* self, const kubelet::kubelet_ac
             };
             const kubelet::kubelet_client node(self->core(), source, timeout);
             start_task(open_log_session(self->state, node, wanted));
-            self->delayed_send(self, timeout, tick_atom::value);
+            self->after("timeout", timeout, [self] { self->state.finish(caf::make_error(caf::sec::request_timeout)); });
             return promise;
           },
           [self](data_atom, streams::channel, const std::string& bytes) {
@@ -109,7 +120,6 @@ caf::behavior log_tail(stateful<log_tail_state>* self, const kubelet::kubelet_ac
           [self](close_atom, streams::channel which) {
             if (which == streams::channel::status) self->state.finish(caf::error());
           },
-          [self](tick_atom) { self->state.finish(caf::make_error(caf::sec::request_timeout)); },
           [](credit_atom, std::uint32_t) {}};
 }
 
@@ -232,7 +242,7 @@ task<inspection::node_response> caller_reads::read_kubelet(const inspection::nod
   }
   caf::local_actor* parent = self;
   const auto reader = parent->spawn(log_tail, source, log_request_for(query), timeout);
-  const auto lines = co_await self->request(reader, 2 * timeout, read_atom::value).as<std::string>();
+  const auto lines = co_await self->request(reader, 2 * timeout, read_atom::value);
   json::object out;
   out["text"] = lines;
   co_return out;

@@ -44,12 +44,17 @@ json::object set_log_level(const std::string& level, const std::string& by) {
   return done_result(fmt::format("log level set to {} (was {})", level, before));
 }
 
+using upgrade_job_actor = caf::typed_actor<
+    /// Runs the job, and responds with its result as JSON.
+    caf::replies_to<call_atom>::with<std::string>>;
+
 struct upgrade_job_state {
   static inline const char* name = "upgrade";
 };
 
 /// Handles one request on its own thread, and exits.
-caf::behavior upgrade_job(stateful<upgrade_job_state>* self, const std::function<json::object()>& job) {
+upgrade_job_actor::behavior_type upgrade_job(stateful<upgrade_job_state, upgrade_job_actor::base>* self,
+                                             const std::function<json::object()>& job) {
   return {[=](call_atom) {
     auto response = json::serialize(job());
     self->quit();
@@ -219,8 +224,7 @@ task<json::object> inspector_state::run_upgrade_job(const json::object& request)
   if (!config_.upgrade) co_return error_result("this node cannot be upgraded");
   const std::function<json::object()> job = std::bind_front(config_.upgrade, request);
   const auto worker = spawn_blocking(*self_, *config_.env, upgrade_job, job);
-  const auto result =
-      co_await self_->request(worker, config_.upgrade_timeout, call_atom::value).as<std::string>().or_error();
+  const auto result = co_await self_->request(worker, config_.upgrade_timeout, call_atom::value).or_error();
   if (!result) co_return error_result(text_of(result.error()));
   auto out = json::parse(*result).as_object();
   out.emplace("node", config_.node_id);
@@ -246,7 +250,7 @@ json::array inspector_state::steps_of(const json::object& question) const {
 
 void inspector_state::note_load() {
   history_.add(moment_of(self_), config_.read_load());
-  self_->delayed_send(self_, history_.pause(), tick_atom::value);
+  self_->after("read_load", history_.pause(), [this] { note_load(); });
 }
 
 api::json::object inspector_state::history_of(const api::json::object& question) const {
@@ -285,8 +289,6 @@ inspector_actor::behavior_type inspector_state::start(const directory::directory
         return self_->respond_with(serve_peer(parse_object(question).value_or(json::object())));
       },
       [this, needs](nodes_atom, const shared<node_list>& all) { peers_.update(*all, config_, needs); },
-      [this](tick_atom, const std::string& session, std::uint64_t polls) { tracer_.expire(session, polls); },
-      [this](tick_atom) { note_load(); },
       [this](offer_atom, const std::string& role, const caf::strong_actor_ptr& provider) {
         local_.role_changed(role, provider);
       },

@@ -11,6 +11,7 @@
 #include "actors/store/interface/sync_board.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/metrics/interface/history.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <map>
@@ -95,8 +96,7 @@ public:
   task<json::object> restart_actor(std::uint64_t id, std::string by) const;
   json::object pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by) const;
   json::object resume_actor(std::uint64_t id, const std::string& by) const;
-  /// Returns why the actor must not be paused, or an empty string.
-  [[nodiscard]] std::string pause_obstacle(std::uint64_t id) const;
+  [[nodiscard]] error_or<> check_pausable(std::uint64_t id) const;
 
 private:
   /// Returns this node's own member of the shard, or null. The directory may resolve the role to another node's.

@@ -45,10 +45,6 @@ using inspector_actor = apiserver::extension_actor::extend<
     caf::replies_to<call_atom, std::string>::with<std::string>,
     /// From the membership: who belongs to the cluster.
     caf::reacts_to<nodes_atom, shared<node_list>>,
-    /// Its own timer: whether anybody has asked for that trace since.
-    caf::reacts_to<tick_atom, std::string, std::uint64_t>,
-    /// Its own timer: the next reading of the load.
-    caf::reacts_to<tick_atom>,
     /// From the directory: a role of this process.
     caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>>;
 

@@ -294,19 +294,19 @@ task<json::object> local_actors::restart_actor(std::uint64_t id, std::string by)
       fmt::format("{} (actor {}) is restarting, together with the actors that depend on it", label, id));
 }
 
-std::string local_actors::pause_obstacle(std::uint64_t id) const {
-  if (!living_actor(self_, id)) return fmt::format("no actor {} runs on that node", id);
+error_or<> local_actors::check_pausable(std::uint64_t id) const {
+  if (!living_actor(self_, id)) return failure(fmt::format("no actor {} runs on that node", id));
   auto kind = kind_of(id);
   bool needed = std::find(std::begin(needed_by_others), std::end(needed_by_others), kind) != std::end(needed_by_others);
   if (!needed) return {};
-  return fmt::format("actor {} is a {}: it is needed to resume actors, so it cannot be paused", id, kind);
+  return failure(fmt::format("actor {} is a {}: it is needed to resume actors, so it cannot be paused", id, kind));
 }
 
 json::object local_actors::pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by) const {
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(lease).count();
   auto target = living_actor(self_, id);
   std::string kind = kind_of(id);
-  if (auto why = pause_obstacle(id); !why.empty()) return error_result(why);
+  if (const auto allowed = check_pausable(id); !allowed) return error_result(allowed.error().message());
   if (seconds < 1 || seconds > hold_seconds_max)
     return error_result(fmt::format("a pause must last 1 to {} seconds", hold_seconds_max));
   if (!actors::pause(target, lease)) return error_result(fmt::format("actor {} has exited", id));

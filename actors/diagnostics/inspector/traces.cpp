@@ -136,7 +136,8 @@ json::object message_tracer::trace(const json::object& question) {
   } else if (!filter.every_actor) {
     aim_trace(t->second.number, std::move(filter)); // Actors of a role come and go.
   }
-  self_->delayed_send(self_, config_.trace_lease, tick_atom::value, session, ++t->second.polls);
+  const auto polls = ++t->second.polls;
+  self_->after("expire_trace", config_.trace_lease, [this, session, polls] { expire(session, polls); });
   auto found = take_trace(t->second.number);
   add_messages(found.messages, out);
   out["dropped"] = found.dropped;
@@ -160,7 +161,7 @@ void message_tracer::add_messages(const std::vector<traced_message>& found, json
 
 json::object message_tracer::drain_actor(std::uint64_t id, bool end, const std::string& by) const {
   json::object out;
-  if (auto why = local_.pause_obstacle(id); !why.empty()) return error_result(why);
+  if (const auto allowed = local_.check_pausable(id); !allowed) return error_result(allowed.error().message());
   auto target = living_actor(self_, id);
   if (end) {
     (void)wake(target);

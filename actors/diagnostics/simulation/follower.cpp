@@ -7,16 +7,20 @@ namespace troupe::actors::simulation {
 
 namespace {
 
-constexpr auto look_interval = caf::timespan{std::chrono::milliseconds(200)};
-constexpr auto answer_limit = caf::timespan{std::chrono::seconds(5)};
-constexpr std::uint32_t credit = 8;
+constexpr auto follower_interval = caf::timespan{std::chrono::milliseconds(200)};
+constexpr auto follower_timeout = caf::timespan{std::chrono::seconds(5)};
+constexpr std::uint32_t follower_credit = 8;
+
+using follower_actor = caf::typed_actor<
+  /// The next events of its watch.
+  caf::reacts_to<event_atom, shared<watch_cache::event_batch>>>;
 
 struct follower_state {
   static inline const char* name = "follower";
-  using self_pointer = stateful<follower_state>*;
+  using self_pointer = stateful<follower_state, follower_actor::base>*;
   explicit follower_state(self_pointer s) : self(s) {}
 
-  watch_cache::client cache_client() const { return {self->core(), cache, answer_limit}; }
+  watch_cache::client cache_client() const { return {self->core(), cache, follower_timeout}; }
   void go_on() {
     if (!asking && !open && cache) start_task(list_and_watch());
   }
@@ -35,7 +39,7 @@ struct follower_state {
     watch_cache::watch_query query;
     query.id = ++watch;
     query.after = after;
-    query.credit = credit;
+    query.credit = follower_credit;
     asking = true;
     const auto request = share(std::move(query));
     const auto opened = co_await cache_client().watch(request).or_error();
@@ -58,7 +62,7 @@ struct follower_state {
       if (cache) cache_client().cancel(watch);
       return self->quit();
     }
-    self->delayed_send(self, look_interval, tick_atom::value);
+    self->after("poll", follower_interval, [this] { look(); });
     go_on();
   }
 
@@ -70,8 +74,9 @@ struct follower_state {
   bool asking = false, open = false;
 };
 
-caf::behavior follower(follower_state::self_pointer self, directory::directory_actor directory, std::string type,
-                       std::int64_t after, std::weak_ptr<const follower_listener> listener) {
+follower_actor::behavior_type follower(follower_state::self_pointer self, directory::directory_actor directory,
+                                       std::string type, std::int64_t after,
+                                       std::weak_ptr<const follower_listener> listener) {
   auto& s = self->state;
   s.after = after;
   s.listener = std::move(listener);
@@ -80,9 +85,8 @@ caf::behavior follower(follower_state::self_pointer self, directory::directory_a
     ++s.watch;
     s.go_on();
   });
-  self->send(self, tick_atom::value);
-  return {[=](event_atom, const shared<watch_cache::event_batch>& b) { self->state.events(*b); },
-          [=](tick_atom) { self->state.look(); }};
+  self->defer("poll", [&s] { s.look(); });
+  return {[=](event_atom, const shared<watch_cache::event_batch>& b) { self->state.events(*b); }};
 }
 
 } // namespace

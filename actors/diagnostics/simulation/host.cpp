@@ -40,11 +40,12 @@ struct client_state : caller_state<apiserver::reply> {
   static inline const char* name = "client";
 };
 
-caf::behavior client(stateful<client_state>* self, directory::directory_actor directory, shared<apiserver::call> what,
-                     caf::timespan limit, std::function<void(const apiserver::reply*)> done) {
+task_actor::behavior_type client(stateful<client_state, task_actor::base>* self, directory::directory_actor directory,
+                                 shared<apiserver::call> what, caf::timespan limit,
+                                 std::function<void(const apiserver::reply*)> done) {
   self->state.done = std::move(done);
   start_task(self->state.call(self->core(), directory, roles::api_server, &apiserver::client::execute, what, limit));
-  return {[](tick_atom) {}};
+  return no_messages();
 }
 
 struct starter_state {
@@ -109,9 +110,9 @@ host::host(network& wires, machine& hardware, host_config config)
 
 void host::start(std::string token) {
   started_ = true;
-  system_->spawn([this, token = std::move(token)](stateful<starter_state>* self) -> caf::behavior {
+  system_->spawn([this, token = std::move(token)](stateful<starter_state, task_actor::base>* self) {
     start_task(run_start(self->core(), token));
-    return {[](tick_atom) {}};
+    return no_messages();
   });
 }
 
@@ -176,15 +177,12 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
   parts.authority_pem = node_->loaded->authority_pem();
   if (runs(cluster::component::apiserver)) parts.api = api_parts();
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
-  const auto set_serving = [this] {
-    if (!control_->serving.exchange(true)) actors::notify(control_->lifecycle.get(), changed_atom::value);
-  };
-  parts.offline = {machine_.offline_state, set_serving};
-  parts.ready = [this, set_serving] {
+  parts.offline = {machine_.offline_state, [this] { control_->set_serving(); }};
+  parts.ready = [this] {
     ready_ = true;
-    set_serving();
+    control_->set_serving();
   };
-  parts.restart = [this](const node_list&) { control_->placement_needs_restart = true; };
+  parts.restart = [this](const node_list&) { control_->set_reassigned(); };
   const cluster::lifecycle_parts lifecycle{env_, node_};
   supervisor::supervisor_config top{"cluster", {cluster::links_child(lifecycle, transport_, nullptr)}};
   add_children(top.children, cluster::assemble(config, std::move(parts)));

@@ -16,47 +16,59 @@ using policies::cluster::placement;
 
 constexpr caf::timespan poll_interval = std::chrono::milliseconds(200), timeout = std::chrono::milliseconds(1'200);
 
+using placement_observer_actor = caf::typed_actor<
+    /// New node records.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 struct placement_observer_state {
   static inline const char* name = "placement_observer";
-  cluster::placement_actor placement;
+  using self_pointer = stateful<placement_observer_state, placement_observer_actor::base>*;
+  explicit placement_observer_state(self_pointer s) : self(s), timer(s->core(), "poll", [this] { poll(); }) {}
+
+  void schedule_poll() {
+    if (wanted > applied) timer.start(poll_interval);
+  }
+  void poll() {
+    if (!provider) return;
+    cluster::placement_client(self->core(), provider, timeout)
+        .status()
+        .then(
+            [this](std::uint64_t generation, const std::string& components) {
+              applied = generation;
+              report({policies::cluster::known_components(components), {}, generation});
+              schedule_poll();
+            },
+            [this](const caf::error&) { schedule_poll(); });
+  }
+
+  self_pointer self;
+  actor_timer timer;
+  cluster::placement_actor provider;
+  std::function<void(const placement&)> report;
   std::uint64_t applied = 0, wanted = 0;
-  bool polling = false;
 };
 
-caf::behavior placement_observer(stateful<placement_observer_state>* self, const directory::directory_actor& directory,
-                                 std::uint64_t node, const std::function<void(const placement&)>& applied) {
-  const auto poll = [=] {
-    if (self->state.wanted <= self->state.applied) return;
-    if (!std::exchange(self->state.polling, true)) self->delayed_send(self, poll_interval, tick_atom::value);
-  };
+placement_observer_actor::behavior_type placement_observer(placement_observer_state::self_pointer self,
+                                                           const directory::directory_actor& directory,
+                                                           std::uint64_t node,
+                                                           const std::function<void(const placement&)>& applied) {
+  auto& s = self->state;
+  s.report = applied;
   const dependencies needs(self, directory);
   needs.subscribe(roles::saved_roster);
-  needs.bind(roles::placement_of(node), self->state.placement, poll);
-  return {[=](nodes_atom, const shared<node_list>& nodes) {
-            const auto own = std::ranges::find(*nodes, node, &node_record::id);
-            if (own != nodes->end()) self->state.wanted = own->placed.value_or(placement{}).generation;
-            poll();
-          },
-          [=](tick_atom) {
-            self->state.polling = false;
-            if (!self->state.placement) return;
-            cluster::placement_client(self->core(), self->state.placement, timeout)
-                .status()
-                .then(
-                    [=](std::uint64_t generation, const std::string& components) {
-                      self->state.applied = generation;
-                      applied({policies::cluster::known_components(components), {}, generation});
-                      poll();
-                    },
-                    [=](const caf::error&) { poll(); });
-          }};
+  needs.bind(roles::placement_of(node), s.provider, [&s] { s.schedule_poll(); });
+  return {[&s, node](nodes_atom, const shared<node_list>& nodes) {
+    const auto own = std::ranges::find(*nodes, node, &node_record::id);
+    if (own != nodes->end()) s.wanted = own->placed.value_or(placement{}).generation;
+    s.schedule_poll();
+  }};
 }
 
 struct hand_over_state {
   static inline const char* name = "hand_over";
 };
 
-task<> resign(stateful<hand_over_state>* self, directory::client directory, std::uint64_t node,
+task<> resign(stateful<hand_over_state, task_actor::base>* self, directory::client directory, std::uint64_t node,
               std::function<void()> done) {
   try {
     const auto provider = co_await directory.find(roles::store_member(0, node));
@@ -71,10 +83,11 @@ task<> resign(stateful<hand_over_state>* self, directory::client directory, std:
   self->quit();
 }
 
-caf::behavior transfer_leadership(stateful<hand_over_state>* self, const directory::directory_actor& directory,
-                                  std::uint64_t node, const std::function<void()>& done) {
+task_actor::behavior_type transfer_leadership(stateful<hand_over_state, task_actor::base>* self,
+                                              const directory::directory_actor& directory, std::uint64_t node,
+                                              const std::function<void()>& done) {
   start_task(resign(self, {self->core(), directory, timeout}, node, done));
-  return {[](tick_atom) {}};
+  return no_messages();
 }
 
 } // namespace

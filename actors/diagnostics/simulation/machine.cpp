@@ -9,29 +9,36 @@ namespace troupe::actors::simulation {
 
 namespace {
 
+using https_call_actor = caf::typed_actor<
+    /// Sends the request. Responds when the call has ended, or at its timeout.
+    caf::replies_to<call_atom>::with<bool>,
+    /// From the network: the call has ended.
+    caf::reacts_to<close_atom>>;
+
 struct https_call_state {
   static inline const char* name = "https_call";
   std::optional<response_promise<bool>> promise;
 };
 
-/// Responds when the network reports the end of the call, or at its timeout.
-caf::behavior https_call(stateful<https_call_state>* self, caf::timespan timeout,
-                         const std::function<void(const weak_handle<>&)>& send) {
+https_call_actor::behavior_type https_call(stateful<https_call_state, https_call_actor::base>* self,
+                                           caf::timespan timeout,
+                                           const std::function<void(const weak_handle<https_call_actor>&)>& send) {
+  const auto finish = [self] {
+    self->state.promise.value().deliver(true);
+    self->quit();
+  };
   return {[=](call_atom) -> caf::result<bool> {
-            self->delayed_send(self, timeout, close_atom::value);
-            send(caf::actor(self));
+            self->after("timeout", timeout, finish);
+            send(https_call_actor(self));
             return self->state.promise.emplace(self->make_promise<bool>());
           },
-          [=](close_atom) {
-            self->state.promise.value().deliver(true);
-            self->quit();
-          }};
+          [finish](close_atom) { finish(); }};
 }
 
-task<error_or<cluster_response>> result_of(actor_core& caller, caf::actor call,
-                                        std::shared_ptr<error_or<cluster_response>> result) {
+task<error_or<cluster_response>> result_of(actor_core& caller, https_call_actor call,
+                                           std::shared_ptr<error_or<cluster_response>> result) {
   constexpr caf::timespan timeout = std::chrono::hours(1);
-  co_await send_request(caller, call, timeout, call_atom::value).as<bool>();
+  co_await send_request(caller, call, timeout, call_atom::value);
   co_return *result;
 }
 
@@ -53,7 +60,7 @@ public:
   guarded_clock* clock() override { return &clock_; }
   task<error_or<cluster_response>> send(actor_core* caller, cluster::cluster_request request) override {
     const auto result = std::make_shared<error_or<cluster_response>>(tl::unexpect, "timed out");
-    const std::function begin = [this, request, result](const weak_handle<>& call) {
+    const std::function begin = [this, request, result](const weak_handle<https_call_actor>& call) {
       wires_.call(port_, request, [call, result](const error_or<cluster_response>& received) {
         *result = received;
         call.notify(close_atom::value);

@@ -1,5 +1,6 @@
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <caf/io/scribe.hpp>
 
@@ -81,10 +82,8 @@ network::moment network::sent_again(std::uint64_t from, std::uint64_t to, moment
   auto bad = bad_.find({from, to});
   if (bad == bad_.end()) return sum;
   const auto percent = static_cast<std::uint32_t>(std::min(bad->second, lost_percent_max));
-  for (int n = 0; n < tries_max && chance_.percent(percent); ++n) {
-    sum += timeout;
-    timeout = std::min(timeout * 2, resend_max);
-  }
+  for (int n = 0; n < tries_max && chance_.percent(percent); ++n)
+    sum += policies::queueing::backoff_delay(timeout, resend_max, n);
   return sum;
 }
 

@@ -14,9 +14,13 @@ constexpr auto look_interval = caf::timespan{std::chrono::milliseconds(100)};
 constexpr auto answer_limit = caf::timespan{std::chrono::seconds(2)};
 constexpr std::uint32_t credit = 8; ///< few, so that a slow one falls behind and reads pages of the history
 
+using observer_actor = caf::typed_actor<
+  /// The next events of its watch.
+  caf::reacts_to<event_atom, shared<store::event_batch>>>;
+
 struct observer_state {
   static inline const char* name = "observer";
-  using self_pointer = stateful<observer_state>*;
+  using self_pointer = stateful<observer_state, observer_actor::base>*;
   explicit observer_state(self_pointer s) : self(s) {}
 
   store::client store_client() const { return {self->core(), member, answer_limit}; }
@@ -57,7 +61,7 @@ struct observer_state {
     next = s.compact_revision + 1;
   }
   void look() {
-    self->delayed_send(self, look_interval, tick_atom::value);
+    self->after("poll", look_interval, [this] { look(); });
     if (!member) return;
     if (std::exchange(again, false)) follow();
     store_client().status().then([this](const store::store_status& s) { told(s); }, [](caf::error&) {});
@@ -72,8 +76,9 @@ struct observer_state {
   credit_portions taken{credit / 2};
 };
 
-caf::behavior observer(observer_state::self_pointer self, directory::directory_actor directory, std::uint64_t node,
-                       store::mvcc::revision from, std::shared_ptr<const observer_listener> listener) {
+observer_actor::behavior_type observer(observer_state::self_pointer self, directory::directory_actor directory,
+                                       std::uint64_t node, store::mvcc::revision from,
+                                       std::shared_ptr<const observer_listener> listener) {
   auto& s = self->state;
   s.next = from;
   s.listener = std::move(listener);
@@ -81,9 +86,8 @@ caf::behavior observer(observer_state::self_pointer self, directory::directory_a
     ++s.watch;
     if (s.member) s.follow();
   });
-  self->send(self, tick_atom::value);
-  return {[=](event_atom, const shared<store::event_batch>& b) { self->state.events(*b); },
-          [=](tick_atom) { self->state.look(); }};
+  self->defer("poll", [&s] { s.look(); });
+  return {[=](event_atom, const shared<store::event_batch>& b) { self->state.events(*b); }};
 }
 
 } // namespace

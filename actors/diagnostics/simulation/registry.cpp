@@ -9,12 +9,12 @@ struct clerk_state : caller_state<join::answer> {
   static inline const char* name = "clerk";
 };
 
-caf::behavior clerk(stateful<clerk_state>* self, const directory::directory_actor& directory,
-                    const shared<join::question>& what, caf::timespan limit,
-                    std::function<void(const join::answer*)> done) {
+task_actor::behavior_type clerk(stateful<clerk_state, task_actor::base>* self,
+                                const directory::directory_actor& directory, const shared<join::question>& what,
+                                caf::timespan limit, std::function<void(const join::answer*)> done) {
   self->state.done = std::move(done);
   start_task(self->state.call(self->core(), directory, roles::registrar, &join::registrar_client::call, what, limit));
-  return {[](tick_atom) {}};
+  return no_messages();
 }
 
 } // namespace

@@ -26,13 +26,13 @@ struct lifecycle_test : actor_fixture {
     node->loaded = std::make_shared<node_keys>(unwrap(open_pki(host.config, local_host())), host.config, env);
     node->flags = host.config;
     node->directory = own(sys.spawn(directory::directory));
-    node->process->serving = true;
+    node->process->set_serving();
     own(sys.spawn(supervisor::supervisor, supervisor::supervisor_config{"node", lifecycle_children({env, node})}));
     run();
   }
 
   void publish() {
-    actors::notify(node->process->lifecycle.get(), nodes_atom::value, share(node_list{record}));
+    actors::notify(node->process->lifecycle(), nodes_atom::value, share(node_list{record}));
     run();
     pass(3s);
   }
@@ -101,7 +101,7 @@ TEST_F(lifecycle_test, only_lasting_obstacles_are_reported) {
 }
 
 TEST_F(lifecycle_test, a_restarted_actor_follows_the_records) {
-  caf::anon_send_exit(node->process->lifecycle.get(), caf::exit_reason::kill);
+  caf::anon_send_exit(node->process->lifecycle(), caf::exit_reason::kill);
   run();
   pass(1s);
   record.place(policies::cluster::known_components("worker,scheduler"));

@@ -18,7 +18,7 @@ struct node_placement_test : testing::Test {
   [[nodiscard]] bool restarts(bool requested) const {
     auto node = running_as(config);
     node.records = records;
-    node.process->placement_needs_restart = requested;
+    node.placement_needs_restart = requested;
     return requests_restart(placement_step(), node);
   }
   [[nodiscard]] bool has_file(const std::string& name) const {

@@ -205,8 +205,7 @@ caf::behavior reader(stateful<reader_state>* self, caf::actor asked) {
                     [=](caf::error& e) { self->state.said = text_of(e); });
           },
           [=](read_atom) { return self->state.said; },
-          [=](tick_atom) { self->state.said = "ticked"; },
-          [=](run_atom) { self->delayed_send(self, 1s, tick_atom::value); }};
+          [=](run_atom) { self->after("tick", 1s, [self] { self->state.said = "ticked"; }); }};
 }
 
 struct drain_test : trace_test {
