@@ -125,7 +125,7 @@ error_or<> apply_qos(const policies::oci::limits_by_cgroup& pods, const policies
 /// Describes state that recovery cannot read, and the consequence.
 [[nodiscard]] health::problem unreadable_state(std::string subject, std::string cause);
 
-/// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is not JSON.
+/// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is damaged.
 bool read_state(const std::string& directory, sandbox_record& record);
 bool read_state(const std::string& directory, container_record& record);
 [[nodiscard]] error_or<> write_state(const std::string& directory, const sandbox_record& record);
@@ -137,11 +137,4 @@ bool read_state(const std::string& directory, container_record& record);
 /// Returns the container's termination file, or the end of its log if it failed and uses FallbackToLogsOnError.
 [[nodiscard]] std::string termination_message(const container_config& config, std::int32_t exit_code);
 
-template <class Visitor> void describe(Visitor&& v, sandbox_record& x) {
-  v("x.status, x.cgroup, x.network, x.pod_cidr, x.pause_pid, x.pause_ticks", x.status, x.cgroup, x.network, x.pod_cidr,
-    x.pause_pid, x.pause_ticks);
-}
-template <class Visitor> void describe(Visitor&& v, container_record& x) {
-  v("x.status, x.cgroup, x.stop_signal, x.start_ticks", x.status, x.cgroup, x.stop_signal, x.start_ticks);
-}
 } // namespace troupe::actors::runtime

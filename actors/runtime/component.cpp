@@ -79,8 +79,8 @@ runtime_name name_of_runtime(const process_config& host) {
 handles spawn_runtime(caf::actor_system& system, environment_ptr env, const process_config& host,
                       const std::function<void(embedded_config&)>& configure) {
   if (options_of(host).kind == runtime_kind::cri)
-    if (auto why = cri::complaint(options_of(host).endpoint); !why.empty()) {
-      spdlog::warn("runtime: not_there why=\"{}\"", why);
+    if (const auto reachable = cri::check_endpoint(options_of(host).endpoint); !reachable) {
+      spdlog::warn("runtime: not_there why=\"{}\"", reachable.error());
       return {};
     }
   const auto before = saved_endpoint(host);
@@ -115,7 +115,10 @@ handles spawn_simulated(caf::actor_system& system, const environment_ptr& env, c
 std::string runtime_problem(const process_config& host) {
   if (!runs_containers(host)) return {};
   if (const auto before = saved_endpoint(host); !before) return before.error();
-  if (options_of(host).kind == runtime_kind::cri) return cri::complaint(options_of(host).endpoint);
+  if (options_of(host).kind == runtime_kind::cri) {
+    const auto reachable = cri::check_endpoint(options_of(host).endpoint);
+    return reachable ? "" : reachable.error().message();
+  }
   for (auto& condition : probe_machine(embedded_of(host)))
     if (condition.fatal) return std::move(condition.message);
   return {};
@@ -135,7 +138,7 @@ std::string missing_network_hint(const process_config& host) {
 void end_containers(const process_config& host) {
   if (options_of(host).kind != runtime_kind::cri)
     end_containers(embedded_of(host));
-  else if (cri::complaint(options_of(host).endpoint).empty()) // The call would wait forever for a runtime that is down.
+  else if (cri::check_endpoint(options_of(host).endpoint)) // The call would wait forever for a runtime that is down.
     cri::end_containers(cri_of(host, options_of(host).endpoint));
 }
 

@@ -11,22 +11,16 @@
 
 namespace troupe::actors::runtime {
 
-using kill_atom = caf::atom_constant<caf::atom("kill")>;
+using exec_done_atom = caf::atom_constant<caf::atom("exec_done")>;
 
-/// What the embedded runtime tells itself.
+/// Adds the messages from the workers and the backend.
 using pods_actor = runtime_actor::extend<
   /// A worker has done its work.
   caf::reacts_to<done_atom, std::uint32_t, std::string, continuation>,
   /// A container or sandbox has ended, or so it seems: look.
   caf::reacts_to<exited_atom, container_id>,
-  /// Its own timer: looks after host ports.
-  caf::reacts_to<tick_atom>,
-  /// Its own timer: checks whether all workers are blocked, for example by a stalled volume.
-  caf::reacts_to<retry_atom>,
-  /// The grace period of a stop is over.
-  caf::reacts_to<kill_atom, container_id>,
   /// A command has ended.
-  caf::reacts_to<exec_atom, std::uint64_t, exec_result>>;
+  caf::reacts_to<exec_done_atom, std::uint64_t, exec_result>>;
 
 /// The life of sandboxes and containers, on top of a backend that does the work. What a container is:
 ///
@@ -109,7 +103,8 @@ struct pods_state {
   std::set<caf::actor> subscribers;
   std::map<std::uint64_t, response_promise<exec_result>> execs; ///< by ticket, under way
   std::uint64_t tickets = 0;
-  bool watching_ports = false; ///< a timer for `look_at_ports` runs: only while sandboxes have host ports
+  /// Runs only while sandboxes have host ports.
+  actor_timer port_timer{self->core(), "check_host_ports", [this] { look_at_ports(); }};
 };
 
 /// `found` is what `machine->recover()` answered: it blocks, so the spawner calls it.

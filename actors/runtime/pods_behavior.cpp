@@ -115,7 +115,8 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
   s.env = env;
   s.random = env->random();
   s.pool.emplace(self, env, workers);
-  s.pool->grow_when_stalled([self] { self->delayed_send(self, std::chrono::seconds(1), retry_atom::value); });
+  s.pool->grow_when_stalled(
+      [&s] { s.self->after("check_workers", std::chrono::seconds(1), [&s] { s.pool->check_progress(); }); });
   self->set_down_handler([=](caf::down_msg& down) {
     auto& all = self->state.subscribers;
     std::erase_if(all, [&](auto& a) { return a.address() == down.source; });
@@ -155,10 +156,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
       self->state.pool->done(worker, lane, then);
     },
     [=](exited_atom, const container_id& id) { self->state.ended(id.value); },
-    [=](tick_atom) { self->state.look_at_ports(); },
-    [=](retry_atom) { self->state.pool->check_progress(); },
-    [=](kill_atom, const container_id& id) { self->state.signal(id.value, 9); },
-    [=](exec_atom, std::uint64_t ticket, const exec_result& result) { self->state.exec_done(ticket, result); },
+    [=](exec_done_atom, std::uint64_t ticket, const exec_result& result) { self->state.exec_done(ticket, result); },
   };
 }
 

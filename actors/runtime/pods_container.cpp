@@ -103,7 +103,7 @@ caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_se
     }
     if (!std::exchange(e.signalled, true)) signal(id, 0);
     // Several stops leave several timers; the first to fire kills, the others find nothing to do.
-    self->delayed_send(self, std::chrono::seconds(grace_seconds), kill_atom::value, container_id{id});
+    self->after("kill_container", std::chrono::seconds(grace_seconds), [this, id] { signal(id, SIGKILL); });
     return {};
   });
   return answer;
@@ -199,7 +199,7 @@ caf::result<exec_result> pods_state::exec(const std::string& id, const std::vect
   execs.emplace(ticket, answer);
   machine->exec(found->second.record, command, limit_ms,
                 [ticket, owner = weak_handle<pods_actor>(self)](exec_result result) {
-                  owner.notify(exec_atom::value, ticket, std::move(result));
+                  owner.notify(exec_done_atom::value, ticket, std::move(result));
                 });
   return answer;
 }

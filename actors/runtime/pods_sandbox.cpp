@@ -61,9 +61,7 @@ void pods_state::update_qos() {
 void pods_state::watch_ports() {
   constexpr std::chrono::seconds pause{5};
   auto any = std::any_of(sandboxes.begin(), sandboxes.end(), [](auto& s) { return has_ports(s.second.record); });
-  if (watching_ports || !any) return;
-  watching_ports = true;
-  self->delayed_send(self, pause, tick_atom::value);
+  if (any) port_timer.start(pause);
 }
 
 void pods_state::look_at_ports() {
@@ -79,7 +77,6 @@ void pods_state::look_at_ports() {
       };
     });
   }
-  watching_ports = false;
   watch_ports();
 }
 

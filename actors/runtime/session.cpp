@@ -35,15 +35,15 @@ std::string failure_status(std::string_view why) { return api::json::serialize(a
 
 namespace {
 
-void on_event(stateful<session_state>* self, const caf::actor& client, const pump_event& e) {
+void on_event(session_state::self_pointer self, const caf::actor& client, const pump_event& e) {
   switch (e.what) {
-    case pump_event::kind::data: self->send(client, data_atom::value, e.channel, e.bytes); return;
-    case pump_event::kind::credit: self->send(client, credit_atom::value, e.credit); return;
-    case pump_event::kind::closed: self->send(client, close_atom::value, e.channel); return;
+    case pump_event::kind::data: self->send_untyped(client, data_atom::value, e.channel, e.bytes); return;
+    case pump_event::kind::credit: self->send_untyped(client, credit_atom::value, e.credit); return;
+    case pump_event::kind::closed: self->send_untyped(client, close_atom::value, e.channel); return;
     case pump_event::kind::finished: break;
   }
-  if (!e.bytes.empty()) self->send(client, data_atom::value, channel::status, e.bytes);
-  self->send(client, close_atom::value, channel::status);
+  if (!e.bytes.empty()) self->send_untyped(client, data_atom::value, channel::status, e.bytes);
+  self->send_untyped(client, close_atom::value, channel::status);
   // The session exits only after the client's end has. Across a link, the notice of an exit can overtake the last data.
 }
 
@@ -60,12 +60,13 @@ std::pair<int, int> parse_size(const std::string& text) {
 
 } // namespace
 
-caf::behavior session(stateful<session_state>* self, std::shared_ptr<io_thread> io, make_pump make, caf::actor client) {
+pump_session_actor::behavior_type session(session_state::self_pointer self, std::shared_ptr<io_thread> io,
+                                          make_pump make, caf::actor client) {
   self->monitor(client);
   self->set_down_handler([=](caf::down_msg&) { self->quit(); });
   // The pump comes to be, works and ends on the io thread; only the pointer's place is shared.
   auto holder = std::make_shared<std::shared_ptr<pump>>();
-  io->post([=, owner = weak_handle<>(self)] {
+  io->post([=, owner = weak_handle<>(self->core().subscriber())] {
     *holder = make(owner);
     (*holder)->start();
   });

@@ -132,7 +132,7 @@ session_actor::behavior_type sessions(sessions_state::self_pointer self, std::sh
       }
       return open_logs(*context, *r, s);
     };
-    return self->spawn(session, context->io, make_pump(make), client);
+    return any_actor(self->spawn(session, context->io, make_pump(make), client)).handle();
   }};
 }
 

@@ -46,7 +46,7 @@ auto call_with_retries(net::cri::client& client, const Request& request, bool (*
       spdlog::error("cri: no_runtime why=\"{}\"", response.error().message);
       since = std::chrono::steady_clock::now();
     }
-    std::this_thread::sleep_for(200ms);
+    client.wait_for_connection_change(200ms);
   }
   return response;
 }
@@ -367,7 +367,7 @@ std::vector<std::string> cri_backend::purge_everything() {
   auto note = [&](const error_or<>& done) {
     if (!done) left.push_back(done.error());
   };
-  if (auto problem = complaint(config_.endpoint); problem.empty()) {
+  if (const auto reachable = check_endpoint(config_.endpoint)) {
     auto found = recover();
     for (auto& c : found.containers)
       note(remove_container(c));
@@ -376,7 +376,7 @@ std::vector<std::string> cri_backend::purge_everything() {
     // Last, as the runtime reads it to take the pods off their network.
     remove_own_network_file();
   } else {
-    left.push_back("the pods of this node: " + problem);
+    left.push_back("the pods of this node: " + reachable.error().message());
   }
   for (auto& stay : network_.remove())
     left.push_back(stay);

@@ -26,8 +26,7 @@ error_or<container_record> cri_backend::make_container(const sandbox_record& s, 
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   if (std::any_of(config.mounts.begin(), config.mounts.end(), [](auto& m) { return !m.image.empty(); })) {
     auto runtime = identify(config_.endpoint);
-    if (auto why = image_volume_complaint(config, runtime.name, runtime.version); !why.empty())
-      return tl::unexpected(why);
+    if (auto done = check_image_volumes(config, runtime.name, runtime.version); !done) return failure(done.error());
   }
   v1::ImageStatusRequest which;
   which.mutable_image()->set_image(ref);

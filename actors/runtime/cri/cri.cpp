@@ -14,7 +14,6 @@
 #include <caf/actor_system.hpp>
 #include <chrono>
 #include <fmt/format.h>
-#include <thread>
 
 namespace troupe::actors::cri {
 
@@ -84,18 +83,20 @@ tl::expected<std::string, net::cri::failure> ask_for_streams(net::cri::client& c
 
 } // namespace
 
-std::string complaint(const std::string& endpoint) {
+error_or<> check_endpoint(const std::string& endpoint) {
   net::cri::client client(endpoint);
   v1::VersionRequest r;
   r.set_version("v1");
   auto version = client.call(r);
   if (version) return {};
   if (!version.error().is(net::cri::code::unimplemented))
-    return fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message);
+    return failure(error_code::unavailable,
+        fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message));
   // Packages of Docker bring containerd so.
-  return fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
+  return failure(error_code::unsupported,
+      fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
                      "disabled_plugins, and its section must be valid",
-                     endpoint);
+                     endpoint));
 }
 
 std::string external_network_problem(const std::string& endpoint) {
@@ -108,7 +109,7 @@ identity identify(const std::string& endpoint) {
   net::cri::client client(endpoint);
   v1::VersionRequest r;
   r.set_version("v1");
-  for (int attempt = 0; attempt < 20; ++attempt) {
+  for (const auto deadline = std::chrono::steady_clock::now() + 2s; std::chrono::steady_clock::now() < deadline;) {
     if (auto found = client.call(r)) {
       identity out{found->runtime_name(), found->runtime_version()};
       auto status = client.call(v1::StatusRequest{});
@@ -118,7 +119,7 @@ identity identify(const std::string& endpoint) {
       out.groups_policy = status->features().supplemental_groups_policy();
       return out;
     }
-    std::this_thread::sleep_for(100ms);
+    client.wait_for_connection_change(100ms);
   }
   return {};
 }

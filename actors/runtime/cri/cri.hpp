@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/runtime/interface/embedded.hpp"
 #include "policies/runtime/interface/handler.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <vector>
 
@@ -12,9 +13,8 @@ struct cri_config {
   runtime::embedded_config node; ///< network and places; no images are kept here
 };
 
-/// Who answers there, as "containerd" and "1.6.20~ds1"; waits a little for one that is starting.
-/// Why pods cannot be made by the runtime at that endpoint now; empty if they can.
-[[nodiscard]] std::string complaint(const std::string& endpoint);
+/// Fails if no runtime serves the CRI at the endpoint.
+[[nodiscard]] error_or<> check_endpoint(const std::string& endpoint);
 
 /// Returns why the runtime cannot attach pods to a network, or an empty string. Blocks.
 [[nodiscard]] std::string external_network_problem(const std::string& endpoint);
@@ -24,6 +24,7 @@ struct identity {
   std::vector<policies::oci::runtime_handler> handlers{}; ///< empty: an older runtime, which does not speak of them
   bool groups_policy = false;                             ///< supplementalGroupsPolicy
 };
+/// Returns names such as "containerd" and "1.6.20~ds1". Waits briefly for a runtime that is starting.
 [[nodiscard]] identity identify(const std::string& endpoint);
 
 /// Starts the three actors. They adopt what an earlier process of the same instance left running, and wait for a

@@ -74,9 +74,9 @@ std::vector<std::string> thermal_throttle_paths() {
   return out;
 }
 
-std::string se_linux_complaint(const oci::security& secure) {
+error_or<> check_se_linux(const oci::security& secure) {
   if (!secure.se_linux || !files::exists("/sys/fs/selinux/enforce")) return {};
-  return "SELinux options are not supported by the runtime of this node";
+  return failure(error_code::unsupported, "SELinux options are not supported by the runtime of this node");
 }
 
 error_or<> check_propagation(const std::vector<oci::mount_point>& mounts,

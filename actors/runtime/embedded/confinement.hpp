@@ -11,9 +11,8 @@ namespace troupe::actors::runtime {
 /// container asks for one that this machine cannot enforce. A container that asks for none gets the default profile.
 [[nodiscard]] error_or<std::string> app_armor_for(const policies::oci::security& secure);
 
-/// Why this machine cannot give the container the SELinux label that it asks for; empty if it can, and where the kernel
-/// has no SELinux: there labels mean nothing, and runtimes ignore them.
-[[nodiscard]] std::string se_linux_complaint(const policies::oci::security& secure);
+/// Fails if the container requests an SELinux label that cannot be applied. A kernel without SELinux ignores labels.
+[[nodiscard]] error_or<> check_se_linux(const policies::oci::security& secure);
 
 /// Leaves `below` where mounts can be read-only with all below them, which kernels know since 5.12. Fails for a mount
 /// that must have it and cannot.

@@ -342,7 +342,7 @@ error_or<oci::spec_input> container_manager::spec_input(const sandbox_record& s,
   static const auto cgroup_options = oci::unified_cgroup_options(files::read("/proc/self/mounts").value_or(""));
   in.machine.unified_cgroup_options = cgroup_options;
   auto& secure = c.status.config.secure;
-  if (auto why = se_linux_complaint(secure); !why.empty()) return tl::unexpected(why);
+  if (auto done = check_se_linux(secure); !done) return failure(done.error());
   if (auto settled = settle_read_only(in.container.mounts); !settled) return tl::unexpected(settled.error());
   auto app_armor = app_armor_for(secure);
   if (!app_armor) return tl::unexpected(app_armor.error());

@@ -25,12 +25,14 @@ bool is_json_file(const std::string& path) { return api::parse_stored(files::rea
 
 /// Lists the records in a directory, and reports those whose state is damaged. Throws if the directory cannot be read,
 /// because recovery would kill all containers as strays.
+template <class Record>
 std::vector<std::string> record_ids(const std::string& directory, std::vector<health::problem>& incidents) {
   std::vector<std::string> ids;
   if (!files::exists(directory)) return ids;
   for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     ids.push_back(entry.path().filename());
-    if (const std::string file = entry.path() / "state.json"; files::exists(file) && !is_json_file(file))
+    const std::string file = entry.path() / "state.json";
+    if (Record record; files::exists(file) && !read_state(entry.path().string(), record))
       incidents.push_back(unreadable_state(file, "the file cannot be read, so its containers were stopped"));
   }
   std::ranges::sort(ids);
@@ -248,13 +250,13 @@ backend::recovered machine::recover() {
   wait_for_plugins(where_);
   recovered out;
   std::vector<std::string> incomplete_sandboxes, incomplete_containers;
-  for (auto& id : record_ids(where_.sandboxes(), out.incidents)) {
+  for (auto& id : record_ids<sandbox_record>(where_.sandboxes(), out.incidents)) {
     if (auto s = recover_sandbox(id, rebooted))
       out.sandboxes.push_back(std::move(*s));
     else
       incomplete_sandboxes.push_back(id);
   }
-  for (auto& id : record_ids(where_.containers(), out.incidents)) {
+  for (auto& id : record_ids<container_record>(where_.containers(), out.incidents)) {
     if (auto c = recover_container(id, out, rebooted))
       out.containers.push_back(std::move(*c));
     else

@@ -28,15 +28,11 @@ constexpr std::uint64_t hollow_image_bytes = 10 * 1024 * 1024;
 /// Not root: pods with `runAsNonRoot` count on the user of their real image.
 constexpr std::int64_t hollow_image_user = 65532;
 
-using hollow_images_actor = image_actor::extend<caf::reacts_to<tick_atom, std::uint64_t>>;
-
 struct hollow_images_state {
   static inline const char* name = "hollow_images";
-  using self_pointer = stateful<hollow_images_state, hollow_images_actor::base>*;
-  using promise = response_promise<shared<image_info>>;
+  using self_pointer = stateful<hollow_images_state, image_actor::base>*;
   std::map<std::string, shared<image_info>> images; ///< by full name
-  std::map<std::uint64_t, std::pair<promise, shared<image_info>>> late; ///< answers that wait for their delay
-  std::uint64_t tickets = 0;
+  std::size_t pulling = 0;
 
   shared<image_info> add(const oci::reference& ref) {
     image_info out;
@@ -57,10 +53,10 @@ struct hollow_images_state {
 };
 
 api::json::object describe(const hollow_images_state& s) {
-  return {{"images", listed(s.images, [](auto& each) { return each.first; })}, {"pulling", s.late.size()}};
+  return {{"images", listed(s.images, [](auto& each) { return each.first; })}, {"pulling", s.pulling}};
 }
 
-hollow_images_actor::behavior_type hollow_images(hollow_images_state::self_pointer self, caf::timespan delay) {
+image_actor::behavior_type hollow_images(hollow_images_state::self_pointer self, caf::timespan delay) {
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](load_atom, const std::string& path) -> caf::result<std::vector<std::string>> {
@@ -83,15 +79,12 @@ hollow_images_actor::behavior_type hollow_images(hollow_images_state::self_point
       if (delay.count() == 0) return image;
       // The answer comes late, the image is there at once: nobody can tell the difference.
       auto answer = self->make_promise<shared<image_info>>();
-      auto ticket = ++self->state.tickets;
-      self->state.late.emplace(ticket, std::pair{answer, image});
-      self->delayed_send(self, delay, tick_atom::value, ticket);
+      ++self->state.pulling;
+      self->after("image_pulled", delay, [self, answer, image] {
+        answer.deliver(image);
+        --self->state.pulling;
+      });
       return answer;
-    },
-    [=](tick_atom, std::uint64_t ticket) {
-      auto found = self->state.late.find(ticket);
-      found->second.first.deliver(found->second.second);
-      self->state.late.erase(found);
     },
     [=](stats_atom, const std::string&) { return pull_progress{}; },
     [=](status_atom, const std::string& text) { return self->state.find(text); },
@@ -116,31 +109,31 @@ struct hollow_session_state {
 };
 
 /// Says that nothing runs here and ends the session.
-caf::behavior hollow_session(stateful<hollow_session_state>* self, shared<session_request> request, caf::actor client) {
+stream_end_actor::behavior_type hollow_session(stateful<hollow_session_state, stream_end_actor::base>* self,
+                                               shared<session_request> request, caf::actor client) {
   using streams::channel;
   auto& what = request->what;
   auto text = fmt::format("this node is hollow: container \"{}\" of pod \"{}\" does not really run\n", what.container,
                           what.pod);
-  self->send(self, tick_atom::value);
   self->monitor(client);
   self->set_down_handler([=](caf::down_msg&) { self->quit(); });
-  return {
-    [=](tick_atom) {
-      auto say = [&](channel c, std::string bytes) { self->send(client, data_atom::value, c, std::move(bytes)); };
-      auto close = [&](channel c) { self->send(client, close_atom::value, c); };
-      auto kind = request->what.what;
-      if (kind == streams::kind::port_forward) {
-        say(channel::status, text);
-      } else {
-        say(channel::out, text);
-        close(channel::out);
-        if (kind != streams::kind::logs) {
-          close(channel::err);
-          say(channel::status, R"({"metadata":{},"status":"Success"})");
-        }
+  self->defer("write_notice", [=] {
+    auto say = [&](channel c, std::string bytes) { self->send_untyped(client, data_atom::value, c, std::move(bytes)); };
+    auto close = [&](channel c) { self->send_untyped(client, close_atom::value, c); };
+    auto kind = request->what.what;
+    if (kind == streams::kind::port_forward) {
+      say(channel::status, text);
+    } else {
+      say(channel::out, text);
+      close(channel::out);
+      if (kind != streams::kind::logs) {
+        close(channel::err);
+        say(channel::status, R"({"metadata":{},"status":"Success"})");
       }
-      close(channel::status);
-    },
+    }
+    close(channel::status);
+  });
+  return {
     [](data_atom, channel, const std::string&) {},
     [](credit_atom, std::uint32_t) {},
     [](close_atom, channel) {},
@@ -155,7 +148,7 @@ struct hollow_sessions_state {
 session_actor::behavior_type hollow_sessions(hollow_sessions_state::self_pointer self) {
   tell_state(self, [] { return api::json::object{}; });
   return {[=](open_atom, const shared<session_request>& request, const caf::actor& client) -> caf::actor {
-    return self->spawn(hollow_session, request, client);
+    return any_actor(self->spawn(hollow_session, request, client)).handle();
   }};
 }
 

@@ -104,7 +104,7 @@ caf::result<shared<sandbox_status>> hollow_state::run_sandbox(const shared<sandb
   if (config.sandbox_delay.count() == 0)
     sandbox_made(id);
   else
-    self->delayed_send(self, config.sandbox_delay, tick_atom::value, sandbox_id{id});
+    self->after("sandbox_ready", config.sandbox_delay, [this, id] { sandbox_made(id); });
   return answer;
 }
 
@@ -176,7 +176,7 @@ caf::result<void> hollow_state::start(const std::string& id) {
   if (config.start_delay.count() == 0)
     started(id);
   else
-    self->delayed_send(self, config.start_delay, tick_atom::value, container_id{id});
+    self->after("container_started", config.start_delay, [this, id] { started(id); });
   return answer;
 }
 
@@ -191,7 +191,7 @@ void hollow_state::started(const std::string& id) {
   for (auto& p : std::exchange(e.starting, {})) p.deliver();
   notify(container_event::kind::started, e.status);
   if (const auto plan = plan_of(*this, e.status); plan.set)
-    self->delayed_send(self, std::chrono::seconds(plan.after_seconds), exited_atom::value, container_id{id});
+    self->after("container_exited", std::chrono::seconds(plan.after_seconds), [this, id] { ended_by_itself(id); });
 }
 
 void hollow_state::ended_by_itself(const std::string& id) {
@@ -208,7 +208,7 @@ caf::result<void> hollow_state::stop(const std::string& id, std::uint32_t grace)
   auto answer = self->make_promise<void>();
   found->second.stopping.push_back(answer);
   if (found->second.stopping.size() == 1)
-    self->delayed_send(self, config.stop_delay, cancel_atom::value, container_id{id});
+    self->after("container_stopped", config.stop_delay, [this, id] { end(id, 128 + SIGTERM); });
   return answer;
 }
 
@@ -285,8 +285,7 @@ api::json::object describe(const hollow_state& s) {
 
 } // namespace
 
-hollow_pods_actor::behavior_type hollow_pods(hollow_state::self_pointer self, environment_ptr env,
-                                             hollow_config config) {
+runtime_actor::behavior_type hollow_pods(hollow_state::self_pointer self, environment_ptr env, hollow_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
@@ -331,10 +330,6 @@ hollow_pods_actor::behavior_type hollow_pods(hollow_state::self_pointer self, en
     },
     [=](rotate_atom, const container_id&, std::uint32_t) {},
     [=](stats_atom, detail) { return self->state.stats(); },
-    [=](tick_atom, const sandbox_id& id) { self->state.sandbox_made(id.value); },
-    [=](tick_atom, const container_id& id) { self->state.started(id.value); },
-    [=](exited_atom, const container_id& id) { self->state.ended_by_itself(id.value); },
-    [=](cancel_atom, const container_id& id) { self->state.end(id.value, 128 + SIGTERM); },
   };
 }
 

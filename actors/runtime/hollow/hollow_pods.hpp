@@ -10,14 +10,9 @@
 
 namespace troupe::actors::runtime {
 
-/// Timers of the hollow runtime: the time that the work of a real one would have taken is over.
-using hollow_pods_actor =
-  runtime_actor::extend<caf::reacts_to<tick_atom, sandbox_id>, caf::reacts_to<tick_atom, container_id>,
-                        caf::reacts_to<exited_atom, container_id>, caf::reacts_to<cancel_atom, container_id>>;
-
 struct hollow_state {
   static inline const char* name = "hollow_runtime";
-  using self_pointer = stateful<hollow_state, hollow_pods_actor::base>*;
+  using self_pointer = stateful<hollow_state, runtime_actor::base>*;
   explicit hollow_state(self_pointer s) : self(s) {}
 
   template <class T> using promise = response_promise<T>;
@@ -66,7 +61,6 @@ struct hollow_state {
   std::int64_t begun_us = 0; ///< UTC
 };
 
-hollow_pods_actor::behavior_type hollow_pods(hollow_state::self_pointer self, environment_ptr env,
-                                             hollow_config config);
+runtime_actor::behavior_type hollow_pods(hollow_state::self_pointer self, environment_ptr env, hollow_config config);
 
 } // namespace troupe::actors::runtime

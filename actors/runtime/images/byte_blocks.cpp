@@ -82,10 +82,10 @@ void block_pipe::push(std::size_t size) {
   changed_.notify_all();
 }
 
-void block_pipe::finish(std::string error) {
+void block_pipe::finish(error_or<> outcome) {
   std::lock_guard guard(mutex_);
   finished_ = true;
-  error_ = std::move(error);
+  outcome_ = std::move(outcome);
   changed_.notify_all();
 }
 
@@ -97,7 +97,7 @@ error_or<std::string_view> block_pipe::next() {
     changed_.notify_all();
     return std::string_view(b.bytes.get(), b.size);
   }
-  if (!error_.empty()) return tl::unexpected(error_);
+  if (!outcome_) return failure(outcome_.error());
   return std::string_view();
 }
 

@@ -33,7 +33,7 @@ public:
   /// So many bytes of it are filled.
   void push(std::size_t size);
   /// The last call of the writer; an error ends the reader's work.
-  void finish(std::string error = {});
+  void finish(error_or<> outcome = {});
 
   /// The reader's side: as a block source.
   [[nodiscard]] error_or<std::string_view> next();
@@ -50,7 +50,7 @@ private:
   std::vector<block> ring_{16};
   std::uint64_t written_ = 0, taken_ = 0; ///< blocks; the one before `taken_` is in the reader's hands
   bool finished_ = false, abandoned_ = false;
-  std::string error_;
+  error_or<> outcome_;
 };
 
 } // namespace troupe::actors::runtime

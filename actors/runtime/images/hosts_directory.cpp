@@ -26,17 +26,17 @@ error_or<std::set<std::string>> files_named_in(const std::string& toml, const st
 }
 
 /// Copies the files that a hosts.toml names outside of its directory, and makes it refer to the copies.
-std::string embed_named_files(std::map<std::string, std::string>& files, const std::filesystem::path& root,
+error_or<> embed_named_files(std::map<std::string, std::string>& files, const std::filesystem::path& root,
                               const std::string& registry) {
   const auto toml = files.find(registry + "/hosts.toml");
   if (toml == files.end()) return {};
   const auto named = files_named_in(toml->second, registry);
-  if (!named) return named.error();
+  if (!named) return failure(named.error());
   int count = 0;
   for (const auto& path : *named) {
     if (files.contains(path)) continue;
     const auto content = settings::read_setting_file(root / path);
-    if (!content) return content.error();
+    if (!content) return failure(content.error());
     const auto copy = fmt::format("embedded-{}.pem", ++count);
     const auto written = path.starts_with('/') ? path : path.substr(registry.size() + 1);
     for (const char quote : {'"', '\''})
@@ -61,7 +61,7 @@ error_or<std::string> pack_hosts_directory(const std::string& root) try {
       if (bytes > policies::stored_settings::value_bytes_max) return tl::unexpected(root + " is too large");
       files[fmt::format("{}/{}", registry, file.path().filename().string())] = *content;
     }
-    if (auto error = embed_named_files(files, root, registry); !error.empty()) return tl::unexpected(std::move(error));
+    if (auto done = embed_named_files(files, root, registry); !done) return failure(done.error());
   }
   if (files.empty()) return tl::unexpected(root + " has no file such as docker.io/hosts.toml");
   api::json::object out;
@@ -78,7 +78,7 @@ std::string hosts_directory_error(const std::string& content) {
   for (const auto& [path, toml] : *files) {
     if (!path.ends_with("/hosts.toml")) continue;
     const auto named = files_named_in(toml, path.substr(0, path.find('/')));
-    if (!named) return named.error();
+    if (!named) return failure(named.error());
     for (const auto& file : *named)
       if (!files->contains(std::filesystem::path(file).lexically_normal()))
         return fmt::format("{} names {}, which is not part of the value", path, file);

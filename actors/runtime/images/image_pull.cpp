@@ -23,26 +23,20 @@ namespace {
 
 constexpr std::size_t layers_at_once = 3;
 
-/// Why a pull ended, and whether other credentials may help.
-struct pull_end {
-  std::string text;
-  bool final = false;
-};
-
-/// Fills the pipe from the registry, and checks the digest on the way.
-void download(registry::repository& from, const oci::descriptor& layer, block_pipe& to,
+/// Fills the pipe from the registry, and checks the digest on the way. A failed transfer is `unavailable`.
+error_or<> download(registry::repository& from, const oci::descriptor& layer, block_pipe& to,
               std::atomic<std::uint64_t>& done) {
   constexpr std::size_t enough = 64UL * 1024; // Small pieces cost more to hand over than to wait for.
   registry::blob_reader blob(from, layer.digest, layer.size);
   registry::digester sum;
   while (true) {
     auto room = to.room();
-    if (room.empty()) return;
+    if (room.empty()) return {};
     std::size_t filled = 0;
     bool ended = false;
     while (filled < enough && !ended) {
       auto n = blob.read(room.subspan(filled));
-      if (!n) return to.finish("failed to copy: " + n.error().text);
+      if (!n) return failure(error_code::unavailable, "failed to copy: " + n.error().text);
       filled += *n;
       done += *n;
       ended = *n == 0;
@@ -51,7 +45,8 @@ void download(registry::repository& from, const oci::descriptor& layer, block_pi
     if (filled > 0) to.push(filled);
     if (!ended) continue;
     auto found = sum.text();
-    return to.finish(found == layer.digest ? "" : fmt::format("the layer's digest is {}, not {}", found, layer.digest));
+    if (found == layer.digest) return {};
+    return failure(error_code::corrupt, fmt::format("the layer's digest is {}, not {}", found, layer.digest));
   }
 }
 
@@ -61,9 +56,9 @@ public:
   layer_download(registry::repository& from, const oci::descriptor& layer, std::atomic<std::uint64_t>& done)
       : thread_([this, &from, &layer, &done] {
           try {
-            download(from, layer, pipe_, done);
+            pipe_.finish(download(from, layer, pipe_, done));
           } catch (const std::exception& e) {
-            pipe_.finish(std::string("failed to copy: ") + e.what());
+            pipe_.finish(failure(error_code::unavailable, std::string("failed to copy: ") + e.what()));
           }
         }) {}
   ~layer_download() {
@@ -89,7 +84,8 @@ public:
       : store_(store), ref_(ref), from_(ref, std::move(hosts), std::move(who), {.given_up = store.given_up_}),
         held_(store.layers_), state_(state) {}
 
-  tl::expected<stored_image, pull_end> run() {
+  /// The error is `unauthenticated` if other credentials may help.
+  error_or<stored_image> run() {
     auto name = ref_.digest.empty() ? ref_.tag : ref_.digest;
     // What is here already is not fetched again if the registry says that it is the same.
     if (auto known = store_.find(ref_.text())) {
@@ -135,13 +131,14 @@ private:
     return index && !index->manifests.empty() && !oci::parse_manifest(d.text);
   }
 
-  tl::unexpected<pull_end> end(pull_step at, const registry::failure& why) const {
+  [[nodiscard]] tl::unexpected<error> end(pull_step at, const registry::failure& reason) const {
     using kind = registry::failure::kind;
-    return tl::unexpected(pull_end{oci::pull_error(ref_, at, why.what == kind::not_found, why.text),
-                                   at == pull_step::rest || why.what == kind::unreachable || why.what == kind::busy});
+    const bool is_final = at == pull_step::rest || reason.what == kind::unreachable || reason.what == kind::busy;
+    return failure(is_final ? error_code::unknown : error_code::unauthenticated,
+                   oci::pull_error(ref_, at, reason.what == kind::not_found, reason.text));
   }
-  [[nodiscard]] tl::unexpected<pull_end> end(const std::string& why, bool missing = false) const {
-    return tl::unexpected(pull_end{oci::pull_error(ref_, pull_step::rest, missing, why), true});
+  [[nodiscard]] tl::unexpected<error> end(const error& reason, bool missing = false) const {
+    return failure(oci::pull_error(ref_, pull_step::rest, missing, reason.message()));
   }
 
   /// Several layers at a time, the largest first: the last one must not be left to one thread.
@@ -161,20 +158,13 @@ private:
                      [&](auto a, auto b) { return manifest.layers[a].size > manifest.layers[b].size; });
     for (auto i : order)
       if (!store_.layers_.has(ids[i])) state_.total += manifest.layers[i].size;
-    std::mutex mutex;
-    std::string error;
-    std::size_t next = 0;
+    std::atomic<std::size_t> next = 0;
+    std::atomic<bool> failed = false;
+    error_or<> outcome; // Only the first thread that fails writes this.
     auto work = [&] {
-      while (true) {
-        std::size_t at = 0;
-        {
-          std::lock_guard guard(mutex);
-          if (next == order.size() || !error.empty()) return;
-          at = order[next++];
-        }
-        auto done = or_error([&] { return fetch_layer(manifest.layers[at], ids[at]); });
-        std::lock_guard guard(mutex);
-        if (!done && error.empty()) error = done.error();
+      for (auto i = next++; i < order.size() && !failed; i = next++) {
+        auto done = or_error([&] { return fetch_layer(manifest.layers[order[i]], ids[order[i]]); });
+        if (!done && !failed.exchange(true)) outcome = std::move(done);
       }
     };
     std::vector<std::future<void>> others; // Unlike threads, these can be destroyed by an exception.
@@ -183,18 +173,18 @@ private:
     work();
     for (auto& other : others)
       other.get();
-    if (!error.empty()) return tl::unexpected(error);
-    return {};
+    return outcome;
   }
 
   error_or<> fetch_layer(const oci::descriptor& layer, const std::string& diff_id) {
-    auto done = store_.layers_.keep(held_, diff_id, [&]() -> error_or<block_source> {
+    error_or<std::string_view> last_block; // An error loses its code when it passes through libarchive.
+    const auto done = store_.layers_.keep(held_, diff_id, [&]() -> error_or<block_source> {
       auto download = std::make_shared<layer_download>(from_, layer, state_.done);
-      return [download] { return download->next(); };
+      return [download, &last_block] { return last_block = download->next(); };
     });
-    if (!done && !done.error().starts_with("failed to copy"))
-      return tl::unexpected(fmt::format("failed to extract layer {}: {}", diff_id, done.error()));
-    return done;
+    if (done) return {};
+    if (!last_block && last_block.error().code() == error_code::unavailable) return failure(last_block.error());
+    return failure("failed to extract layer " + diff_id, done.error());
   }
 
   image_store& store_;
@@ -227,7 +217,7 @@ error_or<stored_image> image_store::pull(const pull_request& request) {
     std::lock_guard guard(mutex_);
     pulls_[request.image] = state;
   }
-  error_or<stored_image> out = tl::unexpected(std::string());
+  error_or<stored_image> out;
   for (std::size_t i = 0; i <= request.secrets.size(); ++i) {
     const bool known = i < request.secrets.size();
     auto who = known ? registry::login{request.secrets[i].user, request.secrets[i].password} : registry::login{};
@@ -239,17 +229,15 @@ error_or<stored_image> image_store::pull(const pull_request& request) {
       break;
     }
     // What is wrong with the credentials says more than that there must be some.
-    if (out.error().empty()) out = tl::unexpected(done.error().text);
-    if (done.error().final) {
-      out = tl::unexpected(done.error().text);
-      break;
-    }
+    const bool is_final = done.error().code() != error_code::unauthenticated;
+    if (i == 0 || is_final) out = std::move(done);
+    if (is_final) break;
   }
   for (const auto& [file, error] : of_node.errors) {
     if (out)
       spdlog::warn("images: credentials_not_used source={} error=\"{}\"", file, error);
     else
-      out.error() += fmt::format("; credentials in {} were not used: {}", file, error);
+      out = failure(fmt::format("{}; credentials in {} were not used: {}", out.error(), file, error));
   }
   std::lock_guard guard(mutex_);
   if (auto at = pulls_.find(request.image); at != pulls_.end() && at->second == state) pulls_.erase(at);

@@ -17,11 +17,14 @@ namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
 
-template <class Visitor> void describe(Visitor&& v, stored_image& x) {
-  v("x.id, x.tags, x.digests, x.layers, x.size_bytes, x.entrypoint, x.cmd, x.env, x.volumes, x.working_dir, x.user, "
-    "x.stop_signal",
-    x.id, x.tags, x.digests, x.layers, x.size_bytes, x.entrypoint, x.cmd, x.env, x.volumes, x.working_dir, x.user,
-    x.stop_signal);
+auto saved_fields(stored_image& x) {
+  using codec::required;
+  return codec::all_fields(x, required("id", x.id), required("tags", x.tags), required("digests", x.digests),
+                           required("layers", x.layers), required("size_bytes", x.size_bytes),
+                           required("entrypoint", x.entrypoint), required("cmd", x.cmd), required("env", x.env),
+                           required("volumes", x.volumes), required("working_dir", x.working_dir),
+                           required("user", x.user), required("stop_signal", x.stop_signal),
+                           codec::unsaved(x.opened_by));
 }
 
 oci::image_config stored_image::run() const {
@@ -79,7 +82,8 @@ std::vector<stored_image> image_store::list() const {
 bool image_store::has_lost_index() const {
   const auto exists = [&](auto* name) { return files::exists(directory_ + name); };
   const auto readable = [&](auto* name) {
-    return api::parse_stored(files::read(directory_ + name).value_or("")).is_array();
+    std::vector<stored_image> images;
+    return from_json(files::read(directory_ + name).value_or(""), images);
   };
   return std::ranges::any_of(index_files, exists) && std::ranges::none_of(index_files, readable);
 }

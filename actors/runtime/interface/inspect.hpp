@@ -1,14 +1,27 @@
 #pragma once
 #include "actors/runtime/interface/messages.hpp"
 
-/// How the runtime's messages travel on a wire. The values of policies/runtime know no CAF, so their encoding is here.
-/// `describe` gives the same fields with their names, for the state files (json_codec.hpp).
+namespace troupe::actors::runtime {
+
+template <class> struct any_initializer {
+  template <class T> operator T() const;
+};
+template <class T, class... Fields>
+concept has_room_for = requires { T{any_initializer<Fields>{}...}; };
+
+/// Compiles only if there are as many fields as the aggregate has members.
+template <class T, class... Fields> void require_all_members(const T&, const Fields&...) {
+  static_assert(has_room_for<T, Fields...> && !has_room_for<T, Fields..., void>, "the list must name each member once");
+}
+
+} // namespace troupe::actors::runtime
+
+/// Defines the wire encoding of a message. The types of policies/runtime do not depend on CAF, so theirs is here too.
+/// The format of the state files is in json_codec.hpp.
 #define TROUPE_INSPECT(type, ...)                                                                                      \
   template <class Inspector> typename Inspector::result_type inspect(Inspector& f, type& x) {                          \
+    ::troupe::actors::runtime::require_all_members(x, __VA_ARGS__);                                                    \
     return f(caf::meta::type_name(#type), __VA_ARGS__);                                                                \
-  }                                                                                                                    \
-  template <class Visitor> void describe(Visitor&& v, type& x) {                                                       \
-    v(#__VA_ARGS__, __VA_ARGS__);                                                                                      \
   }
 
 namespace troupe::policies::oci {

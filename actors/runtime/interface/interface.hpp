@@ -70,6 +70,15 @@ using image_actor = caf::typed_actor<
   caf::reacts_to<remove_atom, std::string>,
   caf::replies_to<stats_atom>::with<disk_usage>>;
 
+/// The node's end of a stream. See actors/framework/streams/interface.hpp.
+using stream_end_actor = caf::typed_actor<
+  /// Input from the client, or a new terminal size.
+  caf::reacts_to<data_atom, streams::channel, std::string>,
+  /// The client accepts this many more bytes.
+  caf::reacts_to<credit_atom, std::uint32_t>,
+  /// The client has closed a channel.
+  caf::reacts_to<close_atom, streams::channel>>;
+
 /// Opens sessions that speak the protocol of actors/framework/streams.
 using session_actor = caf::typed_actor<
   /// `client` is the other end; the answer is the node's end. Fails if the container does not run.

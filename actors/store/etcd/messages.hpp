@@ -61,9 +61,7 @@ using worker_actor = caf::typed_actor<
     /// All that waits in the queue by then, as few requests of the store as can be.
     caf::reacts_to<call_atom, arrived>,
     /// Served by a child of its own until one side ends it.
-    caf::reacts_to<open_atom, opened>,
-    /// Its own timer.
-    caf::reacts_to<tick_atom>>;
+    caf::reacts_to<open_atom, opened>>;
 
 } // namespace troupe::actors::etcd
 

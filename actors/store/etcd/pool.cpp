@@ -19,7 +19,7 @@ void pool_state::open() {
 }
 
 void pool_state::close() {
-  ++round;
+  retry.cancel();
   entry->lead_to(nullptr);
   for (auto& f : workers)
     caf::anon_send_exit(f, caf::exit_reason::user_shutdown);
@@ -31,7 +31,7 @@ void pool_state::down(const caf::down_msg& message) {
   if (std::none_of(workers.begin(), workers.end(), [&](auto& f) { return f.address() == message.source; })) return;
   spdlog::warn("etcd: front_ended why=\"{}\"", text_of(message.reason));
   close();
-  self->delayed_send(self, config.retry_delay, retry_atom::value, round);
+  retry.restart(config.retry_delay);
 }
 
 namespace {
@@ -44,8 +44,9 @@ api::json::object describe(const pool_state& s) {
 
 } // namespace
 
-caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
-                        const std::shared_ptr<entrance>& entry, pool_config config) {
+task_actor::behavior_type etcd_pool(pool_state::self_pointer self, environment_ptr env,
+                                    const directory::directory_actor& directory, const std::shared_ptr<entrance>& entry,
+                                    pool_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
@@ -63,11 +64,7 @@ caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, cons
     s.open();
   });
   tell_state(self, [self] { return describe(self->state); });
-  return {
-      [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.round) self->state.open();
-      },
-  };
+  return no_messages();
 }
 
 } // namespace troupe::actors::etcd

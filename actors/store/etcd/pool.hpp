@@ -15,7 +15,7 @@ struct pool_config {
 
 struct pool_state {
   static inline const char* name = "etcd_pool";
-  using self_pointer = stateful<pool_state>*;
+  using self_pointer = stateful<pool_state, task_actor::base>*;
   explicit pool_state(self_pointer s) : self(s) {}
 
   void open();
@@ -28,12 +28,13 @@ struct pool_state {
   std::shared_ptr<entrance> entry;
   store::local_store_actor store; ///< null while there is none
   std::vector<worker_actor> workers;
-  std::uint64_t round = 0; ///< dates the retry
+  actor_timer retry{self->core(), "restart_workers", [this] { open(); }};
 };
 
 /// `etcd_pool(self, env, directory, entry, config)`: gives clients at the entrance workers of this process's member of
 /// shard 0, and new ones when the member is another or a worker has ended.
-caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
-                        const std::shared_ptr<entrance>& entry, pool_config config);
+task_actor::behavior_type etcd_pool(pool_state::self_pointer self, environment_ptr env,
+                                    const directory::directory_actor& directory, const std::shared_ptr<entrance>& entry,
+                                    pool_config config);
 
 } // namespace troupe::actors::etcd

@@ -22,8 +22,7 @@ template <class Request> using session_actor =
   caf::typed_actor<caf::reacts_to<data_atom, std::shared_ptr<const Request>>, caf::reacts_to<written_atom>,
                    caf::reacts_to<close_atom>>;
 
-using watch_session_actor = session_actor<pb::WatchRequest>::extend_with<store::subscriber_actor>::extend<
-  caf::reacts_to<tick_atom>, caf::reacts_to<status_atom>>;
+using watch_session_actor = session_actor<pb::WatchRequest>::extend_with<store::subscriber_actor>;
 using keepalive_session_actor = session_actor<pb::LeaseKeepAliveRequest>;
 using snapshot_session_actor = session_actor<pb::SnapshotRequest>;
 

@@ -286,7 +286,7 @@ void watches::tick() {
     }
     w.quiet = true;
   }
-  self_->delayed_send(self_, with_.config.progress_interval, tick_atom::value);
+  self_->after("report_progress", with_.config.progress_interval, [this] { tick(); });
 }
 
 void watches::probe_quorum() {
@@ -296,7 +296,7 @@ void watches::probe_quorum() {
     stream_->finish({net::etcd::code::unavailable, "etcdserver: the member has lost the quorum"});
     return self_->quit();
   }
-  self_->delayed_send(self_, store::quorum_probe::interval, status_atom::value);
+  self_->after("probe_quorum", store::quorum_probe::interval, [this] { probe_quorum(); });
 }
 
 void watches::read_next() {
@@ -349,16 +349,14 @@ watch_session_actor::behavior_type watch_session(watches::pointer self, session_
   attach<pb::WatchRequest>(self, with, *stream);
   self->state.core = std::make_unique<watches>(self, std::move(with), stream);
   auto* core = self->state.core.get();
-  self->delayed_send(self, interval, tick_atom::value);
-  self->delayed_send(self, store::quorum_probe::interval, status_atom::value);
+  self->after("report_progress", interval, [core] { core->tick(); });
+  self->after("probe_quorum", store::quorum_probe::interval, [core] { core->probe_quorum(); });
   stream->read();
   tell_state(self, [core] { return core->describe(); });
   return {[core](data_atom, const std::shared_ptr<const pb::WatchRequest>& r) { core->received(*r); },
           [core](written_atom) { core->written(); },
           [self](close_atom) { self->quit(); },
-          [core](event_atom, const shared<store::event_batch>& b) { core->event(*b); },
-          [core](tick_atom) { core->tick(); },
-          [core](status_atom) { core->probe_quorum(); }};
+          [core](event_atom, const shared<store::event_batch>& b) { core->event(*b); }};
 }
 
 } // namespace troupe::actors::etcd

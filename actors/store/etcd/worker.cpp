@@ -86,7 +86,7 @@ void worker::take(const arrived& m) {
 void worker::tick() {
   store::client(self_->core(), store_, config_.request_timeout).status()
       .then([this](const store::store_status& s) { measured(s); }, [](caf::error&) {});
-  self_->delayed_send(self_, status_interval, tick_atom::value);
+  self_->after("read_status", status_interval, [this] { tick(); });
 }
 
 void worker::measured(const store::store_status& s) {
@@ -320,8 +320,8 @@ worker_actor::behavior_type etcd_worker(stateful<worker_state, worker_actor::bas
   core->tick();
   tell_state(self, [core] { return core->describe(); });
   return {[core](call_atom, const incoming& m) { core->take(m); },
-          [core](call_atom, const arrived& m) { core->take(m); }, [core](open_atom, const opened& m) { core->open(m); },
-          [core](tick_atom) { core->tick(); }};
+          [core](call_atom, const arrived& m) { core->take(m); },
+          [core](open_atom, const opened& m) { core->open(m); }};
 }
 
 api::json::object worker::describe() const {

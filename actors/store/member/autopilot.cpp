@@ -67,7 +67,7 @@ task<bool> has_unread_record(autopilot_state& s, const store_status& status) {
 
 } // namespace
 
-void autopilot_state::again() { self->delayed_send(self, config.interval, tick_atom::value); }
+void autopilot_state::again() { self->after("check_members", config.interval, [this] { start_task(look()); }); }
 
 task<> autopilot_state::look() {
   if (!store || !shard_0 || !nodes || (config.shard != 0 && !map)) co_return again();
@@ -243,7 +243,7 @@ task<> autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
   // What was decided for one term may be wrong in the next.
   const auto request = share(std::move(command));
   const auto changed = co_await self->request(store, config.timeout, call_atom::value, term, request).or_error();
-  if (changed) co_return self->send(self, tick_atom::value);
+  if (changed) co_return self->defer("check_members", [this] { start_task(look()); });
   spdlog::info("store: membership_refused why=\"{}\"", text_of(changed.error()));
   throw request_error(changed.error());
 }
@@ -263,8 +263,8 @@ api::json::object describe(const autopilot_state& s) {
 
 } // namespace
 
-caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory_actor directory,
-                        autopilot_settings config) {
+placement_listener_actor::behavior_type autopilot(autopilot_state::self_pointer self,
+                                                  directory::directory_actor directory, autopilot_settings config) {
   self->state.config = config;
   self->state.meter.emplace(config.shard);
   auto& s = self->state;
@@ -277,7 +277,6 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](tick_atom) { start_task(self->state.look()); },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map = map; },
   };

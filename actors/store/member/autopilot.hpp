@@ -27,9 +27,16 @@ struct autopilot_settings {
   ballots_actor ballots{};
 };
 
+/// An actor that follows the nodes and the placement of shards.
+using placement_listener_actor = caf::typed_actor<
+    /// The cluster's nodes have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// The shard map has changed.
+    caf::reacts_to<changed_atom, shared<shards::shard_map>>>;
+
 struct autopilot_state {
   static inline const char* name = "autopilot";
-  using self_pointer = stateful<autopilot_state>*;
+  using self_pointer = stateful<autopilot_state, placement_listener_actor::base>*;
   explicit autopilot_state(self_pointer s) : self(s) {}
 
   using steps = std::vector<policies::cluster::member_step>;
@@ -68,7 +75,7 @@ struct autopilot_state {
 
 /// `autopilot(self, directory, settings)`: beside every member; that of the leader keeps the group in shape. Takes the
 /// records of nodes from the role "membership".
-caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory_actor directory,
-                        autopilot_settings config);
+placement_listener_actor::behavior_type autopilot(autopilot_state::self_pointer self,
+                                                  directory::directory_actor directory, autopilot_settings config);
 
 } // namespace troupe::actors::store

@@ -43,7 +43,7 @@ caf::result<shared<mvcc::range_response>> backup_reader_state::read() {
 void backup_reader_state::check_recall() {
   constexpr caf::timespan interval = std::chrono::seconds(1);
   if (view.group->recalled) return stop(make_error(errc::unavailable, "the store member had to release its snapshot"));
-  self->delayed_send(self, interval, tick_atom::value);
+  self->after("check_recall", interval, [this] { check_recall(); });
 }
 
 void backup_reader_state::stop(caf::error reason) {
@@ -51,8 +51,8 @@ void backup_reader_state::stop(caf::error reason) {
   self->quit(std::move(reason));
 }
 
-caf::behavior backup_reader(backup_reader_state::self_pointer self, viewable_actor member,
-                            const caf::strong_actor_ptr& client) {
+backup_reader_actor::behavior_type backup_reader(backup_reader_state::self_pointer self, viewable_actor member,
+                                                 const caf::strong_actor_ptr& client) {
   self->monitor(client);
   self->monitor(member);
   self->state.member = std::move(member);
@@ -69,7 +69,6 @@ caf::behavior backup_reader(backup_reader_state::self_pointer self, viewable_act
         return promise;
       },
       [self](read_atom) { return self->state.read(); },
-      [self](tick_atom) { self->state.check_recall(); },
   };
 }
 

@@ -7,7 +7,7 @@ namespace troupe::actors::store {
 
 struct backup_reader_state {
   static inline const char* name = "backup_reader";
-  using self_pointer = stateful<backup_reader_state>*;
+  using self_pointer = stateful<backup_reader_state, backup_reader_actor::base>*;
   explicit backup_reader_state(self_pointer s) : self(s) {}
 
   task<> open(response_promise<shared<command_response>> promise);
@@ -22,8 +22,8 @@ struct backup_reader_state {
   std::uint64_t keys_read = 0;
 };
 
-/// Implements `backup_reader_actor`. It reads a disk, so spawn it with `spawn_blocking`.
-caf::behavior backup_reader(backup_reader_state::self_pointer self, viewable_actor member,
-                            const caf::strong_actor_ptr& client);
+/// This actor reads a disk, so spawn it with `spawn_blocking`.
+backup_reader_actor::behavior_type backup_reader(backup_reader_state::self_pointer self, viewable_actor member,
+                                                 const caf::strong_actor_ptr& client);
 
 } // namespace troupe::actors::store

@@ -10,7 +10,7 @@ void tick_timer::schedule(bool idle) {
   constexpr int slow_factor = 8;
   const bool slow = idle && !hurried_;
   if (slow) slow_until_ = member_.now() + interval_ * slow_factor;
-  member_.self()->delayed_send(member_.self(), interval_ * (slow ? slow_factor : 1), tick_atom::value);
+  member_.self()->after("raft_tick", interval_ * (slow ? slow_factor : 1), tick_);
 }
 
 void tick_timer::hurry() {

@@ -10,7 +10,8 @@ namespace troupe::actors::store {
 /// CPU time of an idle cluster.
 class tick_timer {
 public:
-  tick_timer(replica& member, std::chrono::milliseconds interval) : member_(member), interval_(interval) {}
+  tick_timer(replica& member, std::chrono::milliseconds interval, std::function<void()> tick)
+      : member_(member), interval_(interval), tick_(std::move(tick)) {}
 
   void schedule(bool idle);
   /// Starts a second timer if the next tick is further away than usual.
@@ -21,6 +22,7 @@ public:
 private:
   replica& member_;
   std::chrono::milliseconds interval_;
+  std::function<void()> tick_;
   std::chrono::nanoseconds slow_until_{0};
   bool hurried_ = false;
 };

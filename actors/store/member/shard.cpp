@@ -175,7 +175,7 @@ caf::result<mvcc::revision> shard::watch(const shared<watch_request>& request, c
 void shard::schedule_catch_up() {
   if (catch_up_scheduled_ || member_.stopped() || !watches_.behind()) return;
   catch_up_scheduled_ = true;
-  self_->send(self_, retry_atom::value);
+  self_->defer("catch_up_watches", [this] { catch_up(); });
 }
 
 void shard::catch_up() {
@@ -270,7 +270,9 @@ return result;
 },
       [this](state_atom) { return view_of(member_, snapshots_.installing()); },
       [this](load_atom) {
-        return caf::actor(spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender()));
+        const auto reader =
+            spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender());
+        return any_actor(reader).handle();
       },
       [this](peer_atom, const shared<raft::envelope>& message) {
         if (member_.stopped() || !message || message->to.value != config_.self) return;
@@ -290,12 +292,10 @@ return result;
         if (!member_.stopped() && log_written(done)) run();
       },
       [this](written_atom, const trim_done& done) { trimmer_.trimmed(done); },
-      [this](written_atom, const snapshot_sent& done) { snapshots_.sent(done); },
-      [this](written_atom, const snapshot_received& done) { snapshots_.received(done); },
+      [this](snapshot_sent_atom, const snapshot_sent& done) { snapshots_.sent(done); },
+      [this](snapshot_received_atom, const snapshot_received& done) { snapshots_.received(done); },
       [this](data_atom, const shared<snapshot_piece>& piece) { return snapshots_.receive(piece); },
       [this](run_atom) { run(); },
-      [this](tick_atom) { tick(); },
-      [this](retry_atom) { catch_up(); },
   };
 }
 

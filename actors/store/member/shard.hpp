@@ -59,7 +59,7 @@ private:
   forwarder forwarder_{member_, config_, peers_, membership_};
   lease_keeper leases_{member_, proposals_, config_.tick};
   snapshot_transfer snapshots_{member_, config_, *env_, peers_};
-  tick_timer timer_{member_, config_.tick};
+  tick_timer timer_{member_, config_.tick, [this] { tick(); }};
   history_compactor compactor_{member_, config_, proposals_};
   log_trimmer trimmer_{member_, config_, log_, snapshots_, timer_};
   watch_table watches_;

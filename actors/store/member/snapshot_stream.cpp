@@ -46,7 +46,10 @@ void snapshot_sender_state::answered(std::uint32_t wanted) {
   while (!unanswered.empty() && unanswered.front()->number < wanted) unanswered.pop_front();
   if (unanswered.empty() && complete) return finish({});
   fill();
-  // Something was lost on the way: from where the member is, once nothing is under way any more.
+  resend(); // A piece may have been lost.
+}
+
+void snapshot_sender_state::resend() {
   if (in_flight == 0)
     for (auto& p : unanswered) send(p);
 }
@@ -55,11 +58,11 @@ void snapshot_sender_state::failed(caf::error why) {
   --in_flight;
   if (code_of(why) != errc::none) return finish(text_of(why)); // The member refuses it.
   if (++failures > tunable("snapshot.retries", failures_max, 2)) return finish("the member did not respond");
-  if (in_flight == 0) self->delayed_send(self, caf::timespan{retry_pause}, retry_atom::value);
+  if (in_flight == 0) self->after("resend", caf::timespan{retry_pause}, [this] { resend(); });
 }
 
 void snapshot_sender_state::finish(std::string error) {
-  self->send(shard, written_atom::value, snapshot_sent{job.to, std::move(error)});
+  self->send(shard, snapshot_sent_atom::value, snapshot_sent{job.to, std::move(error)});
   self->quit();
 }
 
@@ -84,8 +87,8 @@ api::json::object describe(const snapshot_receiver_state& s) {
 
 } // namespace
 
-caf::behavior snapshot_sender(snapshot_sender_state::self_pointer self, snapshot_job job, member_actor peer,
-                              snapshot_listener_actor shard) {
+snapshot_sender_actor::behavior_type snapshot_sender(snapshot_sender_state::self_pointer self, snapshot_job job,
+                                                     member_actor peer, snapshot_listener_actor shard) {
   auto& s = self->state;
   s.peer = std::move(peer);
   s.shard = std::move(shard);
@@ -93,14 +96,9 @@ caf::behavior snapshot_sender(snapshot_sender_state::self_pointer self, snapshot
                                                            storage::raft::encode(job.meta),
                                                            tunable("snapshot.piece_bytes", piece_bytes, 4096));
   s.job = std::move(job);
-  self->send(self, start_atom::value);
+  self->defer("send_pieces", [&s] { s.fill(); });
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](start_atom) { self->state.fill(); },
-    [=](retry_atom) {
-      if (self->state.in_flight > 0) return;
-      for (auto& p : self->state.unanswered) self->state.send(p);
-    },
     [=](peer_atom, const member_actor& again) { self->state.peer = again; },
   };
 }
@@ -147,7 +145,7 @@ void snapshot_receiver_state::end(const snapshot_piece& p) {
   engine.reset();
   if (!whole) done.error = "the snapshot is truncated";
   else if (auto ok = files->complete_incoming(config, meta.index.value); !ok) done.error = ok.error().text();
-  self->send(shard, written_atom::value, std::move(done));
+  self->send(shard, snapshot_received_atom::value, std::move(done));
 }
 
 snapshot_receiver_actor::behavior_type snapshot_receiver(snapshot_receiver_state::self_pointer self,

@@ -25,12 +25,17 @@ struct snapshot_job {
 };
 
 /// Sends a state to one member, a few pieces ahead of the answers. An answer names the piece that is wanted next, so a
-/// link that was lost in between costs what was on it. Takes (peer_atom, member) when the member can be reached again.
+/// link that was lost in between costs what was on it.
+using snapshot_sender_actor = caf::typed_actor<
+  /// The receiving member is reachable again.
+  caf::reacts_to<peer_atom, member_actor>>;
 struct snapshot_sender_state {
   static inline const char* name = "snapshot_sender";
-  using self_pointer = stateful<snapshot_sender_state>*;
+  using self_pointer = stateful<snapshot_sender_state, snapshot_sender_actor::base>*;
   explicit snapshot_sender_state(self_pointer s) : self(s) {}
   void fill();
+  /// Sends the unacknowledged pieces again, unless a request is in flight.
+  void resend();
   void send(const shared<snapshot_piece>& p);
   void answered(std::uint32_t wanted);
   void failed(caf::error why);
@@ -47,8 +52,8 @@ struct snapshot_sender_state {
   std::size_t in_flight = 0;
   std::uint32_t failures = 0;
 };
-caf::behavior snapshot_sender(snapshot_sender_state::self_pointer self, snapshot_job job, member_actor peer,
-                              snapshot_listener_actor shard);
+snapshot_sender_actor::behavior_type snapshot_sender(snapshot_sender_state::self_pointer self, snapshot_job job,
+                                                     member_actor peer, snapshot_listener_actor shard);
 
 /// Puts the pieces into an empty engine beside the shard's own, and tells the shard when all is on disk.
 using snapshot_receiver_actor =

@@ -23,7 +23,7 @@ void snapshot_transfer::send(raft::server_id to) {
   senders_[to.value] = spawn_blocking(*self, env_, snapshot_sender, std::move(job), member_actor(peer->second),
                                       snapshot_listener_actor(self));
   report_exception(senders_[to.value], self->address(), [to](const caf::error& reason) {
-    return caf::make_message(written_atom::value, snapshot_sent{to, text_of(reason)});
+    return caf::make_message(snapshot_sent_atom::value, snapshot_sent{to, text_of(reason)});
   });
 }
 
@@ -54,7 +54,7 @@ caf::result<std::uint32_t> snapshot_transfer::receive(const shared<snapshot_piec
   if (!receiver_) {
     receiver_ = spawn_blocking(*self, env_, snapshot_receiver, member_.files(), config_, snapshot_listener_actor(self));
     report_exception(receiver_, self->address(), [](const caf::error& reason) {
-      return caf::make_message(written_atom::value, snapshot_received{{}, {}, {}, 0, text_of(reason)});
+      return caf::make_message(snapshot_received_atom::value, snapshot_received{{}, {}, {}, 0, text_of(reason)});
     });
   }
   return self->delegate(receiver_, data_atom::value, piece);

@@ -38,7 +38,7 @@ private:
   const store_config& config_;
   const environment& env_;
   const peer_table& peers_;
-  std::map<std::uint64_t, caf::actor> senders_; ///< By the ID of the receiving member.
+  std::map<std::uint64_t, snapshot_sender_actor> senders_; ///< By the ID of the receiving member.
   snapshot_receiver_actor receiver_;            ///< Null between two snapshots.
   std::uint64_t last_stream_ = 0;
   std::optional<raft::batch_number> install_after_, postponed_;

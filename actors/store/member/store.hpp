@@ -18,7 +18,8 @@ namespace troupe::actors::store {
 using shard_actor = local_store_actor::extend_with<member_actor>::extend_with<peer_listener_actor>::extend_with<
   log_listener_actor>::extend_with<snapshot_listener_actor>::extend_with<upkeep_actor>::extend_with<
   viewable_actor>::extend_with<backup_source_actor>::extend<
-  caf::reacts_to<run_atom>, caf::reacts_to<tick_atom>, caf::reacts_to<retry_atom>>;
+  /// Runs a turn. The write path sends this, and a plain message costs less than `defer`.
+  caf::reacts_to<run_atom>>;
 
 class shard;
 

@@ -47,7 +47,7 @@ constexpr const char* old_release_fix =
 
 struct replica_manager_state {
   static inline const char* name = "replica_manager";
-  using self_pointer = stateful<replica_manager_state>*;
+  using self_pointer = stateful<replica_manager_state, placement_listener_actor::base>*;
   explicit replica_manager_state(self_pointer owner) : self(owner) {}
 
   /// Runs one of the steps below. Each returns the delay until the next one.
@@ -95,7 +95,7 @@ struct replica_manager_state {
   caf::actor_clock::time_point next_repair{}, next_scrub{};
   std::uint64_t last_commit = 0;
 
-  std::uint64_t timer = 0;
+  actor_timer timer{self->core(), "advance", [this] { start_task(advance()); }};
   bool busy = false, stopping_member = false, exiting = false;
 };
 
@@ -130,10 +130,11 @@ task<> replica_manager_state::advance() {
     step = &replica_manager_state::monitor;
   const auto delay = co_await (this->*step)();
   busy = false;
+  timer.cancel();
   if (delay == at_once || (was_running && !running))
-    self->send(self, tick_atom::value, ++timer);
+    self->defer("advance", [this] { start_task(advance()); });
   else
-    self->delayed_send(self, delay, tick_atom::value, ++timer);
+    timer.start(delay);
 }
 
 task<caf::timespan> replica_manager_state::open() {
@@ -345,8 +346,9 @@ task<caf::timespan> replica_manager_state::replace(std::uint64_t leader) {
   co_return at_once;
 }
 
-caf::behavior replica_manager(replica_manager_state::self_pointer self, environment_ptr env,
-                              const directory::directory_actor& directory, replica_settings settings) {
+placement_listener_actor::behavior_type replica_manager(replica_manager_state::self_pointer self, environment_ptr env,
+                                                        const directory::directory_actor& directory,
+                                                        replica_settings settings) {
   auto& s = self->state;
   const auto shard = settings.store.shard;
   s.env = std::move(env);
@@ -371,11 +373,8 @@ caf::behavior replica_manager(replica_manager_state::self_pointer self, environm
     return api::json::object{
         {"shard", shard}, {"running", bool(s.running)}, {"complete", s.complete->load()}, {"damage", s.damage}};
   });
-  self->send(self, tick_atom::value, s.timer);
+  self->defer("advance", [&s] { start_task(s.advance()); });
   return {
-      [&s](tick_atom, std::uint64_t timer) {
-        if (timer == s.timer) start_task(s.advance());
-      },
       [&s](nodes_atom, const shared<node_list>& nodes) { s.set_nodes(nodes); },
       [&s, shard](changed_atom, const shared<shards::shard_map>& map) {
         if (const auto* placement = map->find(shard)) s.settings.placement = *placement;
@@ -406,7 +405,7 @@ supervisor::child_spec member_child(const environment_ptr& env, const directory:
 
 caf::actor spawn_replica_manager(caf::local_actor& parent, environment_ptr env, directory::directory_actor directory,
                                  replica_settings settings) {
-  return parent.spawn(replica_manager, std::move(env), std::move(directory), std::move(settings));
+  return any_actor(parent.spawn(replica_manager, std::move(env), std::move(directory), std::move(settings))).handle();
 }
 
 } // namespace troupe::actors::store

@@ -30,8 +30,7 @@ void shards_state::map_changed() {
   router.route();
   if (!host.config.has_store) return;
   local.reconcile();
-  if (map.current()->shards.size() > 1 && !std::exchange(ticking, true))
-    host.self->delayed_send(host.self, host.config.spread_interval, tick_atom::value);
+  if (map.current()->shards.size() > 1) leader_timer.start(host.config.spread_interval);
 }
 
 task<shared<shards_status>> shards_state::gather(bool only_own) {
@@ -49,9 +48,8 @@ task<shared<shards_status>> shards_state::gather(bool only_own) {
 }
 
 task<> shards_state::check_leaders() {
-  ticking = map.current() && map.current()->shards.size() > 1;
-  if (!ticking) co_return;
-  host.self->delayed_send(host.self, host.config.spread_interval, tick_atom::value);
+  if (!map.current() || map.current()->shards.size() <= 1) co_return;
+  leader_timer.start(host.config.spread_interval);
   const auto found = co_await gather(true);
   local.watch_over(*found);
   spread(*found);
@@ -141,10 +139,6 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
       },
       [&s](event_atom, const shared<store::event_batch>& batch) { s.map.events(*batch); },
       [&s](open_atom, std::uint32_t shard, const opened_files& found) { s.local.opened(shard, found); },
-      [&s](retry_atom, std::uint64_t watch) { s.map.retry(watch); },
-      [&s](open_atom, std::uint32_t shard) { s.local.open(shard); },
-      [&s](tick_atom) { start_task(s.check_leaders()); },
-      [&s](run_atom, std::uint64_t timer) { s.router.timer_fired(timer); },
   };
 }
 

@@ -47,11 +47,9 @@ task<> map_tracker::load() {
 
 void map_tracker::load_failed(const char* step, const caf::error& error) {
   map_not_loaded.set(*host_.self, step, fmt::format("cannot {} the shard map: {}", step, text_of(error)));
-  host_.self->delayed_send(host_.self, host_.config.retry_delay, retry_atom::value, watch_);
-}
-
-void map_tracker::retry(std::uint64_t watch) {
-  if (watch == watch_ && host_.members.find(0)) start_task(load());
+  host_.self->after("load_map", host_.config.retry_delay, [this, watch = watch_] {
+    if (watch == watch_ && host_.members.find(0)) start_task(load());
+  });
 }
 
 /// Every change is rare and small: what follows it is a new load.

@@ -17,16 +17,14 @@ namespace {
 
 using supervisor::child_spec;
 
-using opener_actor = caf::typed_actor<caf::reacts_to<open_atom>>;
 struct opener_state {
   static inline const char* name = "shard_opener";
 };
 
 /// Opening a store reads and syncs.
-opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* self, const store::store_config& config,
-                                   const shards_shell& answer_to) {
-  self->send(self, open_atom::value);
-  return {[=](open_atom) {
+task_actor::behavior_type opener(stateful<opener_state, task_actor::base>* self, const store::store_config& config,
+                                 const shards_shell& answer_to) {
+  self->defer("open_shard", [=] {
     opened_files out;
     try {
       auto files = store::open_shard(config);
@@ -37,7 +35,8 @@ opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* s
     }
     actors::notify(answer_to, open_atom::value, config.shard, std::move(out));
     self->quit();
-  }};
+  });
+  return no_messages();
 }
 
 /// `member`: the id of this process's member, of a volatile shard.
@@ -68,7 +67,7 @@ child_spec pilot(directory::directory_actor directory, std::uint32_t shard, std:
             settings.shard = shard;
             settings.member = id;
             settings.ballots = ballots.lock();
-            return caf::actor(parent->spawn(store::autopilot, directory, settings));
+            return parent->spawn(store::autopilot, directory, settings);
           }};
 }
 
@@ -200,7 +199,7 @@ void local_members::down(const caf::down_msg& message) {
     const bool had_to_go = is_volatile && current->second.changing;
     if (!had_to_go) spdlog::error("shards: member_ended shard={} error=\"{}\"", shard, text_of(message.reason));
     if (is_volatile) pause_life(shard, had_to_go ? caf::timespan{0} : host_.config.reopen_delay);
-    else host_.self->delayed_send(host_.self, host_.config.reopen_delay, open_atom::value, shard);
+    else host_.self->after("open_shard", host_.config.reopen_delay, [this, id = shard] { open(id); });
   }
 }
 
@@ -254,7 +253,7 @@ task<> local_members::begin_life(std::uint32_t shard) {
 /// The next one begins after that time.
 void local_members::pause_life(std::uint32_t shard, caf::timespan time) {
   lives_[shard] = {0, true, 0};
-  host_.self->delayed_send(host_.self, time, open_atom::value, shard);
+  host_.self->after("open_shard", time, [this, id = shard] { open(id); });
 }
 
 /// What it remembers goes with it. `down` begins the next one.

@@ -53,7 +53,7 @@ void mover_state::again() {
                                  "a new shard or a move between shards has made no progress for five minutes",
                                  "Run 'troupe store shards', and start the hosts of any shard without a leader."},
                                 std::chrono::seconds(300));
-  self->delayed_send(self, config.interval, tick_atom::value);
+  self->after("advance", config.interval, [this] { look(); });
 }
 
 void mover_state::look() { start_task(advance()); }
@@ -172,14 +172,14 @@ api::json::object describe(const mover_state& s) {
 
 } // namespace
 
-caf::behavior mover(mover_state::self_pointer self, directory::directory_actor directory, mover_config config) {
+mover_actor::behavior_type mover(mover_state::self_pointer self, directory::directory_actor directory,
+                                 mover_config config) {
   self->state.config = config;
   self->state.members.bind(dependencies(self, directory));
   dependencies(self, directory).subscribe(roles::shard_manager);
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](changed_atom, const shared<shard_map>& m) { self->state.map_told(m); },
-    [=](tick_atom) { self->state.look(); },
   };
 }
 

@@ -19,6 +19,10 @@ struct mover_config {
   std::size_t import_bytes = 2 << 20;
 };
 
+using mover_actor = caf::typed_actor<
+    /// The shard map has changed.
+    caf::reacts_to<changed_atom, shared<shard_map>>>;
+
 /// Drives what the map of shards wants, on the process that leads shard 0. Every step can be done again from its
 /// beginning, by this actor or by that of another process. Two may be at work at once for a moment, when the leader
 /// changes: who begins to copy changes the map, and everybody looks at the map before each command that another's
@@ -26,7 +30,7 @@ struct mover_config {
 /// the open fence, below which nothing can be forgotten, shows what it has done.
 struct mover_state {
   static inline const char* name = "mover";
-  using self_pointer = stateful<mover_state>*;
+  using self_pointer = stateful<mover_state, mover_actor::base>*;
   explicit mover_state(self_pointer s) : self(s) {}
 
   /// Thrown to end a step that cannot continue now. The mover starts over after `config.interval`.
@@ -69,7 +73,7 @@ struct mover_state {
   caf::actor_clock::time_point placed_at;
 };
 
-/// `mover(self, directory, config)`.
-caf::behavior mover(mover_state::self_pointer self, directory::directory_actor directory, mover_config config);
+mover_actor::behavior_type mover(mover_state::self_pointer self, directory::directory_actor directory,
+                                 mover_config config);
 
 } // namespace troupe::actors::shards

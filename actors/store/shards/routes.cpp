@@ -45,10 +45,6 @@ void member_router::route() {
   start_task(choose_members());
 }
 
-void member_router::timer_fired(std::uint64_t timer) {
-  if (timer == timer_) route();
-}
-
 task<> member_router::choose_members() {
   const auto listing = caf::actor_cast<directory::listing_actor>(host_.directory);
   const std::string all_stores = "store/";
@@ -111,8 +107,7 @@ void member_router::finish_routing() {
                                                                                  : "no member of the shard responds");
   if (pending.empty()) return;
   const bool is_served = std::ranges::all_of(pending, [this](auto shard) { return bool(host_.members.find(shard)); });
-  host_.self->delayed_send(host_.self, is_served ? host_.config.route_interval : search_interval, run_atom::value,
-                           ++timer_);
+  timer_.restart(is_served ? host_.config.route_interval : search_interval);
 }
 
 } // namespace troupe::actors::shards

@@ -42,11 +42,7 @@ using shards_shell = shards_actor::extend_with<store::ballots_actor>::extend<
     /// From shard 0.
     caf::reacts_to<event_atom, shared<store::event_batch>>,
     /// From the opener of a shard.
-    caf::reacts_to<open_atom, std::uint32_t, opened_files>,
-    /// Its own timers: to load the map again, to open a shard again, to look after the leaders.
-    caf::reacts_to<retry_atom, std::uint64_t>, caf::reacts_to<open_atom, std::uint32_t>, caf::reacts_to<tick_atom>,
-    /// Its own timer for the next check of the members.
-    caf::reacts_to<run_atom, std::uint64_t>>;
+    caf::reacts_to<open_atom, std::uint32_t, opened_files>>;
 
 /// The inputs that all parts of the actor read.
 struct host_context {
@@ -79,7 +75,6 @@ public:
 
   void shard_0_changed();
   void events(const store::event_batch& batch);
-  void retry(std::uint64_t watch);
   void subscribe(const caf::actor& subscriber);
   void unsubscribe(const caf::actor_addr& subscriber);
   caf::result<shared<shard_map>, store::mvcc::revision> confirm();
@@ -166,11 +161,10 @@ private:
 /// Chooses the members that provide the roles "store/<shard>" on this host.
 class member_router {
 public:
-  member_router(const host_context& host, const map_tracker& map, const local_members& local)
-      : host_(host), map_(map), local_(local) {}
+  member_router(actor_core& self, const host_context& host, const map_tracker& map, const local_members& local)
+      : host_(host), map_(map), local_(local), timer_(self, "route", [this] { route(); }) {}
 
   void route();
-  void timer_fired(std::uint64_t timer);
 
 private:
   struct candidate {
@@ -190,14 +184,18 @@ private:
   const local_members& local_;
   /// Local members that have been healthy. Each serves this host until it stops or its shard moves away.
   std::map<std::uint32_t, caf::actor_id> settled_;
-  std::uint64_t timer_ = 0;
+  actor_timer timer_;
   bool routing_ = false, route_again_ = false;
 };
 
 struct shards_state {
   static inline const char* name = "shards";
   using self_pointer = stateful<shards_state, shards_shell::base>*;
-  explicit shards_state(inspectable<shards_shell::base>* self) { host.self = self; }
+  explicit shards_state(inspectable<shards_shell::base>* self)
+      : router(self->core(), host, map, local),
+        leader_timer(self->core(), "check_leaders", [this] { start_task(check_leaders()); }) {
+    host.self = self;
+  }
 
   void map_changed();
   /// Reads the status of this process's members, or of the members that serve its requests.
@@ -209,8 +207,8 @@ struct shards_state {
   host_context host;
   map_tracker map{host, [this] { map_changed(); }};
   local_members local{host, map, [this] { router.route(); }};
-  member_router router{host, map, local};
-  bool ticking = false;
+  member_router router;
+  actor_timer leader_timer;
 };
 
 /// `shards(self, env, directory, config)`: follows the map, runs this process's members of all shards but shard 0, and

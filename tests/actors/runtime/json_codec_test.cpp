@@ -1,4 +1,5 @@
 #include "actors/runtime/backend.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/json_codec.hpp"
 #include <gtest/gtest.h>
 
@@ -23,14 +24,63 @@ TEST(json_codec, a_record_survives_its_state_file) {
   EXPECT_NE(to_json(r).find(R"("start_ticks":1099511627776)"), std::string::npos);
 }
 
+constexpr const char* released_directory = TROUPE_TEST_DATA "/runtime/c1b71eab";
+
+api::json::value released_state(const std::string& name) {
+  return api::json::parse(files::read(std::string(released_directory) + "/" + name).value_or(""));
+}
+
+void erase_state_keys(api::json::value& state, const char* pointer, std::initializer_list<const char*> keys) {
+  for (const auto* key : keys)
+    EXPECT_EQ(state.at_pointer(pointer).as_object().erase(key), 1u) << key;
+}
+
+TEST(json_codec, a_released_sandbox_is_saved_with_the_same_keys_and_values) {
+  const auto released = api::json::serialize(released_state("sandbox.json"));
+  sandbox_record record;
+  ASSERT_TRUE(from_json(released, record));
+  EXPECT_EQ(record.status.config.ports.at(0).host_port, 18080);
+  EXPECT_EQ(to_json(record), released);
+}
+
+TEST(json_codec, a_released_container_is_saved_with_the_same_keys_and_values) {
+  const auto released = released_state("container.json");
+  container_record record;
+  ASSERT_TRUE(from_json(api::json::serialize(released), record));
+  EXPECT_EQ(record.status.state, container_state::running);
+  EXPECT_EQ(record.status.config.secure.run_as_group, 2000);
+  auto saved = api::json::parse(to_json(record));
+  erase_state_keys(saved, "/status/config/secure", {"run_as_non_root"}); // This key is newer than the release.
+  EXPECT_TRUE(saved == released) << api::json::serialize(saved);
+}
+
+TEST(json_codec, only_keys_that_the_first_release_lacked_may_be_missing) {
+  auto state = released_state("container.json");
+  erase_state_keys(state, "/status", {"uid", "gid", "groups"});
+  erase_state_keys(state, "/status/config", {"cdi_devices"});
+  erase_state_keys(state, "/status/config/limits", {"swap_limit_bytes", "huge_pages"});
+  erase_state_keys(state, "/status/config/secure", {"only_these_groups", "app_armor", "se_linux"});
+  erase_state_keys(state, "/status/config/mounts/0", {"below", "image", "image_path"});
+  container_record oldest, damaged;
+  ASSERT_TRUE(from_json(api::json::serialize(state), oldest));
+  EXPECT_EQ(oldest.status.uid, -1);
+  erase_state_keys(state, "/status/config/mounts/0", {"read_only"});
+  EXPECT_FALSE(from_json(api::json::serialize(state), damaged));
+  EXPECT_EQ(damaged.status.id, "");
+}
+
 TEST(json_codec, files_of_other_versions_are_read) {
+  auto state = released_state("sandbox.json");
+  erase_state_keys(state, "/status/config", {"privileged", "handler", "first_user"});
+  state.as_object()["status"].as_object()["unknown"].emplace_object();
+  state.as_object()["new"] = 1;
+  state.as_object()["pause_pid"] = "text";
   sandbox_record r;
-  r.cgroup = "/keep";
-  ASSERT_TRUE(
-      from_json(R"({"status":{"id":"s","ready":true,"ips":["1"],"unknown":{}},"new":1,"pause_pid":"text"})", r));
-  EXPECT_EQ(r.status.id, "s");
+  r.status.config.handler = "keep";
+  ASSERT_TRUE(from_json(api::json::serialize(state), r));
+  EXPECT_EQ(r.status.config.name, "web");
   EXPECT_TRUE(r.status.ready);
-  EXPECT_EQ(r.cgroup, "/keep");
+  EXPECT_EQ(r.status.config.handler, "keep");
   EXPECT_EQ(r.pause_pid, 0u);
   EXPECT_FALSE(from_json("{", r));
   EXPECT_FALSE(from_json("[]", r));

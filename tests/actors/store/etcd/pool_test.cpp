@@ -39,7 +39,7 @@ protected:
   }
   std::shared_ptr<entrance> entry = std::make_shared<entrance>();
   directory::directory_actor directory;
-  caf::actor pool;
+  task_actor pool;
 };
 
 TEST_F(pool_test, clients_are_answered_as_long_as_there_is_a_member_of_the_store) {

@@ -50,7 +50,7 @@ protected:
     std::shared_ptr<shard_files> files;
     transport_actor transport;
     shard_actor shard;
-    caf::actor pilot;
+    placement_listener_actor pilot;
   };
   ~group_test() override {
     for (auto& [id, m] : members) end(m);

@@ -20,9 +20,9 @@ template <class Fixture> struct sharded : Fixture {
     keeper = this->own(this->sys.spawn(shards, this->env, this->dir, shards_config{}));
     start_mover();
   }
-  void start_mover() { driver = caf::actor(this->own(this->sys.spawn(mover, this->dir, mover_config{}))); }
+  void start_mover() { driver = this->own(this->sys.spawn(mover, this->dir, mover_config{})); }
   /// Another process thinks that it leads, too.
-  void second_mover() { other_driver = caf::actor(this->own(this->sys.spawn(mover, this->dir, mover_config{}))); }
+  void second_mover() { other_driver = this->own(this->sys.spawn(mover, this->dir, mover_config{})); }
   void crash_mover() {
     caf::anon_send_exit(driver, caf::exit_reason::kill);
     start_mover();
@@ -64,7 +64,7 @@ template <class Fixture> struct sharded : Fixture {
   }
 
   shards_actor keeper;
-  caf::actor driver, other_driver;
+  mover_actor driver, other_driver;
 };
 
 } // namespace troupe::actors::shards
